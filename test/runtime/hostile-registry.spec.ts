@@ -107,6 +107,28 @@ describe('temporary errors', () => {
   });
 });
 
+describe('a directory that several nodes share', () => {
+  test('two nodes of one process download the same layer at the same time', async () => {
+    const waiting: (() => void)[] = [];
+    registry.twist = (_request, response, content = Buffer.alloc(0)) => {
+      if (!isLayer(content)) return false;
+      waiting.push(() => response.writeHead(200, { 'content-length': content.length }).end(content));
+      if (waiting.length === 2) for (const answer of waiting) answer();
+      return true;
+    };
+    const other = await lab.open();
+    const [first, second] = await Promise.all([store.pull(name), other.pull(name)]);
+    expect(first).toBe(second);
+    expect(await store.pull(name)).toBe(first);
+  });
+
+  test('downloads a stored blob again if it is damaged', async () => {
+    writeFileSync(join(lab.directory, 'blobs', digestOf(layer).replace(':', '/')), Buffer.concat([layer, layer]));
+    await store.pull(name);
+    expect(registry.requestsFor(layer)).toHaveLength(1);
+  });
+});
+
 describe('permanent errors', () => {
   test('reports RegistryUnavailable after several attempts', async () => {
     registry.twist = (_request, response) => {

@@ -138,7 +138,8 @@ export class Puller {
     return this.downloads.run(descriptor.digest, { signal, progress }, async (shared, report) => {
       const size = await blobs.size(descriptor.digest);
       if (size === descriptor.size) return blobs.path(descriptor.digest);
-      if (size !== undefined)
+      // A damaged blob is replaced. If it is intact, the manifest states a wrong size.
+      if (size !== undefined && (await blobs.isIntact(descriptor.digest)))
         throw new ContentError(`the blob ${descriptor.digest} has ${size} bytes, not ${descriptor.size}`);
       return this.watched(source, shared, (watched, moved) =>
         download(client, blobs, source, descriptor, watched, (bytes) => {

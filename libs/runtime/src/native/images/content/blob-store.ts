@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { digestOf, parseDigest } from './digest';
+import { digestOf, hashFor, parseDigest } from './digest';
 import { isOwned, ownerSuffix } from './owner';
 
 /** Stores files by the digest of their content. Files appear atomically. */
@@ -32,6 +33,13 @@ export class BlobStore {
 
   read(digest: string): Promise<Buffer> {
     return fs.readFile(this.path(digest));
+  }
+
+  /** Whether the content of a stored blob still has its digest. */
+  async isIntact(digest: string): Promise<boolean> {
+    const hash = hashFor(digest);
+    for await (const chunk of createReadStream(this.path(digest))) hash.update(chunk as Buffer);
+    return hash.digest('hex') === parseDigest(digest)?.hex;
   }
 
   /** Stores content unless it exists. @returns its digest */
@@ -65,16 +73,20 @@ export class BlobStore {
     return found;
   }
 
-  /** Takes ownership of the partial download of a blob. Resolves with its path, at which there may be no file. */
+  /**
+   * Takes ownership of the partial download of a blob. Resolves with its path, at which there may be no file. Each call
+   * gets another path, because the nodes of one process may download the same blob at the same time.
+   */
   async claimPartial(digest: string): Promise<string> {
-    const [free, mine] = [this.partialPath(digest), `${this.partialPath(digest)}.${ownerSuffix}`];
+    const free = this.partialPath(digest);
+    const mine = `${free}.${randomBytes(8).toString('hex')}.${ownerSuffix}`;
     await fs.rename(free, mine).catch(ignoreMissing);
     return mine;
   }
 
   /** Gives up ownership of a partial download, so that another process can resume it. */
-  async releasePartial(digest: string): Promise<void> {
-    await fs.rename(`${this.partialPath(digest)}.${ownerSuffix}`, this.partialPath(digest)).catch(ignoreMissing);
+  async releasePartial(claimed: string, digest: string): Promise<void> {
+    await fs.rename(claimed, this.partialPath(digest)).catch(ignoreMissing);
   }
 
   /**
@@ -89,7 +101,7 @@ export class BlobStore {
       const file = path.join(this.partials, name);
       const stats = await fs.stat(file).catch(ignoreMissing);
       if (stats === undefined) continue;
-      const base = name.replace(/\.\d+-\d+$/, '');
+      const [base = name] = name.split('.');
       if (stats.mtimeMs < before || base.startsWith('draft-')) {
         await fs.rm(file, { force: true });
         freed += stats.size;

@@ -54,7 +54,7 @@ export async function download(
   } finally {
     await file.close();
     if (isWrong) await fs.rm(partial, { force: true });
-    else await blobs.releasePartial(digest);
+    else await blobs.releasePartial(partial, digest);
   }
 }
 
