@@ -16,6 +16,12 @@ describe('managedFields of a kind in two versions', () => {
   });
   afterAll(() => harness.stop());
 
+  it('have sorted keys, since Go clients compare their bytes', async () => {
+    const body = { metadata: { name: 'sorted', labels: { b: '1', a: '2' } }, spec: { scaleTargetRef, maxReplicas: 3 } };
+    const { text } = await harness.call('POST', path('v1'), { body });
+    expect(text).toContain('{"f:metadata":{"f:labels":{".":{},"f:a":{},"f:b":{}}},"f:spec":{"f:maxReplicas":{},');
+  });
+
   it('keep managers of the other version, which lose changed fields', async () => {
     const body = { metadata: { name: 'h' }, spec: { scaleTargetRef, minReplicas: 2, maxReplicas: 3 } };
     await harness.call('POST', `${path('v1')}?fieldManager=old`, { body });

@@ -117,6 +117,26 @@ export function setEquals(a: FieldSet, b: FieldSet): boolean {
   return count === 0;
 }
 
+/**
+ * The same set with sorted keys. Go clients keep `fieldsV1` as bytes and compare them, also with what they have encoded from a
+ * map, whose keys Go sorts. Parts that are sorted already are not copied.
+ */
+export function sortedSet(set: FieldSet): FieldSet {
+  if (isSorted(set)) return set;
+  const result: MutableFieldSet = {};
+  for (const element of Object.keys(set).sort()) result[element] = sortedSet(set[element] as FieldSet);
+  return result;
+}
+
+function isSorted(set: FieldSet): boolean {
+  let previous = '';
+  for (const element in set) {
+    if (element < previous || !isSorted(set[element] as FieldSet)) return false;
+    previous = element;
+  }
+  return true;
+}
+
 /** The members as lists of path elements, sorted. All siblings come before the paths below them. */
 export function* membersOf(set: FieldSet, prefix: readonly string[] = []): Generator<readonly string[]> {
   const elements = Object.keys(set)

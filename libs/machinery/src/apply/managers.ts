@@ -1,6 +1,6 @@
 import { goQuote } from '../go-text';
 import { type DeepReadonly, type JsonValue, type ManagedFieldsEntry } from '../objects';
-import { difference, emptySet, type FieldSet, fieldSetOf, parseFieldSet, union } from './field-set';
+import { difference, emptySet, type FieldSet, fieldSetOf, parseFieldSet, sortedSet, union } from './field-set';
 
 /** An entry of `metadata.managedFields`: a manager and the fields that it owns. */
 export interface FieldManager {
@@ -76,7 +76,7 @@ export function entryOf(owner: FieldManager): ManagedFieldsEntry {
     apiVersion,
     ...(time === undefined ? {} : { time }),
     fieldsType: 'FieldsV1',
-    fieldsV1: fields,
+    fieldsV1: sortedSet(fields),
     ...(subresource === '' ? {} : { subresource }),
   };
 }
