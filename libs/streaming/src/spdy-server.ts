@@ -1,12 +1,16 @@
 import { type Duplex } from 'node:stream';
 import { type SpdyConnection } from 'spdy-transport';
 
+/** Bytes of outgoing frames that may wait for the socket. */
+const maximumBacklog = 256 * 1024;
+
 /** Starts a SPDY/3.1 server on a socket. It reads nothing before `start`, so add listeners first. */
 export async function spdyServer(socket: Duplex): Promise<SpdyConnection> {
   // Loaded on demand: only old clients and port forwarding need it.
   const { default: spdy } = await import('spdy-transport');
   const connection = spdy.connection.create(socket, { protocol: 'spdy', isServer: true });
   acceptKubernetesClients(connection);
+  applyBackpressure(connection);
   return connection;
 }
 
@@ -22,4 +26,13 @@ function acceptKubernetesClients({ _spdyState: { parser, streamWindow, window } 
   const parse = parser.parseKVs.bind(parser);
   parser.parseKVs = (body, done) =>
     parse(body, (error, headers) => done(error, { ':method': 'POST', ':path': '/', ...headers }));
+}
+
+/**
+ * spdy-transport relies on the send windows, and accepts writes however slow the socket is. Without windows a download would
+ * fill the memory, and delay all other streams. Data frames therefore wait until the socket reads again.
+ */
+function applyBackpressure({ _spdyState: { framer } }: SpdyConnection): void {
+  const tick = framer.tick.bind(framer);
+  framer.tick = () => (framer.readableLength < maximumBacklog ? tick() : framer.tickSync());
 }

@@ -1,0 +1,34 @@
+import { once } from 'node:events';
+import { Duplex } from 'node:stream';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import spdy from 'spdy-transport';
+import { spdyServer, type SpdyStream } from '#streaming';
+
+test('a stream accepts no more data while the client does not read, and continues afterwards', async () => {
+  let isReading = true;
+  let resume = (): void => undefined;
+  const read = (): void => undefined;
+  const clientSide: Duplex = new Duplex({ read, write: (chunk, _, done) => (serverSide.push(chunk), done()) });
+  const serverSide: Duplex = new Duplex({ read, write: (_chunk, _, done) => (isReading ? done() : (resume = done)) });
+  const server = await spdyServer(serverSide);
+  const opened = new Promise<SpdyStream>((resolve) => server.on('stream', resolve));
+  server.start(3.1);
+  const client = spdy.connection.create(clientSide, { protocol: 'spdy', isServer: false });
+  client.start(3.1);
+  client.request({ method: 'POST', path: '/', host: 'node', headers: {} }, () => undefined);
+  const stream = await opened;
+  stream.respond(200, {});
+
+  isReading = false;
+  let accepted = 0;
+  // Less than the window of 1 MiB that this client announces, unlike those of Kubernetes.
+  for (let count = 0; count < 15; count++) stream.write(Buffer.alloc(2 ** 16), () => (accepted += 2 ** 16));
+  const finished = once(stream.end(), 'finish');
+  for (let turn = 0; turn < 20; turn++) await nextTurn();
+  expect(accepted).toBeLessThan(2 ** 19);
+
+  isReading = true;
+  resume();
+  await finished;
+  expect(accepted).toBe(15 * 2 ** 16);
+});
