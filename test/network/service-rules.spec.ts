@@ -332,6 +332,14 @@ describeReal('Services on a real kernel', () => {
     await eventually(ask, /^a /);
   });
 
+  test('a UDP client that keeps its port follows a changed target port', async () => {
+    await start([service(), slice('a')]);
+    const ask = lab.udpClient('outside', Lab.nodeIp, 30080);
+    await eventually(ask, /^a /);
+    clusterObjects.edit(resources.endpointSlices, 'default/web-1', ({ ports }) => (ports![1]!.port = 9090));
+    await eventually(ask, /no answer/);
+  });
+
   test('a UDP client that came before the Service reaches it', async () => {
     await start([]);
     const ask = lab.udpClient('outside', Lab.nodeIp, 30080);

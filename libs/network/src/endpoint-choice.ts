@@ -90,9 +90,9 @@ export function decideLocal(all: readonly Candidate[]): Decision {
 }
 
 /** See `ServicePortRule.flowEndpoints`. */
-export function flowEndpoints(all: readonly Candidate[]): string[] {
+export function flowEndpoints(all: readonly Candidate[]): Backend[] {
   const serving = all.filter(({ isServing, isReady }) => isServing || isReady);
-  return [...new Set((serving.length > 0 ? serving : all).map(({ ip }) => ip))];
+  return (serving.length > 0 ? serving : all).map(toBackend);
 }
 
 export function isPort(value: number | undefined): value is number {

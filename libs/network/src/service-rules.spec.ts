@@ -132,7 +132,7 @@ describe('endpoint choice', () => {
     ['', ''],
   ])('UDP flows with endpoints %p: %p keep theirs', (endpoints, kept) => {
     const { flowEndpoints } = ruleFor(web({ internalTrafficPolicy: 'Local' }), slice(endpoints));
-    expect(flowEndpoints.map((ip) => ip.slice('10.244.0.'.length)).join(' ')).toBe(kept);
+    expect(flowEndpoints.map(({ ip }) => ip.slice('10.244.0.'.length)).join(' ')).toBe(kept);
   });
 
   test('treats absent conditions as ready', () => {

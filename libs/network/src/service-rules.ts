@@ -46,10 +46,10 @@ export interface ServicePortRule {
   /** Traffic from pods and from the node itself to external addresses, which uses all endpoints. */
   readonly cluster: Decision;
   /**
-   * Addresses of endpoints that keep their established UDP flows: all that serve, even while they terminate and whatever the
+   * The endpoints that keep their established UDP flows: all that serve, even while they terminate and whatever the
    * traffic policy says, so that UDP clients are moved no earlier than TCP clients. All endpoints if none of them serves.
    */
-  readonly flowEndpoints: readonly string[];
+  readonly flowEndpoints: readonly Backend[];
   /** `externalTrafficPolicy: Local`: external traffic keeps its source address. */
   readonly keepsExternalSource: boolean;
 }

@@ -1,16 +1,16 @@
 import { ipBytes } from './ip';
-import { type RuleSet } from './service-rules';
+import { type Backend, type RuleSet } from './service-rules';
 
-/** An address and port where the host translates UDP packets, and the addresses to which existing flows may lead. */
+/** An address and port where the host translates UDP packets, and the endpoints to which existing flows may lead. */
 export interface UdpFrontend {
   readonly ip: string;
   readonly port: number;
-  readonly endpoints: readonly string[];
+  readonly endpoints: readonly Backend[];
 }
 
 /**
  * All frontends of UDP services. The kernel translates every packet of a UDP flow like its first one, so a flow to any other
- * address than these endpoints has to be forgotten for its client to reach the Service again.
+ * address or port than those of the endpoints has to be forgotten for its client to reach the Service again.
  * @param nodeAddresses addresses of this host, of all IP families, on which node ports are served
  */
 export function udpFrontends({ rules }: RuleSet, nodeAddresses: readonly string[]): UdpFrontend[] {
@@ -27,9 +27,13 @@ export function udpFrontends({ rules }: RuleSet, nodeAddresses: readonly string[
 }
 
 /**
- * One line for each frontend, as `stale-flows.pl` reads them: address, port and endpoints, addresses as hexadecimal digits.
+ * One line for each frontend, as `stale-flows.pl` reads them: address, port and endpoints. Addresses are hexadecimal
+ * digits. An endpoint is its address, followed by four digits for its port.
  */
 export function renderUdpFrontends(frontends: readonly UdpFrontend[]): string {
   const hex = (ip: string): string => Buffer.from(ipBytes(ip) ?? []).toString('hex');
-  return frontends.map(({ ip, port, endpoints }) => `${[hex(ip), port, ...endpoints.map(hex)].join(' ')}\n`).join('');
+  const endpointText = ({ ip, port }: Backend): string => `${hex(ip)}${port.toString(16).padStart(4, '0')}`;
+  return frontends
+    .map(({ ip, port, endpoints }) => `${[hex(ip), port, ...endpoints.map(endpointText)].join(' ')}\n`)
+    .join('');
 }

@@ -54,7 +54,7 @@ class FakeNetwork implements HostNetwork {
   }
 
   async deleteStaleUdpFlows({ rules }: RuleSet): Promise<void> {
-    this.flows.push(rules.flatMap(({ flowEndpoints }) => flowEndpoints));
+    this.flows.push(rules.flatMap(({ flowEndpoints }) => flowEndpoints.map(({ ip }) => ip)));
   }
 
   async deletePodFlows(ip: string): Promise<void> {

@@ -1,8 +1,8 @@
 #!/usr/bin/perl -w
 # Deletes conntrack entries that lead to a former endpoint of a Service. Speaks ctnetlink, so that no `conntrack` program is needed.
 #
-# Standard input has a line for each frontend whose UDP flows to other addresses than those of its endpoints are deleted: its address, its port, and the
-# addresses of its endpoints. A line with a single address is that of a pod to which no flows may lead any more, of any protocol. Addresses are hexadecimal
+# Standard input has a line for each frontend whose UDP flows are deleted unless they lead to one of its endpoints: its address, its port, and
+# its endpoints, each as address and four hexadecimal digits of the port. A line with a single address is that of a pod to which no flows may lead any more, of any protocol. Addresses are hexadecimal
 # digits, of IPv4 or IPv6. Prints how many entries were deleted.
 use strict;
 
@@ -71,11 +71,11 @@ sub stale {
   my ($family) = unpack 'C', $_[0];
   my $entry = attributes(substr $_[0], 4);
   my $original = tuple($entry->{+CTA_TUPLE_ORIG});
-  my $endpoint = tuple($entry->{+CTA_TUPLE_REPLY})->{source};
-  if (!$pods{$endpoint}) {
+  my $reply = tuple($entry->{+CTA_TUPLE_REPLY});
+  if (!$pods{$reply->{source}}) {
     return undef if $original->{protocol} != IPPROTO_UDP;
     my $endpoints = $frontends{$original->{destination} . $original->{port}};
-    return undef if !defined $endpoints || $endpoints->{$endpoint};
+    return undef if !defined $endpoints || $endpoints->{$reply->{source} . $reply->{source_port}};
   }
   # By the addresses of its answers: the client may have begun a new flow to the Service from the same port meanwhile, and that one leads elsewhere. The
   # entry's identifier does not tell them apart, since the kernel derives it from the place in memory, which the new entry often gets.
@@ -91,6 +91,7 @@ sub tuple {
     source => $addresses->{1} // $addresses->{3},
     destination => $addresses->{2} // $addresses->{4},
     protocol => unpack('C', $ports->{1}),
+    source_port => $ports->{2} // '',
     port => $ports->{3} // '',
   };
 }

@@ -22,7 +22,7 @@ const ipv6Addresses = `00000000000000000000000000000001 01 80 10 80       lo
 const rule: ServicePortRule = {
   ...{ name: 'default/dns/udp/', protocol: 'udp', port: 53, clusterIp: '10.96.0.10', externalIps: [], nodePort: 30053 },
   ...{ internal: { kind: 'reject' }, external: { kind: 'reject' }, cluster: { kind: 'reject' } },
-  ...{ flowEndpoints: ['10.244.0.1'], keepsExternalSource: false },
+  ...{ flowEndpoints: [{ ip: '10.244.0.1', port: 5353 }], keepsExternalSource: false },
 };
 const dns: RuleSet = { rules: [rule] };
 
@@ -51,13 +51,15 @@ function start(run: () => Promise<CommandResult>): { flows: UdpFlows; inputs: st
 test('checks cluster IPs, and node ports on the addresses of the node without loopback', async () => {
   const { flows, inputs, warnings } = start(async () => ({ code: 0, stdout: '1\n', stderr: '' }));
   await flows.deleteStale(dns);
-  expect([inputs, warnings]).toEqual([['0a60000a 53 0af40001\nc0000201 30053 0af40001\n'], []]);
+  expect([inputs, warnings]).toEqual([['0a60000a 53 0af4000114e9\nc0000201 30053 0af4000114e9\n'], []]);
 });
 
 test('checks node ports of both IP families', async () => {
   const { flows, inputs } = start(async () => ({ code: 0, stdout: '0\n', stderr: '' }));
-  await flows.deleteStale({ rules: [rule, { ...rule, clusterIp: 'fd00::10', flowEndpoints: ['fd00::2'] }] });
-  expect(inputs.join()).toContain('20010db8000000000000000000000001 30053 fd000000000000000000000000000002\n');
+  await flows.deleteStale({
+    rules: [rule, { ...rule, clusterIp: 'fd00::10', flowEndpoints: [{ ip: 'fd00::2', port: 5353 }] }],
+  });
+  expect(inputs.join()).toContain('20010db8000000000000000000000001 30053 fd00000000000000000000000000000214e9\n');
 });
 
 test('starts no program without UDP services', async () => {

@@ -1,6 +1,7 @@
 import dgram from 'node:dgram';
 import { isIP } from 'node:net';
 import { type Clock, type Timer } from '#machinery';
+import { type Backend } from '#network';
 import { type Logger } from '#telemetry';
 import { type ForwarderTarget } from './forwarder-target';
 
@@ -14,8 +15,7 @@ const MAX_WAITING = 32;
 
 interface Session {
   readonly socket: dgram.Socket;
-  /** Address of the endpoint. */
-  readonly endpoint: string;
+  readonly endpoint: Backend;
   /** Datagrams that arrived before the socket was connected; undefined once it is. */
   waiting: Buffer[] | undefined;
   lastUsed: number;
@@ -64,8 +64,10 @@ export class UdpForwarder {
   }
 
   /** Ends the sessions with other endpoints than these. The next datagram of a client starts a new session. */
-  keepOnly(endpoints: readonly string[]): void {
-    for (const [client, { endpoint }] of [...this.sessions]) if (!endpoints.includes(endpoint)) this.forget(client);
+  keepOnly(endpoints: readonly Backend[]): void {
+    for (const [client, { endpoint }] of [...this.sessions]) {
+      if (!endpoints.some(({ ip, port }) => ip === endpoint.ip && port === endpoint.port)) this.forget(client);
+    }
   }
 
   close(): void {
@@ -107,7 +109,7 @@ export class UdpForwarder {
     socket.on('message', (answer) => this.server.send(answer, port, address));
     // The endpoint refuses. The next datagram may go to another one.
     socket.on('error', () => this.forget(client));
-    const session: Session = { socket, endpoint: backend.ip, waiting: [], lastUsed: 0 };
+    const session: Session = { socket, endpoint: backend, waiting: [], lastUsed: 0 };
     this.sessions.set(client, session);
     socket.connect(backend.port, backend.ip, (error?: Error) => {
       // The session may have ended meanwhile. Without a route, it ends here and the next datagram may go to another endpoint.

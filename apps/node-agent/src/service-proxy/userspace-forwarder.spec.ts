@@ -44,7 +44,7 @@ async function freePort(): Promise<number> {
 function rules(nodePort: number, backends: Backend[], change: Partial<ServicePortRule> = {}): RuleSet {
   const all = backends.length === 0 ? ({ kind: 'reject' } as const) : ({ kind: 'balance', backends } as const);
   const name = 'default/web/tcp/';
-  const flowEndpoints = backends.map(({ ip }) => ip);
+  const flowEndpoints = backends;
   const rule: ServicePortRule = {
     ...{ name, protocol: 'tcp', port: 80, clusterIp: '10.96.0.50', externalIps: [], nodePort, internal: all },
     ...{ external: all, cluster: all, flowEndpoints, keepsExternalSource: false },

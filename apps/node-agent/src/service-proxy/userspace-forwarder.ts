@@ -1,4 +1,4 @@
-import { type Decision, type RuleSet, type ServicePortRule } from '#network';
+import { type Backend, type Decision, type RuleSet, type ServicePortRule } from '#network';
 import { type Clock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { ForwarderTarget } from './forwarder-target';
@@ -23,7 +23,7 @@ interface Port {
   readonly port: number;
   readonly decision: Decision;
   readonly affinitySeconds: number | undefined;
-  readonly flowEndpoints: readonly string[];
+  readonly flowEndpoints: readonly Backend[];
 }
 
 interface Listener {
