@@ -27,6 +27,15 @@ test('deletes the IPv6 rules of an earlier process if the cluster has no IPv6', 
   expect([...tables]).toEqual(['ip nestor-t', 'ip6 nestor-other']);
 });
 
+test('keeps half-closed connections in conntrack for an hour', async () => {
+  const written: string[] = [];
+  const write = async (path: string, value: string): Promise<void> => void written.push(`${path}=${value}`);
+  const run = () => Promise.resolve({ code: 0, stdout: '', stderr: '' });
+  const options = { cluster: 't', clusterCidr: '10.244.0.0/16', logger: silentLogger(), run };
+  await createHostNetwork({ ...options, files: { ...files, write } }).prepare();
+  expect(written).toEqual(['/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait=3600']);
+});
+
 test('logs once for each IP family that another firewall drops packets of pods', async () => {
   const rules = 'table inet mine {\n\tchain in {\n\t\ttype filter hook input priority filter; policy drop;\n\t}\n}\n';
   const run = ([program]: readonly string[]) =>

@@ -78,6 +78,8 @@ export function createHostNetwork(options: HostNetworkOptions): HostNetwork {
       const forwards = await ensureSysctl({ files, logger }, 'net/ipv4/ip_forward', '1');
       if (!forwards) logger.warn('net.ipv4.ip_forward is off and cannot be set: pods are not reachable');
       const filtersBridges = await ensureSysctl({ files, logger }, 'net/bridge/bridge-nf-call-iptables', '1');
+      // As kube-proxy. With the kernel's 60 s, a half-closed connection to a Service loses its translation while it waits for an answer.
+      await ensureSysctl({ files, logger }, 'net/netfilter/nf_conntrack_tcp_timeout_close_wait', '3600');
       for (const firewall of firewalls) await firewall.acceptPods();
       const isComplete =
         serviceCidr === undefined || (await routeServices({ cluster, clusterCidr, serviceCidr, logger, run }));
