@@ -5,6 +5,7 @@ import {
   type DeepReadonly,
   type FieldError,
   forbidden,
+  formatFieldError,
   type JsonValue,
   jsonEquals,
   type KubernetesObject,
@@ -45,11 +46,14 @@ export function customStrategy({ custom, version, resource, conversion }: Custom
   ];
   const validate = (object: DeepReadonly<Custom>, old?: DeepReadonly<Custom>): FieldError[] => {
     const value = object as unknown as JsonValue;
+    const before = old as JsonValue | undefined;
     const errors = [
-      ...whole.validate(value),
-      ...validateScaleSpec(value, scale),
-      ...validateScaleStatus(value, scale),
-      ...validateStructure(value, own),
+      ...whole.validate(value, before),
+      ...newErrors(value, before, (one) => [
+        ...validateScaleSpec(one, scale),
+        ...validateScaleStatus(one, scale),
+        ...validateStructure(one, own),
+      ]),
     ];
     return withRules(errors, value, old);
   };
@@ -57,9 +61,11 @@ export function customStrategy({ custom, version, resource, conversion }: Custom
     const value = object as unknown as JsonValue;
     const status = object.status as JsonValue | undefined;
     const errors = [
-      ...(status === undefined ? [] : (statusOnly?.validate(status) ?? [])),
-      ...validateScaleStatus(value, scale),
-      ...validateStructure(value, own),
+      ...(status === undefined ? [] : (statusOnly?.validate(status, old.status as JsonValue | undefined) ?? [])),
+      ...newErrors(value, old as unknown as JsonValue, (one) => [
+        ...validateScaleStatus(one, scale),
+        ...validateStructure(one, own),
+      ]),
     ];
     return withRules(errors, value, old);
   };
@@ -90,6 +96,18 @@ export function customStrategy({ custom, version, resource, conversion }: Custom
     ...(scale === undefined ? {} : { scale }),
     conversion,
   };
+}
+
+/** The errors of a value that it did not have before the update. */
+function newErrors(
+  value: JsonValue,
+  old: JsonValue | undefined,
+  check: (one: JsonValue) => FieldError[],
+): FieldError[] {
+  const errors = check(value);
+  if (errors.length === 0 || old === undefined) return errors;
+  const known = new Set(check(old).map(formatFieldError));
+  return errors.filter((error) => !known.has(formatFieldError(error)));
 }
 
 function validateStructure(value: JsonValue, schema: Schema | undefined): FieldError[] {

@@ -1,5 +1,6 @@
 import { RE2JS } from 're2js';
 import { isSchema, type Schema } from '#kinds';
+import { isUnchanged, oldItemFinder, oldMember } from '#kinds/rules';
 import { field, type FieldError, goQuote, isObject, jsonEquals, encodeJson, type JsonValue } from '#machinery';
 import { hasFormat } from './formats';
 
@@ -22,11 +23,15 @@ export class SchemaValidator {
     private readonly root = '',
   ) {}
 
-  validate(value: JsonValue): FieldError[] {
-    return this.check(value, this.schema, '');
+  /** @param old the value before an update. Parts that are unchanged are accepted. */
+  validate(value: JsonValue, old?: JsonValue): FieldError[] {
+    const errors = this.check(value, this.schema, '');
+    // Most updates are valid, and need no comparison.
+    return errors.length === 0 || old === undefined ? errors : this.check(value, this.schema, '', old);
   }
 
-  private check(value: JsonValue, schema: Schema, path: string): FieldError[] {
+  private check(value: JsonValue, schema: Schema, path: string, old?: JsonValue): FieldError[] {
+    if (isUnchanged(value, old)) return [];
     const at = this.fieldAt(path);
     const types = typesOf(schema);
     if (value === null) {
@@ -41,12 +46,12 @@ export class SchemaValidator {
     if (typeof value === 'string') errors.push(...this.checkString(value, schema, path));
     else if (typeof value === 'number' || typeof value === 'bigint')
       errors.push(...this.checkNumber(value, schema, path));
-    else if (Array.isArray(value)) errors.push(...this.checkList(value, schema, path));
+    else if (Array.isArray(value)) errors.push(...this.checkList(value, schema, path, old));
     if (schema.enum !== undefined && !schema.enum.some((allowed) => jsonEquals(allowed, value))) {
       const supported = schema.enum.map((one) => (typeof one === 'string' ? one : encodeJson(one)));
       errors.push(field.notSupported(at, value, supported));
     }
-    if (isObject(value)) errors.push(...this.checkObject(value, schema, path));
+    if (isObject(value)) errors.push(...this.checkObject(value, schema, path, old));
     return errors;
   }
 
@@ -89,10 +94,13 @@ export class SchemaValidator {
     return errors;
   }
 
-  private checkList(value: readonly JsonValue[], schema: Schema, path: string): FieldError[] {
+  private checkList(value: readonly JsonValue[], schema: Schema, path: string, old?: JsonValue): FieldError[] {
     const { minItems, maxItems, items } = schema;
     const at = this.fieldAt(path);
-    const errors = isSchema(items) ? value.flatMap((item, index) => this.check(item, items, `${path}[${index}]`)) : [];
+    const oldItem = oldItemFinder(schema, old);
+    const errors = isSchema(items)
+      ? value.flatMap((item, index) => this.check(item, items, `${path}[${index}]`, oldItem(item)))
+      : [];
     if (minItems !== undefined && value.length < minItems) {
       errors.push(field.invalid(at, value.length, `${path} in body should have at least ${minItems} items`));
     }
@@ -102,7 +110,12 @@ export class SchemaValidator {
     return errors;
   }
 
-  private checkObject(value: Readonly<Record<string, JsonValue>>, schema: Schema, path: string): FieldError[] {
+  private checkObject(
+    value: Readonly<Record<string, JsonValue>>,
+    schema: Schema,
+    path: string,
+    old?: JsonValue,
+  ): FieldError[] {
     const { minProperties, maxProperties, required = [], properties = {}, additionalProperties } = schema;
     const at = this.fieldAt(path);
     const errors: FieldError[] = [];
@@ -119,7 +132,8 @@ export class SchemaValidator {
     for (const name of names) {
       const declared = Object.hasOwn(properties, name) ? properties[name] : undefined;
       const member = declared ?? (isSchema(additionalProperties) ? additionalProperties : undefined);
-      if (member !== undefined) errors.push(...this.check(value[name] ?? null, member, join(path, name)));
+      if (member !== undefined)
+        errors.push(...this.check(value[name] ?? null, member, join(path, name), oldMember(old, name)));
     }
     return errors;
   }

@@ -9,7 +9,7 @@ import { type ServedResource } from '../resources/served-resource';
  */
 export function withoutStored(
   errors: readonly FieldError[],
-  { strategy, groupResource }: ServedResource,
+  { strategy, groupResource, isCustom }: ServedResource,
   stored: DeepReadonly<KubernetesObject>,
   context: StrategyContext,
 ): readonly FieldError[] {
@@ -20,7 +20,8 @@ export function withoutStored(
       ...validateObjectMetaUpdate(metadata, metadata),
       ...validateFinalizers(groupResource, metadata),
       ...(strategy.validateFirst?.(stored) ?? []),
-      ...(strategy.validateCreate?.(stored, context) ?? []),
+      // The strategy of a custom resource ratchets by upstream's rules, which are stricter.
+      ...(isCustom ? [] : (strategy.validateCreate?.(stored, context) ?? [])),
     ].map(formatFieldError),
   );
   return errors.filter((error) => !known.has(formatFieldError(error)));

@@ -1,8 +1,9 @@
 import { type ValidationRule } from '#api';
 import { compileExpression, type Expression, ExpressionError, type Meter, Optional } from '#cel';
-import { type DeepReadonly, field, type FieldError, isObject, jsonEquals, type JsonValue } from '#machinery';
+import { type DeepReadonly, field, type FieldError, isObject, type JsonValue } from '#machinery';
 import { isSchema, type Schema } from './schema';
 import { toCelValue } from './cel-values';
+import { isUnchanged, oldItemFinder, oldMember } from './correlation';
 import { resolveFieldPath } from './field-paths';
 
 const variables = ['self', 'oldSelf'];
@@ -55,7 +56,7 @@ export class ValidationRules {
         'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
       return [field.invalid(NO_FIELD, null, text)];
     }
-    return new Evaluator().evaluate(this.root, value, old, '');
+    return new Evaluator().evaluate(this.root, value, old, '', false);
   }
 }
 
@@ -102,15 +103,23 @@ class Evaluator {
   private readonly meter: Meter = { spent: 0 };
   private isExhausted = false;
 
-  evaluate(node: RuleNode, value: JsonValue, old: JsonValue | undefined, path: string): FieldError[] {
+  /** @param isParentUnchanged the update leaves a value that contains this one as it was */
+  evaluate(
+    node: RuleNode,
+    value: JsonValue,
+    old: JsonValue | undefined,
+    path: string,
+    isParentUnchanged: boolean,
+  ): FieldError[] {
     if (value === null || this.isExhausted) return [];
-    const errors = node.rules.length === 0 ? [] : this.evaluateRules(node, value, old, path);
+    const isKept = isParentUnchanged || isUnchanged(value, old);
+    const errors = node.rules.length === 0 ? [] : this.evaluateRules(node, value, old, path, isKept);
     if (Array.isArray(value) && node.items !== undefined) {
       const { items } = node;
       const find = oldItemFinder(node.schema, old);
       return [
         ...errors,
-        ...value.flatMap((item, index) => this.evaluate(items, item, find(item), `${path}[${index}]`)),
+        ...value.flatMap((item, index) => this.evaluate(items, item, find(item), `${path}[${index}]`, isKept)),
       ];
     }
     if (!isObject(value)) return errors;
@@ -118,9 +127,8 @@ class Evaluator {
       const declared = node.properties.get(name);
       const child = declared ?? (node.schema.properties?.[name] === undefined ? node.others : undefined);
       if (child === undefined) continue;
-      const before = isObject(old) && Object.hasOwn(old, name) ? old[name] : undefined;
       const at = declared === undefined ? `${path}[${name}]` : join(path, name);
-      errors.push(...this.evaluate(child, member, before, at));
+      errors.push(...this.evaluate(child, member, oldMember(old, name), at, isKept));
     }
     return errors;
   }
@@ -130,6 +138,7 @@ class Evaluator {
     value: JsonValue,
     old: JsonValue | undefined,
     path: string,
+    isKept: boolean,
   ): FieldError[] {
     const self = toCelValue(value, schema);
     const oldSelf = old === undefined || old === null ? undefined : toCelValue(old, schema);
@@ -141,6 +150,8 @@ class Evaluator {
       const isOptional = rule.optionalOldSelf === true;
       // A rule about a change holds while there is nothing to compare with.
       if (condition.uses('oldSelf') && oldSelf === undefined && !isOptional) continue;
+      // Only such rules apply to a value that an update leaves as it was.
+      if (isKept && !condition.uses('oldSelf')) continue;
       const shown = (rule.message ?? '') === '' ? rule.rule.trim() : (rule.message ?? '').trim();
       try {
         const holds = condition.evaluate({ self, oldSelf: isOptional ? optional : oldSelf }, this.meter) === true;
@@ -181,14 +192,6 @@ class Evaluator {
 
 function join(path: string, name: string): string {
   return path === '' || name.startsWith('[') ? `${path}${name}` : `${path}.${name}`;
-}
-
-/** Elements of an update correspond to old ones only in lists of the type `map`, by their keys. */
-function oldItemFinder(schema: Schema, old: JsonValue | undefined): (item: JsonValue) => JsonValue | undefined {
-  const keys = schema['x-kubernetes-list-map-keys'] ?? [];
-  if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(old)) return () => undefined;
-  return (item) =>
-    old.find((other) => isObject(item) && isObject(other) && keys.every((key) => jsonEquals(item[key], other[key])));
 }
 
 /** Undefined if the expression fails, or does not result in a short line of text. */
