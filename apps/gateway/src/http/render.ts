@@ -16,7 +16,7 @@ import { type ApiResult, type ListResult, type ObjectResult, type WatchEvent } f
 import { type EncodedParts, groupParts } from '../cache/encoded-parts';
 import { VersionedObject } from '../cache/versioned-object';
 import type * as protobuf from './protobuf/answers';
-import { partialObject, tableOf } from './transform';
+import { bookmarkTable, partialObject, tableOf } from './transform';
 
 export interface RenderOptions {
   readonly accept: string | undefined;
@@ -110,14 +110,11 @@ export function renderWatchEvent(
     return Buffer.from(`${prefix}${encodeJson(object)}}\n`);
   }
   const plain = object instanceof VersionedObject ? object.object : object;
-  const transformed =
-    form.as === 'Table'
-      ? tableOf(resource, event.type === 'BOOKMARK' ? [] : [plain], {
-          ...tableOptions(form, options),
-          metadata: metadataOf(plain),
-          columns: isFirst,
-        })
-      : partialObject(plain, form.version);
+  const asTable = (): object => {
+    const table = { ...tableOptions(form, options), metadata: metadataOf(plain), columns: isFirst };
+    return event.type === 'BOOKMARK' ? bookmarkTable(resource, plain, table) : tableOf(resource, [plain], table);
+  };
+  const transformed = form.as === 'Table' ? asTable() : partialObject(plain, form.version);
   if (isProtobuf) return loadProtobuf().protobufEvent(event.type, transformed);
   return Buffer.from(`${prefix}${encodeJson(transformed)}}\n`);
 }

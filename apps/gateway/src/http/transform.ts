@@ -25,7 +25,7 @@ export function tableOf(resource: ServedResource, objects: readonly Item[], opti
     kind: 'Table',
     apiVersion: `meta.k8s.io/${options.version}`,
     metadata: options.metadata,
-    columnDefinitions: options.columns ? table.columns : [],
+    columnDefinitions: options.columns ? table.columns : null,
     rows: objects.map((object) => {
       const conditions = table.conditions?.(object) ?? [];
       return {
@@ -40,6 +40,13 @@ export function tableOf(resource: ServedResource, objects: readonly Item[], opti
       };
     }),
   };
+}
+
+/** A bookmark as a table: one row without values. Its object has the metadata, which marks the end of the initial events. */
+export function bookmarkTable(resource: ServedResource, bookmark: Item, options: TableOptions): object {
+  const { columns } = resource.strategy.table ?? defaultTable(resource);
+  const object = options.includeObject === 'Object' ? bookmark : partialObject(bookmark, options.version);
+  return { ...tableOf(resource, [], options), rows: [{ cells: columns.map(() => ''), object }] };
 }
 
 /** `rest.NewDefaultTableConvertor`: name and creation time. */
