@@ -79,6 +79,12 @@ describe("upstream's behaviour in details", () => {
     expect(await annotate(`${deployments}/d`, '2')).toBe(2);
   });
 
+  it('reports the health of the store as a component status', async () => {
+    const healthy = { metadata: { name: 'etcd-0' }, conditions: [{ type: 'Healthy', status: 'True', message: 'ok' }] };
+    expect((await harness.call('GET', '/api/v1/componentstatuses')).body.items).toMatchObject([healthy]);
+    expect((await harness.call('GET', '/api/v1/componentstatuses/etcd-0')).body).toMatchObject(healthy);
+  });
+
   it('names a missing component status in the singular', async () => {
     expect((await harness.call('GET', '/api/v1/componentstatuses/none')).body.message).toBe(
       'componentstatus "none" not found',

@@ -88,18 +88,17 @@ export class ApiServer {
       throw isCollection ? methodNotAllowed() : genericServerResponse(404);
     }
     requireAcceptable(request, resource);
+    const own = this.subresources.get(`${definition.group}/${definition.plural}`);
     switch (info.verb) {
       case 'get':
-        return this.handlers.get(request, info, resource);
+        return own?.get?.(request, info, resource) ?? this.handlers.get(request, info, resource);
       case 'list':
-        return this.handlers.list(request, info, resource);
+        return own?.list?.(request, info, resource) ?? this.handlers.list(request, info, resource);
       case 'watch':
         return this.handlers.watch(request, info, resource);
-      case 'create': {
+      case 'create':
         if (!isCollection) throw methodNotAllowed();
-        const review = this.subresources.get(`${definition.group}/${definition.plural}`);
-        return review?.create?.(request, info, resource) ?? this.handlers.create(request, info, resource);
-      }
+        return own?.create?.(request, info, resource) ?? this.handlers.create(request, info, resource);
       case 'update':
         if (isCollection) throw methodNotAllowed();
         return this.handlers.update(request, info, resource);

@@ -11,6 +11,7 @@ type Handler = (request: ApiRequest, info: RequestInfo, resource: ServedResource
  */
 export interface SubresourceHandler {
   readonly get?: Handler;
+  readonly list?: Handler;
   readonly create?: Handler;
   readonly update?: Handler;
   readonly patch?: Handler;

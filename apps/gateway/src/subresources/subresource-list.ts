@@ -15,6 +15,7 @@ import { type NodeConnection } from '../proxy/node-connection';
 import { logHandler } from '../streams/pod-log';
 import { withoutUpgradeHandler } from '../streams/without-upgrade';
 import { bindingHandler } from './binding';
+import { componentStatusHandler } from './component-statuses';
 import { evictionHandler } from './eviction';
 import { scaleHandler } from './scale';
 import { tokenHandler } from './token';
@@ -52,6 +53,7 @@ export function subresourceHandlers(deps: SubresourceDependencies): ReadonlyMap<
   return new Map<string, SubresourceHandler>([
     ['*/scale', scaleHandler(deps)],
     ['/bindings', binding],
+    ['/componentstatuses', componentStatusHandler(deps)],
     ['/pods/binding', binding],
     ['/pods/eviction', evictionHandler(deps)],
     ['/pods/exec', admitted(withoutUpgradeHandler(deps, true))],
