@@ -11,6 +11,8 @@ import { type NodeConnection } from './node-connection';
 import { type Backend, dial, secure, unreachable } from './backend';
 import { parseProxyName, type ProxyName } from './proxy-name';
 
+const defaultKubeletPort = 10250;
+
 /**
  * Address ranges that the proxy must not connect to: the gateway's host itself, its link, and addresses of no single
  * host.
@@ -116,8 +118,9 @@ export class Backends {
 
   private node({ name, scheme, port }: ProxyName): Backend {
     const agent = this.nodes.agentOn(name);
-    const authority = `${agent.host}:${port || agent.port}`;
-    if (port === '' || Number(port) === agent.port) {
+    // Clients assume the kubelet's usual port, which only one of several nodes on a machine can have.
+    if (port === '' || [agent.port, defaultKubeletPort].includes(Number(port))) {
+      const authority = `${agent.host}:${agent.port}`;
       return { scheme: 'https', authority, connect: (signal) => this.nodes.connect(agent, signal) };
     }
     assertProxyable(agent.host);

@@ -165,6 +165,10 @@ describe('proxies', () => {
     expect((await call('GET', `/api/v1/nodes/n1:${agent.port}/proxy/pods/?a=b`)).text).toBe('agent /pods/?a=b');
   });
 
+  it("takes the kubelet's usual port for that of the node agent", async () => {
+    expect((await call('GET', '/api/v1/nodes/n1:10250/proxy/pods')).text).toBe('agent /pods');
+  });
+
   it.each([
     [`${pods}/web:1/proxy/`, 503, 'error trying to reach service: connection refused'],
     [`${pods}/web:http/proxy/`, 503, 'error trying to reach service: dial tcp: lookup tcp/http: unknown port'],
