@@ -229,6 +229,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
           logger,
           clock,
           metrics,
+          ...(usesHost ? { systemLogs: '/var/log' } : {}),
           access: new DelegatedAccess({ client, clock, logger, lifetimes: kubeletLifetimes }),
         });
   const port = server?.port ?? config.announcedPort ?? 0;

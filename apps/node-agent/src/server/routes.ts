@@ -9,6 +9,7 @@ const routes = {
   pods: ['/pods', '/pods/'],
   runningPods: ['/runningpods', '/runningpods/'],
   logs: [`/containerLogs${container}`],
+  systemLogs: ['/logs/*'],
   exec: [`/exec${container}`, '/exec/:namespace/:pod/:uid/:container'],
   attach: [`/attach${container}`, '/attach/:namespace/:pod/:uid/:container'],
   portForward: ['/portForward/:namespace/:pod', '/portForward/:namespace/:pod/:uid'],
@@ -39,12 +40,15 @@ export function matchRoute(target: string): RouteMatch {
   throw new HttpFailure(404, '404 page not found');
 }
 
+/** `:name` matches one step. `*` at the end matches the remaining ones, as the parameter `rest`. */
 function matchSteps(pattern: readonly string[], steps: readonly string[]): Parameters | undefined {
-  if (pattern.length !== steps.length) return undefined;
+  const hasRest = pattern.at(-1) === '*';
+  if (hasRest ? steps.length < pattern.length : steps.length !== pattern.length) return undefined;
   const parameters: Record<string, string> = {};
   for (const [index, part] of pattern.entries()) {
     const step = steps[index]!;
-    if (part.startsWith(':')) {
+    if (part === '*') parameters['rest'] = decode(steps.slice(index).join('/'));
+    else if (part.startsWith(':')) {
       if (step === '') return undefined;
       parameters[part.slice(1)] = decode(step);
     } else if (part !== step) return undefined;

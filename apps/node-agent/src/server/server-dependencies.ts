@@ -14,6 +14,8 @@ export interface ServerDependencies {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly metrics: NodeMetrics;
+  /** The directory that `/logs/` serves. Absent on simulated nodes. */
+  readonly systemLogs?: string;
   /** Decides about clients that are not gateways. */
   readonly access: Pick<DelegatedAccess, 'authenticate' | 'isAllowed'>;
 }

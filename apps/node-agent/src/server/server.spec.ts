@@ -1,7 +1,10 @@
 import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import net, { type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { connect as tlsConnect } from 'node:tls';
 import { type Duplex } from 'node:stream';
 import spdy from 'spdy-transport';
@@ -34,6 +37,8 @@ describe("the node's HTTPS server", () => {
   let client: KeyPair;
   let server: AgentServer;
   let renew: ((pair: KeyPair) => void) | undefined;
+  const home = mkdtempSync(join(tmpdir(), 'nestor-server-'));
+  const systemLogs = join(home, 'log');
   const clock = new FakeClock();
   const runtime = createFakeRuntime({ clock, random: () => 0.5 });
   /** An API that knows the token `prometheus`, whose user may get nodes/metrics. */
@@ -113,6 +118,7 @@ describe("the node's HTTPS server", () => {
         manager,
         logger: silentLogger(),
         clock,
+        systemLogs,
         metrics: new NodeMetrics({
           nodeName: 'n1',
           probes: new ProbeMetrics(),
@@ -137,6 +143,7 @@ describe("the node's HTTPS server", () => {
     await server.stop();
     expect(renew).toBeUndefined();
     await runtime.close();
+    rmSync(home, { recursive: true });
   });
 
   const tls = ({ certificatePem, keyPem }: KeyPair) => ({ certificatePem, keyPem });
@@ -176,6 +183,19 @@ describe("the node's HTTPS server", () => {
     const other = await createAuthority('other', Date.now());
     const { certificatePem: cert, keyPem: key } = await issueCertificate(other, kubeletClientRequest(), Date.now());
     expect(await get('/healthz', { ca: authority.certificatePem, cert, key })).toEqual(unauthorized);
+  });
+
+  it('serves the log files of the machine, and nothing outside their directory', async () => {
+    mkdirSync(join(systemLogs, 'app'), { recursive: true });
+    writeFileSync(join(systemLogs, 'app', '<b>.log'), 'started');
+    writeFileSync(join(home, 'secret'), 'secret');
+    symlinkSync(home, join(systemLogs, 'link'));
+    expect((await get('/logs/')).body).toContain('<a href="app/">app/</a>');
+    expect((await get('/logs/app/')).body).toContain('<a href="%3Cb%3E.log">&#60;b&#62;.log</a>');
+    expect(await get('/logs/app/%3Cb%3E.log')).toEqual({ code: 200, body: 'started' });
+    for (const path of ['missing', 'link/secret', '..%2fsecret', '%00']) {
+      expect(await get(`/logs/${path}`)).toMatchObject({ code: 404 });
+    }
   });
 
   it('lets the API decide about bearer tokens', async () => {

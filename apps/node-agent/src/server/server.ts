@@ -22,6 +22,7 @@ import {
 } from './reports';
 import { type ServerDependencies } from './server-dependencies';
 import { serveAttach, serveExec, streamProtocols } from './remote-command';
+import { serveSystemLogs } from './system-logs';
 import { servePodTunnel } from './pod-tunnel';
 import { servePortForward, tunnelProtocol } from './port-forward';
 
@@ -46,6 +47,7 @@ const plain = {
   pods: servePods,
   runningPods: serveRunningPods,
   logs: serveLogs,
+  systemLogs: serveSystemLogs,
   summary: serveSummary,
   resourceMetrics: serveResourceMetrics,
   cadvisorMetrics: serveCadvisorMetrics,
