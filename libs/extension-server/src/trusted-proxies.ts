@@ -24,6 +24,8 @@ const extraPrefix = 'x-remote-extra-';
 export class TrustedProxies {
   private names: readonly string[] = [];
   private authority = '';
+  /** Parsing a certificate takes longer than most requests. */
+  private readonly clients = new WeakMap<TLSSocket, string | undefined>();
 
   /**
    * Reads the ConfigMap.
@@ -42,10 +44,10 @@ export class TrustedProxies {
   userOf(request: IncomingMessage): RequestUser | undefined {
     const socket = request.socket as TLSSocket;
     if (this.authority === '' || !socket.authorized) return undefined;
-    const certificate = socket.getPeerX509Certificate();
-    if (certificate === undefined) return undefined;
+    const client = this.clientOf(socket);
+    if (client === undefined) return undefined;
     // As upstream, without names each certificate of the authority is accepted.
-    if (this.names.length > 0 && !this.names.includes(identityOf(certificate.raw).commonName)) return undefined;
+    if (this.names.length > 0 && !this.names.includes(client)) return undefined;
     const headers = request.headersDistinct;
     const name = textOf(headers['x-remote-user']?.[0] ?? '');
     if (name === '') return undefined;
@@ -59,6 +61,15 @@ export class TrustedProxies {
       extra: Object.fromEntries(extra),
       ...(uid === undefined ? {} : { uid: textOf(uid) }),
     };
+  }
+
+  /** The common name of a connection's client certificate. */
+  private clientOf(socket: TLSSocket): string | undefined {
+    if (!this.clients.has(socket)) {
+      const certificate = socket.getPeerX509Certificate();
+      this.clients.set(socket, certificate === undefined ? undefined : identityOf(certificate.raw).commonName);
+    }
+    return this.clients.get(socket);
   }
 }
 
