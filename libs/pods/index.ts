@@ -22,5 +22,6 @@ export {
   type PodResourcesOptions,
   type ResourceAmounts,
 } from './src/resources';
+export { mayRestartAllContainers } from './src/restart-rules';
 export { isTolerated, tolerates, untoleratedTaint, withDaemonTolerations } from './src/tolerations';
 export { type Workload, workloadOf } from './src/workload';

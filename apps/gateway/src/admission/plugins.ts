@@ -26,7 +26,9 @@ import { extendedResourceToleration } from './extended-resource-toleration';
 import { limitRanger } from './limit-ranges/limit-ranger';
 import { namespaceLifecycle } from './namespace-lifecycle';
 import { nodeRestriction } from './node-restriction/node-restriction';
+import { podResizeAdmission } from './pod-resize';
 import { podSecurityAdmission } from './pod-security/pod-security';
+import { podTopologyLabels } from './pod-topology-labels';
 import { priorityAdmission } from './priority';
 import { type QuotaSource } from './resource-quota/quota-ledger';
 import { resourceQuotaAdmission } from './resource-quota/resource-quota';
@@ -121,6 +123,8 @@ export function admissionPlugins({
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClassAdmission(table.require(resources.ingressClasses)),
+    podTopologyLabels((name) => node('', name)),
+    podResizeAdmission(lookUp(resources.nodes)),
     escalationCheck(rbac),
     ...dynamicAdmission(table, webhooks, authorizer),
     resourceQuotaAdmission(

@@ -1,6 +1,6 @@
-import { type Container, type Pod } from '#api';
+import { type Pod } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { computeQosClass } from '#pods';
+import { mayRestartAllContainers } from '#pods';
 import { address, addressWarnings } from '../validation/address-forms';
 import { dnsSubdomain, each, immutable, isUnset } from '../validation/checks';
 import { goStruct, sameStruct } from '../validation/go-struct';
@@ -11,7 +11,7 @@ import { specOf, validatePod } from './pod-validation';
 const spec = FieldPath.of('spec');
 const status = FieldPath.of('status');
 
-function isStatic(pod: DeepReadonly<Pod>): boolean {
+export function isStatic(pod: DeepReadonly<Pod>): boolean {
   return pod.metadata?.annotations?.['kubernetes.io/config.mirror'] !== undefined;
 }
 
@@ -32,65 +32,6 @@ export function validateEphemeralContainersUpdate(pod: DeepReadonly<Pod>, old: D
     }
   }
   return errors;
-}
-
-/** `pods/resize` (KEP-1287): CPU and memory of containers may change, but not the pod's QoS class. */
-export function validateResize(pod: DeepReadonly<Pod>, old: DeepReadonly<Pod>): FieldError[] {
-  const errors = [...validatePod(pod), ...validateMirror(pod, old)];
-  if (isStatic(old)) return [...errors, field.forbidden('', 'static pods cannot be resized')];
-  const own = specOf(pod);
-  const before = specOf(old);
-  if (before.os?.name === 'windows') return [...errors, field.forbidden('', 'windows pods cannot be resized')];
-  const qosClass = computeQosClass({ spec: before });
-  if (qosClass !== computeQosClass({ spec: own })) {
-    errors.push(field.invalid(spec, qosClass, 'Pod QOS Class may not change as a result of resizing'));
-  }
-  for (const list of ['containers', 'initContainers'] as const) {
-    errors.push(
-      ...each(own[list], spec.child(list), (container, place, index) => {
-        const other = before[list]?.[index];
-        return other === undefined ? [] : validateRemoval(container, other, place.child('resources'));
-      }),
-    );
-  }
-  const keepsOthers = (['containers', 'initContainers'] as const).every((list) =>
-    sameContainers((own[list] ?? []).map(withoutCpuAndMemory), (before[list] ?? []).map(withoutCpuAndMemory)),
-  );
-  return keepsOthers ? errors : [...errors, field.forbidden(spec, 'only cpu and memory resources are mutable')];
-}
-
-function validateRemoval(
-  container: DeepReadonly<Container>,
-  old: DeepReadonly<Container>,
-  path: FieldPath,
-): FieldError[] {
-  return (['limits', 'requests'] as const).flatMap((kind) => {
-    const removed = Object.keys(old.resources?.[kind] ?? {}).some(
-      (name) => container.resources?.[kind]?.[name] === undefined,
-    );
-    return removed ? [field.forbidden(path.child(kind), `resource ${kind} cannot be removed`)] : [];
-  });
-}
-
-function sameContainers(containers: readonly unknown[], old: readonly unknown[]): boolean {
-  return (
-    containers.length === old.length &&
-    containers.every((container, index) => sameStruct(container, old[index], 'Container'))
-  );
-}
-
-function withoutCpuAndMemory(container: DeepReadonly<Container>): unknown {
-  const { resizePolicy: _policy, resources, ...rest } = container;
-  const without = ({ cpu: _cpu, memory: _memory, ...others }: Readonly<Record<string, string>> = {}): unknown =>
-    Object.keys(others).length === 0 ? undefined : others;
-  return {
-    ...rest,
-    resources: {
-      limits: without(resources?.limits),
-      requests: without(resources?.requests),
-      claims: resources?.claims,
-    },
-  };
 }
 
 /** `ValidatePodStatusUpdate`. */
@@ -139,7 +80,7 @@ function validateTransitions(
   list: 'containerStatuses' | 'initContainerStatuses',
 ): FieldError[] {
   const { restartPolicy, containers, initContainers } = specOf(pod);
-  if (restartPolicy === 'Always') return [];
+  if (restartPolicy === 'Always' || mayRestartAllContainers(pod)) return [];
   const own = list === 'containerStatuses' ? containers : (initContainers ?? []);
   return (old.status?.[list] ?? []).flatMap((before, index) => {
     const ended = before.state?.terminated;

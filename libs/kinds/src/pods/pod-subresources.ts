@@ -10,28 +10,31 @@ export function keepAllButEphemeralContainers(pod: Pod, old: DeepReadonly<Pod>):
   pod.spec = wanted === undefined ? spec : { ...spec, ephemeralContainers: wanted };
 }
 
-/** For `pods/resize`: restores everything except resources and resize policies of containers. */
+/**
+ * For `pods/resize`: restores everything except resources and resize policies. Containers that were added, removed or
+ * renamed are kept, so that validation rejects them.
+ */
 export function keepAllButResources(pod: Pod, old: DeepReadonly<Pod>): void {
-  const { containers = [], initContainers = [], resources } = pod.spec ?? {};
+  const { containers = [], initContainers, resources } = pod.spec ?? {};
   keepEverything(pod, old);
-  const spec = { ...(old.spec as NonNullable<Pod['spec']>) };
-  spec.containers = spec.containers.map((container) => resized(container, containers));
-  if (spec.initContainers !== undefined) {
-    spec.initContainers = spec.initContainers.map((container) =>
-      container.restartPolicy === 'Always' ? resized(container, initContainers) : container,
-    );
-  }
-  if (resources !== undefined) spec.resources = resources;
-  pod.spec = spec;
+  const { resources: _resources, initContainers: oldInit, ...spec } = old.spec as NonNullable<Pod['spec']>;
+  pod.spec = {
+    ...spec,
+    containers: resized(spec.containers, containers),
+    ...(initContainers === undefined ? {} : { initContainers: resized(oldInit ?? [], initContainers) }),
+    ...(resources === undefined ? {} : { resources }),
+  };
 }
 
-function resized(container: Container, wanted: readonly Container[]): Container {
-  const change = wanted.find(({ name }) => name === container.name);
-  if (change === undefined) return container;
-  const { resources: _resources, resizePolicy: _resizePolicy, ...rest } = container;
-  return {
-    ...rest,
-    ...(change.resources === undefined ? {} : { resources: change.resources }),
-    ...(change.resizePolicy === undefined ? {} : { resizePolicy: change.resizePolicy }),
-  };
+function resized(old: readonly Container[], wanted: readonly Container[]): Container[] {
+  return wanted.map((change, index) => {
+    const container = old[index];
+    if (container?.name !== change.name) return change;
+    const { resources: _resources, resizePolicy: _resizePolicy, ...rest } = container;
+    return {
+      ...rest,
+      ...(change.resources === undefined ? {} : { resources: change.resources }),
+      ...(change.resizePolicy === undefined ? {} : { resizePolicy: change.resizePolicy }),
+    };
+  });
 }

@@ -1,11 +1,8 @@
 import { type Container, type Pod, type PodSpec } from '#api';
 import { formatFieldError } from '#machinery';
 import { setPodDefaults } from './pod-defaults';
-import {
-  validateEphemeralContainersUpdate,
-  validatePodStatusUpdate,
-  validateResize,
-} from './pod-subresources-validation';
+import { validateEphemeralContainersUpdate, validatePodStatusUpdate } from './pod-subresources-validation';
+import { validateResize } from './resize-validation';
 import { validatePodUpdate } from './pod-update-validation';
 import { validatePodCreate } from './pod-validation';
 import { podWarnings } from './pod-warnings';

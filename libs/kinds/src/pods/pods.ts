@@ -10,8 +10,8 @@ import {
   podStatusWarnings,
   validateEphemeralContainersUpdate,
   validatePodStatusUpdate,
-  validateResize,
 } from './pod-subresources-validation';
+import { validateResize } from './resize-validation';
 import { keepAllButEphemeralContainers, keepAllButResources } from './pod-subresources';
 import { podTable } from './pod-table';
 import { validatePodUpdate } from './pod-update-validation';
