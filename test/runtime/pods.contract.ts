@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -108,6 +109,28 @@ export function describePods(get: () => Pods): void {
     });
     await runtime.startContainer(id);
     expect(await ended(id)).toMatchObject({ exitCode: 137, reason: 'OOMKilled' });
+  });
+
+  test('the control group of a pod limits its containers until it is raised', async () => {
+    const { pod } = sandboxOf({});
+    const script = 'setTimeout(() => console.log(Buffer.alloc(2e8, 1).length), 1000)';
+    await runtime.podCgroups?.create(pod.uid, { memoryLimitBytes: 64 * 2 ** 20 });
+    const { config, sandbox, id } = await run(['node', '-e', script], {}, { pod });
+    await runtime.startContainer(id);
+    expect(await ended(id)).toMatchObject({ exitCode: 137 });
+
+    await runtime.podCgroups?.update(pod.uid, { memoryLimitBytes: 512 * 2 ** 20 });
+    const next = await runtime.createContainer(
+      sandbox.id,
+      config,
+      containerOf(image, ['node', '-e', script], { attempt: 1 }),
+    );
+    await runtime.startContainer(next);
+    expect(await ended(next)).toMatchObject({ exitCode: 0 });
+
+    await runtime.removeSandbox(sandbox.id);
+    await runtime.podCgroups?.remove(pod.uid);
+    expect(execFileSync('find', ['/sys/fs/cgroup', '-maxdepth', '3', '-name', `pod${pod.uid}`]).toString()).toBe('');
   });
 
   test('a long line has one timestamp', async () => {

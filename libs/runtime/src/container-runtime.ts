@@ -34,6 +34,8 @@ export interface SandboxConfig {
   readonly sysctls: Readonly<Record<string, string>>;
   /** The parent cgroup, in the notation of the cgroup driver. Absent: the runtime's default. */
   readonly cgroupParent?: string;
+  /** One of `RuntimeInfo.handlers`. Absent: the default. */
+  readonly runtimeHandler?: string;
 }
 
 export interface SandboxStatus {
@@ -125,6 +127,12 @@ export interface ContainerConfig {
   readonly targetContainerId?: string;
 }
 
+export interface ContainerUser {
+  readonly uid: number;
+  readonly gid: number;
+  readonly supplementalGroups: number[];
+}
+
 export interface ContainerStatus {
   readonly id: string;
   readonly sandboxId: string;
@@ -142,6 +150,8 @@ export interface ContainerStatus {
   readonly message?: string;
   readonly image: string;
   readonly imageId: string;
+  /** The identity of the container's first process, if the runtime knows it. */
+  readonly user?: ContainerUser;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
 }
@@ -260,6 +270,10 @@ export interface RuntimeInfo {
   readonly operatingSystem: string;
   readonly kernelVersion: string;
   readonly architecture: string;
+  /** The handlers that RuntimeClasses may name. Absent: pods are simulated, and any handler is accepted. */
+  readonly handlers?: readonly string[];
+  /** Whether `ignoresImageGroups` always works, and statuses have `user` (KEP-3619). */
+  readonly hasSupplementalGroupsPolicy?: boolean;
   /** Node conditions about what does not work on this host. Absent: no limit is known. */
   readonly limits?: readonly RuntimeLimit[];
 }
@@ -307,12 +321,30 @@ export interface FormerContainer extends Pick<
 }
 
 /**
+ * Control groups that limit all containers of a pod together (KEP-2837). Sandboxes and containers that are created after
+ * `create` are in the pod's group. Where this process cannot manage control groups, all methods do nothing.
+ */
+export interface PodCgroups {
+  /** Creates the group unless it exists, and sets its limits. */
+  create(podUid: string, resources: ContainerResources): Promise<void>;
+  /**
+   * Does nothing if the pod has no group. Absent limits stay as they are. With cgroup v1 the CPU quota may not be below
+   * that of a container.
+   */
+  update(podUid: string, resources: ContainerResources): Promise<void>;
+  /** To be called when the pod has no sandbox left. Succeeds if it has no group. */
+  remove(podUid: string): Promise<void>;
+}
+
+/**
  * The container runtime interface, with the verbs of CRI. Calls are idempotent where CRI says so: stopping or removing something
  * that does not exist succeeds. State that outlives the agent is in the runtime's labels. Methods reject with `RuntimeError`;
  * after `unavailable`, the engine does not answer, the call may be repeated.
  */
 export interface ContainerRuntime {
   info(): Promise<RuntimeInfo>;
+  /** Absent if pods are simulated. */
+  readonly podCgroups?: PodCgroups;
 
   runSandbox(config: SandboxConfig): Promise<SandboxStatus>;
   /** Kills the sandbox's running containers and releases its network. */

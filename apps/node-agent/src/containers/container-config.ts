@@ -6,8 +6,10 @@ import {
   type PodIdentity,
   type PortMapping,
   type SandboxConfig,
+  type SandboxStatus,
 } from '#runtime';
 import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
+import { roundAnnotation } from '../pods/restart-policy';
 import { expand } from './expansion';
 import { containerAnnotations, containerLabels, sandboxLabels } from './labels';
 import { containerResources } from './resources';
@@ -19,6 +21,16 @@ export interface SandboxFacts {
   readonly ip?: string;
   readonly ipv6?: string;
   readonly cgroupParent?: string;
+  /** The `handler` of the pod's RuntimeClass. */
+  readonly runtimeHandler?: string;
+}
+
+/** Keeps the handler with the sandbox, since the RuntimeClass may be deleted or replaced while the pod runs. */
+const handlerAnnotation = 'nestor.dev/runtime-handler';
+
+/** The handler with which a sandbox was created. */
+export function runtimeHandlerOf({ spec }: PodObject, { annotations }: SandboxStatus): string | undefined {
+  return (spec?.runtimeClassName ?? '') === '' ? undefined : annotations[handlerAnnotation];
 }
 
 export function identityOf({ metadata }: PodObject, attempt: number): PodIdentity {
@@ -28,7 +40,7 @@ export function identityOf({ metadata }: PodObject, attempt: number): PodIdentit
 
 export function sandboxConfigOf(
   pod: PodObject,
-  { attempt, hostname, ip, ipv6, cgroupParent }: SandboxFacts,
+  { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }: SandboxFacts,
 ): SandboxConfig {
   const { spec } = pod;
   const isHostNetwork = spec?.hostNetwork === true;
@@ -36,7 +48,10 @@ export function sandboxConfigOf(
     pod: identityOf(pod, attempt),
     hostname,
     labels: sandboxLabels(pod),
-    annotations: pod.metadata?.annotations ?? {},
+    annotations: {
+      ...pod.metadata?.annotations,
+      ...(runtimeHandler === undefined ? {} : { [handlerAnnotation]: runtimeHandler }),
+    },
     ...(isHostNetwork || ip === undefined ? {} : { ip }),
     ...(isHostNetwork || ipv6 === undefined ? {} : { ipv6 }),
     hostNetwork: isHostNetwork,
@@ -46,11 +61,14 @@ export function sandboxConfigOf(
     portMappings: isHostNetwork ? [] : hostPortsOf(pod).map(portMapping),
     sysctls: Object.fromEntries((spec?.securityContext?.sysctls ?? []).map(({ name, value }) => [name, value])),
     ...(cgroupParent === undefined ? {} : { cgroupParent }),
+    ...(runtimeHandler === undefined ? {} : { runtimeHandler }),
   };
 }
 
 export interface ContainerFacts {
   readonly attempt: number;
+  /** See `PodView`. */
+  readonly round?: number;
   readonly image: ImageStatus;
   readonly env: ContainerConfig['env'];
   readonly mounts: readonly Mount[];
@@ -78,7 +96,10 @@ export function containerConfigOf(pod: PodObject, container: ContainerSpec, fact
     mounts: facts.mounts,
     devices: facts.devices,
     labels: containerLabels(pod, container),
-    annotations: containerAnnotations(pod, container, facts.attempt),
+    annotations: {
+      ...containerAnnotations(pod, container, facts.attempt),
+      ...(facts.round === undefined ? {} : { [roundAnnotation]: String(facts.round) }),
+    },
     resources: containerResources(pod, container, facts.memoryCapacity),
     security: containerSecurity(pod, container, facts.image, facts.seccompRoot),
     stdin: container.stdin === true,

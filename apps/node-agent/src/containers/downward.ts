@@ -1,5 +1,6 @@
 import { goQuote, parseQuantity } from '#machinery';
 import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
+import { withPodLimits } from '../pods/pod-resources';
 import { addressesOf, type NodeFacts } from '../pods/pod-status';
 
 /** Known to the agent before they are in the status of the pod. */
@@ -50,10 +51,11 @@ function formatMap(map: Readonly<Record<string, string>> | undefined): string {
 export type Allocatable = Readonly<Record<string, string>>;
 
 /**
- * The value of a `resourceFieldRef` in units of the divisor, rounded up. A limit that is not set defaults to the node's
- * allocatable.
+ * The value of a `resourceFieldRef` in units of the divisor, rounded up. A limit that is not set defaults to the pod's,
+ * or else to the node's allocatable.
  */
 export function resourceValue(
+  pod: PodObject,
   container: ContainerSpec,
   resource: string,
   divisor: string | undefined,
@@ -64,7 +66,7 @@ export function resourceValue(
   if ((kind !== 'limits' && kind !== 'requests') || name === '') {
     throw new Error(`Unsupported container resource : ${resource}`);
   }
-  const own = container.resources?.[kind]?.[name];
+  const own = withPodLimits(container.resources, pod.spec?.resources)[kind]?.[name];
   const quantity = own ?? (kind === 'limits' ? allocatable[name] : undefined) ?? '0';
   const unit =
     divisor === undefined || parseQuantity(divisor).nanos === 0n ? parseQuantity('1') : parseQuantity(divisor);

@@ -96,7 +96,7 @@ async function fromReference(
     const target =
       containerName === undefined || containerName === '' ? container : findContainer(pod, containerName)?.spec;
     if (target === undefined) throw configError(`container ${containerName} not found`);
-    return tryValue(() => resourceValue(target, resource, divisor, allocatable));
+    return tryValue(() => resourceValue(pod, target, resource, divisor, allocatable));
   }
   if (configMapKeyRef !== undefined) {
     const { name = '', key, optional } = configMapKeyRef;

@@ -37,7 +37,7 @@ describe('downward API', () => {
     ['limits.ephemeral-storage', '1Gi', '10'],
     ['requests.cpu', undefined, '0'],
   ])('%s by %s is %s', (resource, divisor, value) => {
-    expect(resourceValue(container, resource, divisor, { 'ephemeral-storage': '10Gi' })).toBe(value);
+    expect(resourceValue({}, container, resource, divisor, { 'ephemeral-storage': '10Gi' })).toBe(value);
   });
 
   it('gives single labels and all labels', () => {

@@ -1,7 +1,8 @@
-import { milliValue, parseQuantity, wholeValue } from '#machinery';
-import { qosClassOf } from '#pods';
+import { milliValue, parseQuantity, wholeValue, zeroQuantity } from '#machinery';
+import { containerResources as containerTotals, podLimits, podRequests, qosClassOf } from '#pods';
 import { type ContainerResources } from '#runtime';
-import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
+import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
+import { withPodLimits } from '../pods/pod-resources';
 
 const period = 100_000;
 const systemNodeCritical = 2_000_001_000;
@@ -12,15 +13,37 @@ export function containerResources(
   container: ContainerSpec,
   memoryCapacity: number,
 ): ContainerResources {
-  const { limits, requests } = container.resources ?? {};
+  const { limits, requests } = withPodLimits(container.resources, pod.spec?.resources);
   const cpuLimit = milli(limits?.cpu);
-  const cpuRequest = milli(requests?.cpu) || cpuLimit;
-  const memoryLimit = bytes(limits?.memory);
+  return {
+    ...cgroupSettings(milli(requests?.cpu) || cpuLimit, cpuLimit, bytes(limits?.memory)),
+    oomScoreAdj: oomScoreAdjust(pod, container, memoryCapacity),
+  };
+}
+
+/** The settings of a pod's own cgroup. It has a limit if the pod states one, or if each of its containers does. */
+export function podCgroupResources(pod: PodObject): ContainerResources {
+  const { resources, containers = [], initContainers = [] } = pod.spec ?? {};
+  const limits = podLimits(pod);
+  const limitOf = (name: 'cpu' | 'memory') => {
+    const isLimited = [...initContainers, ...containers].every(
+      (container) => milli(withPodLimits(container.resources, resources).limits?.[name]) > 0,
+    );
+    return (isLimited ? limits.get(name) : undefined) ?? zeroQuantity;
+  };
+  return cgroupSettings(
+    Number(milliValue(podRequests(pod).get('cpu') ?? zeroQuantity)),
+    Number(milliValue(limitOf('cpu'))),
+    Number(wholeValue(limitOf('memory'))),
+  );
+}
+
+/** CPU is in millicores. A limit of 0 means none. */
+function cgroupSettings(cpuRequest: number, cpuLimit: number, memoryLimitBytes: number): ContainerResources {
   return {
     cpuShares: Math.min(262_144, Math.max(2, Math.floor((cpuRequest * 1024) / 1000))),
     ...(cpuLimit === 0 ? {} : { cpuPeriod: period, cpuQuota: Math.max(1000, Math.floor((cpuLimit * period) / 1000)) }),
-    ...(memoryLimit === 0 ? {} : { memoryLimitBytes: memoryLimit }),
-    oomScoreAdj: oomScoreAdjust(pod, container, memoryCapacity),
+    ...(memoryLimitBytes === 0 ? {} : { memoryLimitBytes }),
   };
 }
 
@@ -33,9 +56,26 @@ export function oomScoreAdjust(pod: PodObject, container: ContainerSpec, memoryC
   const qos = qosClassOf(pod);
   if (qos === 'Guaranteed') return -997;
   if (qos === 'BestEffort') return 1000;
-  const { limits, requests } = container.resources ?? {};
-  const adjust = 1000 - Math.floor((1000 * bytes(requests?.memory ?? limits?.memory)) / memoryCapacity);
+  let request = memoryRequest(container);
+  // A sidecar is not killed before the main containers that depend on it.
+  if (findContainer(pod, container.name)?.kind === 'sidecar') {
+    request = Math.max(request, Math.min(...(pod.spec?.containers ?? []).map(memoryRequest)));
+  }
+  const adjust = 1000 - Math.floor((1000 * (request + unclaimedMemoryShare(pod))) / memoryCapacity);
   return Math.min(999, Math.max(3, adjust));
+}
+
+function memoryRequest({ resources }: ContainerSpec): number {
+  return bytes(resources?.requests?.memory ?? resources?.limits?.memory);
+}
+
+/** The memory that the pod requests beyond its containers, divided evenly among them. */
+function unclaimedMemoryShare(pod: PodObject): number {
+  const { resources, containers = [], initContainers = [] } = pod.spec ?? {};
+  const requested = bytes(resources?.requests?.memory);
+  if (requested === 0) return 0;
+  const claimed = Number(wholeValue(containerTotals(pod, 'requests').get('memory') ?? zeroQuantity));
+  return Math.floor((requested - claimed) / (containers.length + initContainers.length));
 }
 
 function milli(quantity: string | undefined): number {

@@ -8,6 +8,14 @@ import { goArchitecture, type HostInfo } from './node-info';
 /** The version of the kubelet whose behavior this agent implements. */
 export const kubeletVersion = 'v1.36.2';
 
+/** Features that pods or the control plane may rely on (KEP-5328), in alphabetical order. */
+const declaredFeatures = [
+  'ExtendWebSocketsToKubelet',
+  'InPlacePodLevelResourcesVerticalScaling',
+  'InPlacePodVerticalScalingInitContainers',
+  'RestartAllContainersOnContainerExits',
+];
+
 const evictionReserve = 100 * 2 ** 20;
 const maxImages = 50;
 
@@ -106,6 +114,8 @@ export function computeNodeStatus(facts: Facts): NodeStatus {
       now,
     ),
     daemonEndpoints: { kubeletEndpoint: { Port: port } },
+    declaredFeatures,
+    ...runtimeFeatures(health, previous),
     images: imageList(images),
     nodeInfo: {
       architecture: goArchitecture(),
@@ -120,6 +130,22 @@ export function computeNodeStatus(facts: Facts): NodeStatus {
       systemUUID: host.systemUuid,
     },
   };
+}
+
+/** What the runtime supports. While it is unavailable, what it supported before. */
+function runtimeFeatures(
+  { info }: NodeHealth,
+  previous: DeepReadonly<Node> | undefined,
+): Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
+  if (info === undefined) {
+    const { features, runtimeHandlers } = (previous?.status ?? {}) as NodeStatus;
+    return { ...(features && { features }), ...(runtimeHandlers && { runtimeHandlers }) };
+  }
+  const runtimeHandlers = ['', ...(info.handlers ?? [])].map((name) => ({
+    name,
+    features: { recursiveReadOnlyMounts: false, userNamespaces: false },
+  }));
+  return { features: { supplementalGroupsPolicy: info.hasSupplementalGroupsPolicy === true }, runtimeHandlers };
 }
 
 function runtimeVersion({ info }: NodeHealth, previous: DeepReadonly<Node> | undefined): string {

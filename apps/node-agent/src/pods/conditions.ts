@@ -1,5 +1,6 @@
 import { type ContainerStatus, type PodCondition } from '#api';
 import { type DeepReadonly, formatTime, goQuote } from '#machinery';
+import { podCondition } from '#pods';
 import { containersOf, type PodObject } from './pod-containers';
 
 interface Facts {
@@ -10,6 +11,8 @@ interface Facts {
   readonly hasSandbox: boolean;
   /** Why the node ended the pod. */
   readonly disruption?: string;
+  /** Containers are being killed, so that all of them restart. Absent: the pod has no rule for that. */
+  readonly isRestartingAll?: boolean;
   /** The pod's conditions in the API, with those that other components have set. */
   readonly current: DeepReadonly<PodCondition[]> | undefined;
 }
@@ -26,10 +29,11 @@ export function conditionsOf(facts: Facts, now: number): PodCondition[] {
   const containersReady = containersReadyVerdict(facts);
   const verdicts: Record<string, Verdict> = {
     PodReadyToStartContainers: { status: facts.hasSandbox ? 'True' : 'False' },
-    Initialized: initializedVerdict(facts),
+    Initialized: staysInitialized(facts) ? isTrue : initializedVerdict(facts),
     Ready: readyVerdict(facts, containersReady),
     ContainersReady: containersReady,
     PodScheduled: isTrue,
+    ...(facts.isRestartingAll === undefined ? {} : { AllContainersRestarting: restartingVerdict(facts) }),
     ...(facts.disruption === undefined
       ? {}
       : { DisruptionTarget: { status: 'True', reason: 'TerminationByKubelet', message: facts.disruption } }),
@@ -67,6 +71,22 @@ export function initializedVerdict({ pod, phase, init, main }: Omit<Facts, 'hasS
     ...(incomplete.length === 0 ? [] : [`containers with incomplete status: [${incomplete.join(' ')}]`]),
   ].join(', ');
   return message === '' ? isTrue : { status: 'False', reason: 'ContainersNotInitialized', message };
+}
+
+/** A restart of all containers runs the init containers again, but the pod remains initialized. */
+function staysInitialized({ pod, phase, isRestartingAll }: Facts): boolean {
+  return isRestartingAll !== undefined && phase === 'Running' && podCondition(pod, 'Initialized')?.status === 'True';
+}
+
+function restartingVerdict({ phase, isRestartingAll }: Facts): Verdict {
+  if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
+  if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
+  if (isRestartingAll !== true) return { status: 'False' };
+  return {
+    status: 'True',
+    reason: 'RestartAllContainersStarted',
+    message: 'container exited with restart policy rule',
+  };
 }
 
 function containersReadyVerdict({ pod, phase, init, main }: Facts): Verdict {

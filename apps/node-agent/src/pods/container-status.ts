@@ -2,7 +2,7 @@ import { type ContainerState, type ContainerStatus as ApiContainerStatus } from 
 import { type DeepReadonly, formatTime } from '#machinery';
 import { type ContainerStatus } from '#runtime';
 import { type PodContainer } from './pod-containers';
-import { type PodView } from './pod-view';
+import { isSuperseded, type PodView } from './pod-view';
 import { resourceStatus } from './resources';
 
 /**
@@ -20,7 +20,8 @@ export function containerStatusOf(
   const common = { name: spec.name, image: latest?.image ?? spec.image ?? '', imageID: latest?.imageId ?? '' };
   const isRunning = latest?.state === 'running';
   const health = isRunning ? view.health(latest.id) : { isStarted: false, isReady: false };
-  const state = stateOf(view, kind, latest, runtimeName);
+  const isRestarting = latest?.state === 'exited' && !isTerminal && isSuperseded(view, latest);
+  const state = isRestarting ? restartingState : stateOf(view, kind, latest, runtimeName);
   const startError = isRunning || isTerminal ? undefined : view.startErrors.get(spec.name);
   const ended = (status: ContainerStatus | undefined): ContainerState | undefined =>
     status?.state === 'exited' ? { terminated: terminatedState(status, runtimeName) } : undefined;
@@ -38,9 +39,17 @@ export function containerStatusOf(
     ...(latest === undefined || kind === 'ephemeral'
       ? {}
       : resourceStatus(spec.resources, isRunning ? view.resize.actual.get(latest.id) : undefined)),
+    ...(latest?.user === undefined ? {} : { user: { linux: latest.user } }),
     ...volumeMountStatuses(spec.volumeMounts),
   };
 }
+
+const restartingState: ContainerState = {
+  waiting: {
+    reason: 'RestartingAllContainers',
+    message: 'The container is removed because RestartAllContainers in place',
+  },
+};
 
 function stateOf(
   view: PodView,

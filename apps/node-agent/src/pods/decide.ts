@@ -3,7 +3,7 @@ import { type DeepReadonly } from '#machinery';
 import { type ContainerStatus } from '#runtime';
 import { type Decision, hashAnnotation, type PodAction } from './pod-action';
 import { containersOf, type ContainerKind, type PodContainer } from './pod-containers';
-import { activeSandbox, latestOf, type PodView } from './pod-view';
+import { activeSandbox, isSuperseded, latestOf, type PodView, supersededRunning } from './pod-view';
 import { shouldRestart } from './restart-policy';
 import { decideTermination } from './decide-termination';
 
@@ -19,8 +19,11 @@ export function decide(view: PodView): Decision {
   const stale = view.sandboxes.filter(({ id, state }) => id !== sandbox.id && state === 'ready');
   for (const { id } of stale) plan.actions.push({ type: 'stop-sandbox', id });
 
+  const superseded = supersededRunning(view);
+  if (superseded.length > 0) return plan.kill(superseded);
+
   const containers = containersOf(view.pod);
-  const isHere = ({ sandboxId }: ContainerStatus): boolean => sandboxId === sandbox.id;
+  const isHere = (status: ContainerStatus): boolean => status.sandboxId === sandbox.id && !isSuperseded(view, status);
   const hasMain = containers.some(({ spec, kind }) => {
     const latest = kind === 'main' ? latestOf(view, spec.name) : undefined;
     return latest !== undefined && isHere(latest);
@@ -46,7 +49,9 @@ function decideSandbox(view: PodView): Decision {
   const mains = containersOf(pod).filter(({ kind }) => kind === 'main');
   const wouldRun = mains.some(({ spec, kind }) => {
     const latest = latestOf(view, spec.name);
-    return latest?.state !== 'exited' || shouldRestart(pod, spec, kind, latest.exitCode ?? 0);
+    return (
+      latest?.state !== 'exited' || isSuperseded(view, latest) || shouldRestart(pod, spec, kind, latest.exitCode ?? 0)
+    );
   });
   const [newest] = sandboxes;
   const hasFailedInit = containersOf(pod).some(({ spec, kind }) => {
@@ -78,6 +83,15 @@ class Plan {
 
   running(): Decision {
     return { actions: this.actions, backingOff: this.backingOff, state: 'running' };
+  }
+
+  /** Kills containers without a grace period, before all containers restart. */
+  kill(containers: readonly ContainerStatus[]): Decision {
+    for (const { id, name } of containers) {
+      if (this.view.stopping.has(id)) continue;
+      this.actions.push({ type: 'stop-container', id, name, message: `Stopping container ${name}`, graceSeconds: 0 });
+    }
+    return this.running();
   }
 
   /** Starts init containers and sidecars, one at a time and in order. */
@@ -116,7 +130,8 @@ class Plan {
     const { spec, kind } = container;
     const latest = latestOf(this.view, spec.name);
     if (latest !== undefined && this.checkRunning(container, latest)) return true;
-    const mustRestart = latest !== undefined && this.view.resize.restarts.has(latest.id);
+    const mustRestart =
+      latest !== undefined && (this.view.resize.restarts.has(latest.id) || isSuperseded(this.view, latest));
     const isDone = latest?.state === 'exited' && !shouldRestart(this.view.pod, spec, kind, latest.exitCode ?? 0);
     if (isDone && !mustRestart) return false;
     this.start(container);

@@ -5,7 +5,8 @@ import { conditionsOf, initializedVerdict } from './conditions';
 import { containerStatusOf, endedStatuses } from './container-status';
 import { phaseOf } from './phase';
 import { containersOf } from './pod-containers';
-import { activeSandbox, type PodView } from './pod-view';
+import { podResourceStatus } from './pod-resources';
+import { activeSandbox, type PodView, supersededRunning } from './pod-view';
 
 export interface NodeFacts {
   readonly hostIp: string;
@@ -70,12 +71,13 @@ export function computeStatus(
   const ip = isHostNetwork ? (sandbox === undefined ? previous?.podIP : node.hostIp) : (sandbox?.ip ?? previous?.podIP);
   // The kubelet sets up the volumes first.
   const hasSandbox = !view.isMissingVolumes && sandbox !== undefined && (isHostNetwork || sandbox.ip !== undefined);
+  const isRestartingAll = view.round === undefined ? undefined : supersededRunning(view).length > 0;
 
   return {
     ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
     phase: isEnding ? (previous?.phase ?? 'Pending') : phase,
     conditions: [
-      ...conditionsOf({ pod, phase, init, main, hasSandbox, disruption, current }, view.now),
+      ...conditionsOf({ pod, phase, init, main, hasSandbox, disruption, isRestartingAll, current }, view.now),
       ...(isTerminal ? [] : view.resize.conditions),
     ],
     ...(verdict === undefined || isEnding ? keep(previous) : { reason: verdict.reason, message: verdict.message }),
@@ -87,6 +89,7 @@ export function computeStatus(
     containerStatuses: main,
     ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
     qosClass: qosClassOf(pod),
+    ...podResourceStatus(view.pod, view.resize.applied),
   };
 }
 

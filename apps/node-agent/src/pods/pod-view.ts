@@ -1,6 +1,7 @@
 import { type ContainerStatus, type SandboxStatus } from '#runtime';
-import { type ContainerSpec, type PodObject } from './pod-containers';
+import { type ContainerSpec, findContainer, type PodObject } from './pod-containers';
 import { type ResizeState } from './resources';
+import { roundOf } from './restart-policy';
 
 /** Health of one running container, from its probes and hooks. */
 export interface ContainerHealth {
@@ -29,6 +30,8 @@ export interface PodView {
   readonly sandboxes: readonly SandboxStatus[];
   /** Newest first. */
   readonly containers: readonly ContainerStatus[];
+  /** See `currentRound`. Absent: the pod has no rule that restarts all containers. */
+  readonly round?: number;
   health(containerId: string): ContainerHealth;
   /** When containers that are being stopped will be killed, by container ID. Wall-clock milliseconds. */
   readonly stopping: ReadonlyMap<string, number>;
@@ -52,6 +55,16 @@ export interface PodView {
 /** The newest container with this name. */
 export function latestOf(view: Pick<PodView, 'containers'>, name: string): ContainerStatus | undefined {
   return view.containers.find((container) => container.name === name);
+}
+
+/** Whether a container is from before a restart of all containers. Ephemeral containers are not restarted. */
+export function isSuperseded({ pod, round }: Pick<PodView, 'pod' | 'round'>, container: ContainerStatus): boolean {
+  return round !== undefined && roundOf(container) < round && findContainer(pod, container.name)?.kind !== 'ephemeral';
+}
+
+/** The containers that still run although all containers have to restart. */
+export function supersededRunning(view: Pick<PodView, 'pod' | 'round' | 'containers'>): readonly ContainerStatus[] {
+  return view.containers.filter((container) => container.state === 'running' && isSuperseded(view, container));
 }
 
 /** ID of the running container whose process namespace an ephemeral container joins. */

@@ -4,8 +4,12 @@ import { type ContainerSpec, type PodObject } from './pod-containers';
 
 export type Resources = DeepReadonly<ResourceRequirements>;
 
-/** Resources by container name. */
-export type Allocation = ReadonlyMap<string, Resources>;
+export interface Allocation {
+  /** By name. */
+  readonly containers: ReadonlyMap<string, Resources>;
+  /** Those of the pod as a whole (KEP-2837). */
+  readonly pod: Resources;
+}
 
 const resizable = ['cpu', 'memory'] as const;
 const kinds = ['limits', 'requests'] as const;
@@ -21,6 +25,8 @@ export interface ResizeState {
    * does not matter.
    */
   readonly restarts: ReadonlySet<string>;
+  /** The pod with the resources of the last resize that was completed. Absent: they are the allocated ones. */
+  readonly applied?: PodObject;
   /** `PodResizePending` and `PodResizeInProgress`, if they are true. */
   readonly conditions: readonly PodCondition[];
 }
@@ -37,18 +43,21 @@ export function changedResources(before: Resources, after: Resources): readonly 
 
 /** The resources in the pod's spec. */
 export function desiredResources({ spec }: PodObject): Allocation {
-  return new Map(
-    [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ name, resources = {} }) => [name, resources]),
-  );
+  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+  return {
+    containers: new Map(containers.map(({ name, resources = {} }) => [name, resources])),
+    pod: spec?.resources ?? {},
+  };
 }
 
 /**
  * The resources that an earlier agent allocated to a running pod, as it reported them in the pod's status. Containers
  * without a status have the resources of the spec.
+ * @param ofPod the pod-level resources
  */
-export function reportedAllocation(pod: PodObject): Allocation {
+export function reportedAllocation(pod: PodObject, ofPod: Resources): Allocation {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  const allocation = new Map(desiredResources(pod));
+  const allocation = new Map(desiredResources(pod).containers);
   for (const { name, containerID, allocatedResources, resources } of [...initContainerStatuses, ...containerStatuses]) {
     if (containerID === undefined || !allocation.has(name)) continue;
     const requests = allocatedResources ?? resources?.requests;
@@ -57,16 +66,17 @@ export function reportedAllocation(pod: PodObject): Allocation {
       ...(requests === undefined ? {} : { requests }),
     });
   }
-  return allocation;
+  return { containers: allocation, pod: ofPod };
 }
 
 /** The pod with these resources instead of those of its spec. Returns the same object if nothing differs. */
 export function withAllocation(pod: PodObject, allocation: Allocation): PodObject {
   const { spec } = pod;
   if (spec === undefined) return pod;
-  let isChanged = false;
+  const hasOtherPodResources = changedResources(spec.resources ?? {}, allocation.pod).length > 0;
+  let isChanged = hasOtherPodResources;
   const allocated = <T extends ContainerSpec>(container: T): T => {
-    const resources = allocation.get(container.name);
+    const resources = allocation.containers.get(container.name);
     if (resources === undefined || changedResources(container.resources ?? {}, resources).length === 0) {
       return container;
     }
@@ -76,7 +86,15 @@ export function withAllocation(pod: PodObject, allocation: Allocation): PodObjec
   const containers = spec.containers.map(allocated);
   const initContainers = spec.initContainers?.map(allocated);
   if (!isChanged) return pod;
-  return { ...pod, spec: { ...spec, containers, ...(initContainers === undefined ? {} : { initContainers }) } };
+  return {
+    ...pod,
+    spec: {
+      ...spec,
+      containers,
+      ...(initContainers === undefined ? {} : { initContainers }),
+      ...(hasOtherPodResources ? { resources: allocation.pod } : {}),
+    },
+  };
 }
 
 /**
@@ -97,6 +115,6 @@ export function resourceStatus(allocated: Resources = {}, actual?: Resources): P
   }
   return {
     ...(requests === undefined ? {} : { allocatedResources: { ...requests } }),
-    ...(Object.keys(reported).length === 0 ? {} : { resources: reported }),
+    resources: reported,
   };
 }

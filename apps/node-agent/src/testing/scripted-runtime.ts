@@ -7,6 +7,7 @@ import {
   type ContainerStatus,
   type ImageCollection,
   type ImageStatus,
+  type PodCgroups,
   type RuntimeEvent,
   RuntimeError,
   type SandboxConfig,
@@ -45,9 +46,25 @@ export class ScriptedRuntime implements ContainerRuntime {
   collection: ImageCollection | undefined;
   /** Names of containers that ignore their stop signal. */
   readonly stubborn = new Set<string>();
+  /** Of `info`. */
+  handlers: readonly string[] | undefined;
   isAvailable = true;
   private sequence = 0;
   private readonly listeners = new Set<(event: RuntimeEvent) => void>();
+
+  private readonly limitedPods = new Set<string>();
+  readonly podCgroups: PodCgroups = {
+    create: async (uid, resources) => {
+      this.limitedPods.add(uid);
+      this.call('create-pod-cgroup', `create-pod-cgroup ${limitsText(resources)}`);
+    },
+    update: async (uid, resources) => {
+      if (this.limitedPods.has(uid)) this.call('update-pod-cgroup', `update-pod-cgroup ${limitsText(resources)}`);
+    },
+    remove: async (uid) => {
+      if (this.limitedPods.delete(uid)) this.call('remove-pod-cgroup');
+    },
+  };
 
   constructor(private readonly clock: Clock) {}
 
@@ -78,11 +95,13 @@ export class ScriptedRuntime implements ContainerRuntime {
       operatingSystem: 'Test OS',
       kernelVersion: '6.0',
       architecture: 'amd64',
+      ...(this.handlers === undefined ? {} : { handlers: this.handlers }),
     };
   }
 
   async runSandbox(config: SandboxConfig) {
-    this.call(`sandbox ${config.pod.name}`);
+    const verb = `sandbox ${config.pod.name}`;
+    this.call(verb, `${verb}${handlerText(config)}`);
     const id = `s${++this.sequence}`;
     const { labels, annotations, pod, ip } = config;
     const status = {
@@ -121,7 +140,10 @@ export class ScriptedRuntime implements ContainerRuntime {
   }
 
   async createContainer(sandboxId: string, pod: SandboxConfig, config: ContainerConfig) {
-    this.call(`create ${config.name}`, `create ${config.name}${config.attempt === 0 ? '' : ` #${config.attempt}`}`);
+    this.call(
+      `create ${config.name}`,
+      `create ${config.name}${config.attempt === 0 ? '' : ` #${config.attempt}`}${handlerText(pod)}`,
+    );
     const id = `c${++this.sequence}`;
     const { name, attempt, labels, annotations, image } = config;
     const status: Mutable<ContainerStatus> = {
@@ -180,8 +202,8 @@ export class ScriptedRuntime implements ContainerRuntime {
     return { ...container };
   }
 
-  async updateResources(id: string, { memoryLimitBytes, cpuQuota, cpuShares }: ContainerResources) {
-    const limits = `memory=${memoryLimitBytes} quota=${cpuQuota} shares=${cpuShares}`;
+  async updateResources(id: string, resources: ContainerResources) {
+    const limits = limitsText(resources);
     this.call(`update ${this.containers.get(id)?.name}`, `update ${this.containers.get(id)?.name} ${limits}`);
   }
 
@@ -258,4 +280,12 @@ export class ScriptedRuntime implements ContainerRuntime {
     const failure = this.failures.get(verb);
     if (failure !== undefined) throw failure;
   }
+}
+
+function limitsText({ memoryLimitBytes, cpuQuota, cpuShares }: ContainerResources): string {
+  return `memory=${memoryLimitBytes} quota=${cpuQuota} shares=${cpuShares}`;
+}
+
+function handlerText({ runtimeHandler }: SandboxConfig): string {
+  return runtimeHandler === undefined ? '' : ` with ${runtimeHandler}`;
 }

@@ -94,7 +94,7 @@ export function downwardFiles(
     else if (resourceFieldRef !== undefined) {
       const container = findContainer(pod, resourceFieldRef.containerName ?? '');
       if (container === undefined) throw new Error(`container ${resourceFieldRef.containerName} not found`);
-      text = resourceValue(container.spec, resourceFieldRef.resource, resourceFieldRef.divisor, allocatable());
+      text = resourceValue(pod, container.spec, resourceFieldRef.resource, resourceFieldRef.divisor, allocatable());
     }
     files.set(path, { data: Buffer.from(text), mode: own ?? mode });
   }

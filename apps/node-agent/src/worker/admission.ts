@@ -30,6 +30,8 @@ export interface NodeRoom {
  */
 export function admitPod(pod: PodObject, room: NodeRoom): Verdict | undefined {
   const { pods, maxPods, allocatable, node } = room;
+  const wrongSystem = operatingSystemVerdict(pod);
+  if (wrongSystem !== undefined) return wrongSystem;
   if (pods.length + 1 > maxPods) return outOf('pods', 1n, BigInt(pods.length), BigInt(maxPods));
   const wanted = podRequests(pod);
   const used = pods.map((other) => podRequests(other));
@@ -62,6 +64,17 @@ export function admitPod(pod: PodObject, room: NodeRoom): Verdict | undefined {
     };
   }
   return undefined;
+}
+
+function operatingSystemVerdict({ metadata, spec }: PodObject): Verdict | undefined {
+  if ((metadata?.labels?.['kubernetes.io/os'] ?? 'linux') !== 'linux') {
+    return {
+      reason: 'PodOSSelectorNodeLabelDoesNotMatch',
+      message: "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label",
+    };
+  }
+  if ((spec?.os?.name ?? 'linux') === 'linux') return undefined;
+  return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" };
 }
 
 /** Why a pod does not fit on the node, even if it were the only one. Undefined if it does. */

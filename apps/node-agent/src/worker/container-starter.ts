@@ -16,6 +16,8 @@ export interface StartRequest {
   readonly pod: PodObject;
   readonly container: ContainerSpec;
   readonly attempt: number;
+  /** See `PodView`. */
+  readonly round: number | undefined;
   readonly sandboxId: string;
   readonly sandbox: SandboxConfig;
   readonly ip: string | undefined;
@@ -56,6 +58,7 @@ export async function startContainer(context: WorkerContext, request: StartReque
     const mounts = await mountsOf(context, { ...request, volumes }, env);
     const config = containerConfigOf(pod, container, {
       attempt: request.attempt,
+      round: request.round,
       image,
       env,
       mounts,

@@ -1,4 +1,4 @@
-import { sandboxConfigOf } from '../containers/container-config';
+import { runtimeHandlerOf, sandboxConfigOf } from '../containers/container-config';
 import { ContainerError } from '../containers/errors';
 import { hostnameOf } from '../containers/hostname';
 import { goDuration, retryDelay } from '../pods/back-off';
@@ -64,12 +64,14 @@ export class ContainerStarts {
         pod,
         container,
         attempt,
+        round: view.round,
         sandboxId: sandbox.id,
         sandbox: sandboxConfigOf(this.pod.current, {
           attempt: sandbox.pod.attempt,
           hostname,
           ip: sandbox.ip,
           cgroupParent,
+          runtimeHandler: runtimeHandlerOf(pod, sandbox),
         }),
         ip: this.pod.ip,
         targetContainerId: runningTargetOf(view, container),

@@ -44,11 +44,12 @@ export class ContainerStopper {
     const startedAt = clock.monotonic();
     const spec = findContainer(pod, name)?.spec;
     try {
-      if (isFirst && spec?.lifecycle?.preStop !== undefined) await this.preStop(pod, id, name, ip, graceMs);
+      if (isFirst && graceMs > 0 && spec?.lifecycle?.preStop !== undefined)
+        await this.preStop(pod, id, name, ip, graceMs);
       // Another call has shortened the deadline and stops the container.
       if (this.stopping.get(id) !== deadline) return;
       const spent = clock.monotonic() - startedAt;
-      const left = spent === 0 ? graceMs : Math.max(minimumGraceMs, graceMs - spent);
+      const left = spent === 0 || graceMs === 0 ? graceMs : Math.max(minimumGraceMs, graceMs - spent);
       await runtime.stopContainer(id, Math.ceil(left / 1000), spec?.lifecycle?.stopSignal);
     } catch (error) {
       logger.warn({ err: error, container: name, containerId: id }, 'container not stopped');

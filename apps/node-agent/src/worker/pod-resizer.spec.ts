@@ -140,7 +140,8 @@ describe('resizing a pod in place', () => {
         type: 'PodResizeInProgress',
         reason: 'Error',
         message:
-          'cannot decrease memory limits: attempting to set container "a" memory limit (104857600) below current usage (157286400)',
+          'cannot decrease memory limits: [attempting to set pod memory limit (104857600) below current usage (157286400), ' +
+          'attempting to set container "a" memory limit (104857600) below current usage (157286400)]',
       },
     ]);
     expect(container('web', 'a')?.resources).toEqual({ limits: { memory: '200Mi' } });
@@ -157,5 +158,75 @@ describe('resizing a pod in place', () => {
     await harness.start({ capacity: { cpu: '4', memory: '1Gi' } });
     await harness.run(200);
     expect(container('web', 'a')).toMatchObject({ resources: { requests: { cpu: '2' } }, restartCount: 0 });
+  });
+
+  describe('with pod-level resources', () => {
+    const mi = 2 ** 20;
+    const both = (cpu: string, memory: string) => ({ requests: { cpu, memory }, limits: { cpu, memory } });
+    const addLimited = (change?: (pod: Pod) => void) =>
+      add('web', { a: {} }, (pod) => {
+        pod.spec!.resources = both('1', '200Mi');
+        change?.(pod);
+      });
+    const resizePod = async (wanted: ResourceRequirements): Promise<void> => {
+      harness.cluster.edit(resources.pods, 'default/web', (pod) => (pod.spec!.resources = wanted));
+      await resize('web', {});
+    };
+
+    it('limits the pod, and each container without a limit of its own', async () => {
+      harness.cluster.add(harness.pod('web', (pod) => (pod.spec!.resources = both('1', '200Mi'))));
+      await harness.run(200);
+      expect(harness.runtime.takeCalls().slice(0, 2)).toEqual([
+        `create-pod-cgroup memory=${200 * mi} quota=100000 shares=1024`,
+        'sandbox web',
+      ]);
+      expect([...harness.runtime.configs.values()]).toMatchObject([
+        { resources: { memoryLimitBytes: 200 * mi, cpuQuota: 100_000 } },
+      ]);
+      expect(harness.cluster.events.join()).not.toContain('Resize');
+    });
+
+    it('raises limits of the pod before those of its containers, and lowers them afterwards', async () => {
+      await addLimited();
+      await resizePod(both('2', '100Mi'));
+      expect(harness.runtime.takeCalls()).toEqual([
+        'update-pod-cgroup memory=undefined quota=200000 shares=undefined',
+        `update a memory=${100 * mi} quota=200000 shares=2048`,
+        `update-pod-cgroup memory=${100 * mi} quota=200000 shares=2048`,
+      ]);
+      expect(harness.status('web')).toMatchObject({
+        allocatedResources: { cpu: '2', memory: '100Mi' },
+        resources: both('2', '100Mi'),
+      });
+      expect(container('web', 'a')?.resources).toEqual({});
+    });
+
+    it('restarts a container whose inherited limit changes, if its resize policy says so', async () => {
+      await addLimited(({ spec }) => {
+        spec!.containers[0]!.resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
+      });
+      await resizePod(both('1', '300Mi'));
+      expect(container('web', 'a')).toMatchObject({ restartCount: 1, ready: true });
+      expect(conditions('web')).toEqual([]);
+    });
+
+    it('does not set a limit below the usage of the pod, also after a restart of the agent', async () => {
+      await addLimited();
+      const { id, pod, name } = harness.runtime.running('a')!;
+      const usage = { cpuNanoseconds: 0, memoryWorkingSetBytes: 0, memoryRssBytes: 0, timestamp: 0, startedAt: 0 };
+      harness.runtime.usage = [{ containerId: id, pod, name, ...usage, memoryUsageBytes: 150 * mi }];
+      await resizePod(both('1', '100Mi'));
+      await harness.stop();
+      await harness.start({ capacity: { cpu: '4', memory: '1Gi' } });
+      await harness.run(200);
+      expect(conditions('web')[0]?.message).toContain(
+        'attempting to set pod memory limit (104857600) below current usage',
+      );
+      expect(harness.status('web').resources).toEqual(both('1', '200Mi'));
+      harness.runtime.usage = [];
+      await harness.run(11_000);
+      expect(harness.runtime.takeCalls()).toContain(`update a memory=${100 * mi} quota=100000 shares=1024`);
+      expect(harness.status('web').resources).toEqual(both('1', '100Mi'));
+    });
   });
 });

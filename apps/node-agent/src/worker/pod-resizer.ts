@@ -1,8 +1,9 @@
 import { type PodCondition } from '#api';
-import { formatTime, goQuote, wholeValue } from '#machinery';
-import { type ContainerStatus } from '#runtime';
-import { containerResources } from '../containers/resources';
-import { type ContainerSpec, containersOf, type PodObject } from '../pods/pod-containers';
+import { formatTime, goQuote } from '#machinery';
+import { type ContainerResources, type ContainerStatus } from '#runtime';
+import { containerResources, podCgroupResources } from '../containers/resources';
+import { type ContainerSpec, containersOf, type PodObject, uidOf } from '../pods/pod-containers';
+import { reportedPodResources, withPodLimits } from '../pods/pod-resources';
 import {
   type Allocation,
   amountOf,
@@ -14,14 +15,17 @@ import {
   withAllocation,
 } from '../pods/resources';
 import { exceededCapacity } from './admission';
+import { resizeMessage } from './resize-message';
 import { type WorkerContext } from './worker-context';
 
 const retryMs = 10_000;
 
+/** The resources include the limits that the container inherits from its pod. */
 interface Change {
   readonly id: string;
   readonly container: ContainerSpec;
   readonly actual: Resources;
+  readonly wanted: Resources;
 }
 
 /**
@@ -34,7 +38,13 @@ export class PodResizer implements ResizeState {
   readonly restarts = new Set<string>();
   /** When to retry a failed resize, wall-clock milliseconds. */
   retryAt: number | undefined;
+  /** The pod-level resources whose limits running containers have inherited, by container ID. */
+  private readonly inherited = new Map<string, Resources>();
   private allocation: Allocation | undefined;
+  /** While a resize is in progress: the pod with the resources that it had before. */
+  applied: PodObject | undefined;
+  /** The limits of the pod's cgroup that the resize in progress has raised. */
+  private raised: ContainerResources = {};
   private pending: PodCondition | undefined;
   private inProgress: PodCondition | undefined;
   private last: { readonly pod: PodObject; readonly allocation: Allocation; readonly allocated: PodObject } | undefined;
@@ -55,10 +65,13 @@ export class PodResizer implements ResizeState {
    * @param isRunning an earlier agent has already started the pod
    */
   begin(pod: PodObject, isRunning: boolean): void {
-    this.allocation = isRunning ? reportedAllocation(pod) : desiredResources(pod);
+    const reported = (of: 'allocated' | 'applied'): Allocation =>
+      reportedAllocation(pod, reportedPodResources(pod, of));
+    this.allocation = isRunning ? reported('allocated') : desiredResources(pod);
     const { conditions = [] } = pod.status ?? {};
     this.pending = conditions.find(({ type }) => type === 'PodResizePending');
     this.inProgress = conditions.find(({ type }) => type === 'PodResizeInProgress');
+    if (this.inProgress !== undefined) this.applied = withAllocation(pod, reported('applied'));
   }
 
   /** The pod with its allocated resources. */
@@ -81,14 +94,23 @@ export class PodResizer implements ResizeState {
     this.allocate(pod);
     const allocated = this.allocatedPod(pod);
     const changes = this.changesOf(allocated, containers);
-    if (changes.length === 0) return this.complete(allocated);
+    if (changes.length === 0 && this.inProgress === undefined) return;
     this.inProgress ??= this.condition('PodResizeInProgress', pod);
+    const { podCgroups } = this.context.runtime;
+    const before = { ...podCgroupResources(this.applied ?? allocated), ...this.raised };
+    const after = podCgroupResources(allocated);
     try {
+      await this.checkMemoryUsage(allocated, changes, before, after);
+      // The pod's limits may never be below those of its containers: they grow first and shrink last.
+      this.raised = { ...this.raised, ...increases(before, after) };
+      await podCgroups?.update(uidOf(pod), this.raised);
       await this.apply(allocated, changes);
+      if (this.changesOf(allocated, containers).length > 0) return;
+      await podCgroups?.update(uidOf(pod), after);
     } catch (error) {
       return this.fail(allocated, error instanceof Error ? error.message : String(error));
     }
-    if (this.changesOf(allocated, containers).length === 0) this.complete(allocated);
+    this.complete(allocated);
   }
 
   /**
@@ -98,6 +120,7 @@ export class PodResizer implements ResizeState {
   private observe(pod: PodObject, containers: readonly ContainerStatus[]): void {
     const ids = new Set(containers.map(({ id }) => id));
     for (const id of this.actual.keys()) if (!ids.has(id)) this.actual.delete(id);
+    for (const id of this.inherited.keys()) if (!ids.has(id)) this.inherited.delete(id);
     for (const id of this.restarts) if (!ids.has(id)) this.restarts.delete(id);
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     for (const { id, name, state } of containers) {
@@ -105,7 +128,9 @@ export class PodResizer implements ResizeState {
       const status = [...initContainerStatuses, ...containerStatuses].find(({ containerID }) =>
         containerID?.endsWith(`//${id}`),
       );
-      this.actual.set(id, (status === undefined ? this.allocation?.get(name) : status.resources) ?? {});
+      this.actual.set(id, (status === undefined ? this.allocation?.containers.get(name) : status.resources) ?? {});
+      const before = status === undefined ? undefined : this.applied?.spec?.resources;
+      this.inherited.set(id, before ?? this.allocation?.pod ?? {});
     }
   }
 
@@ -118,6 +143,7 @@ export class PodResizer implements ResizeState {
     const message = infeasible ?? this.context.admit(pod)?.message;
     if (message !== undefined) return this.postpone(pod, infeasible === undefined ? 'Deferred' : 'Infeasible', message);
     this.pending = undefined;
+    this.applied ??= this.allocatedPod(pod);
     this.allocation = desiredResources(pod);
     this.inProgress = this.condition('PodResizeInProgress', pod);
     this.context.recorder.event(pod, 'Normal', 'ResizeStarted', resizeMessage('Pod resize started', pod));
@@ -139,9 +165,12 @@ export class PodResizer implements ResizeState {
     return containersOf(pod).flatMap(({ spec, kind }) => {
       const latest = containers.find(({ name }) => name === spec.name);
       if (kind === 'ephemeral' || latest?.state !== 'running') return [];
-      const actual = this.actual.get(latest.id) ?? {};
-      const isChanged = changedResources(actual, spec.resources ?? {}).length > 0;
-      return isChanged ? [{ id: latest.id, container: spec, actual }] : [];
+      const actual = withPodLimits(this.actual.get(latest.id), this.inherited.get(latest.id));
+      const wanted = withPodLimits(spec.resources, pod.spec?.resources);
+      const isChanged =
+        changedResources(actual, wanted).length > 0 ||
+        changedResources(this.actual.get(latest.id) ?? {}, spec.resources ?? {}).length > 0;
+      return isChanged ? [{ id: latest.id, container: spec, actual, wanted }] : [];
     });
   }
 
@@ -152,29 +181,44 @@ export class PodResizer implements ResizeState {
       else inPlace.push(change);
     }
     // Decreases first, so that the increases find the memory free.
-    inPlace.sort((a, b) => (memoryGrowth(a) < memoryGrowth(b) ? -1 : 1));
-    await this.checkMemoryUsage(inPlace);
+    inPlace.sort((a, b) => Number(lowersMemoryLimit(b)) - Number(lowersMemoryLimit(a)));
     const { runtime } = this.context;
     for (const { id, container } of inPlace) {
       await runtime.updateResources(id, containerResources(pod, container, this.context.memoryCapacity()));
       this.actual.set(id, container.resources ?? {});
+      this.inherited.set(id, pod.spec?.resources ?? {});
     }
   }
 
-  /** Rejects if a new memory limit is below the current usage: the kernel would kill the container. */
-  private async checkMemoryUsage(changes: readonly Change[]): Promise<void> {
-    const decreasing = changes.filter(({ container, actual }) => {
-      const [before, after] = [amountOf(actual, 'limits', 'memory'), memoryLimit(container)];
-      return after > 0n && (before === 0n || after < before);
-    });
-    if (decreasing.length === 0) return;
-    const stats = await this.context.runtime.stats();
-    const problems = decreasing.flatMap(({ id, container }) => {
-      const usage = stats.find(({ containerId }) => containerId === id)?.memoryUsageBytes ?? 0;
-      const limit = wholeValue({ nanos: memoryLimit(container), format: 'BinarySI' });
-      if (BigInt(Math.floor(usage)) < limit) return [];
-      return `attempting to set container ${goQuote(container.name)} memory limit (${limit}) below current usage (${usage})`;
-    });
+  /**
+   * Rejects if a new memory limit is below the current usage: the kernel would kill a container.
+   * @param before the settings of the pod's cgroup, like `after`
+   */
+  private async checkMemoryUsage(
+    pod: PodObject,
+    changes: readonly Change[],
+    before: ContainerResources,
+    after: ContainerResources,
+  ): Promise<void> {
+    const decreasing = changes.filter((change) => !needsRestart(change) && lowersMemoryLimit(change));
+    const podLimit = after.memoryLimitBytes ?? Infinity;
+    // Containers that restart release their memory before the pod's limit is lowered.
+    const isPodDecreasing = podLimit < (before.memoryLimitBytes ?? Infinity) && !changes.some(needsRestart);
+    if (decreasing.length === 0 && !isPodDecreasing) return;
+    const stats = (await this.context.runtime.stats()).filter((own) => own.pod.uid === uidOf(pod));
+    const exceeded = (subject: string, limit: number, id?: string): string[] => {
+      const counted = stats.filter(({ containerId }) => id === undefined || containerId === id);
+      const usage = counted.reduce((sum, { memoryUsageBytes }) => sum + memoryUsageBytes, 0);
+      return usage < limit
+        ? []
+        : [`attempting to set ${subject} memory limit (${limit}) below current usage (${usage})`];
+    };
+    const problems = [
+      ...(isPodDecreasing ? exceeded('pod', podLimit) : []),
+      ...decreasing.flatMap(({ id, container, wanted }) =>
+        exceeded(`container ${goQuote(container.name)}`, memoryLimit(wanted), id),
+      ),
+    ];
     if (problems.length === 0) return;
     const text = problems.length === 1 ? problems[0] : `[${problems.join(', ')}]`;
     throw new Error(`cannot decrease memory limits: ${text}`);
@@ -194,9 +238,10 @@ export class PodResizer implements ResizeState {
   }
 
   private complete(pod: PodObject): void {
-    if (this.inProgress === undefined) return;
-    const text = resizeMessage('Pod resize completed', pod, this.inProgress.observedGeneration);
+    const text = resizeMessage('Pod resize completed', pod, this.inProgress?.observedGeneration);
     this.inProgress = undefined;
+    this.applied = undefined;
+    this.raised = {};
     this.context.recorder.event(pod, 'Normal', 'ResizeCompleted', text);
   }
 
@@ -218,36 +263,27 @@ export class PodResizer implements ResizeState {
   }
 }
 
-function needsRestart({ container, actual }: Change): boolean {
+function needsRestart({ container, actual, wanted }: Change): boolean {
   const policies = ('resizePolicy' in container ? container.resizePolicy : undefined) ?? [];
-  return changedResources(actual, container.resources ?? {}).some((name) =>
+  return changedResources(actual, wanted).some((name) =>
     policies.some(({ resourceName, restartPolicy }) => resourceName === name && restartPolicy === 'RestartContainer'),
   );
 }
 
-function memoryLimit({ resources = {} }: ContainerSpec): bigint {
-  return amountOf(resources, 'limits', 'memory');
+/** In bytes. Infinity if there is none. */
+function memoryLimit(resources: Resources): number {
+  return Math.ceil(Number(amountOf(resources, 'limits', 'memory') / 1_000_000n) / 1000) || Infinity;
 }
 
-function memoryGrowth({ container, actual }: Change): bigint {
-  return memoryLimit(container) - amountOf(actual, 'limits', 'memory');
+function lowersMemoryLimit({ actual, wanted }: Change): boolean {
+  return memoryLimit(wanted) < memoryLimit(actual);
 }
 
-/** The kubelet's event message: JSON with fields in the order of its Go structs. */
-function resizeMessage(
-  prefix: string,
-  { spec, metadata }: PodObject,
-  generation = metadata?.generation,
-  error?: string,
-): string {
-  const sorted = (list: Readonly<Record<string, string>> | undefined): object | undefined =>
-    list && Object.fromEntries(Object.entries(list).sort(([a], [b]) => (a < b ? -1 : 1)));
-  const summaries = (containers: readonly ContainerSpec[] | undefined): object[] | undefined =>
-    containers?.map(({ name, resources }) => ({
-      name,
-      resources: { limits: sorted(resources?.limits), requests: sorted(resources?.requests) },
-    }));
-  const initContainers = spec?.initContainers?.length === 0 ? undefined : spec?.initContainers;
-  const summary = { initContainers: summaries(initContainers), containers: summaries(spec?.containers) };
-  return `${prefix}: ${JSON.stringify({ ...summary, generation: generation ?? 0, error })}`;
+/** The limits of `after` that are higher than those of `before`. */
+function increases(before: ContainerResources, after: ContainerResources): ContainerResources {
+  const { cpuPeriod, cpuQuota = 0, memoryLimitBytes = 0 } = after;
+  return {
+    ...(cpuQuota > (before.cpuQuota ?? Infinity) ? { cpuPeriod, cpuQuota } : {}),
+    ...(memoryLimitBytes > (before.memoryLimitBytes ?? Infinity) ? { memoryLimitBytes } : {}),
+  };
 }

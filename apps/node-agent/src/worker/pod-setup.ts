@@ -1,10 +1,13 @@
+import { hasPodLevelResources } from '#pods';
 import { sandboxConfigOf } from '../containers/container-config';
 import { hostnameOf } from '../containers/hostname';
+import { podCgroupResources } from '../containers/resources';
 import { networkNotReady } from '../node/node-status';
 import { type PodObject, uidOf } from '../pods/pod-containers';
 import { addressesOf } from '../pods/pod-status';
 import { activeSandbox, type PodView } from '../pods/pod-view';
 import { type MountedVolume, VolumeError, VolumePending } from '../volumes/volume';
+import { resolveRuntimeHandler } from './runtime-handler';
 import { type WorkerContext } from './worker-context';
 
 /** The pod of a worker. Updates may arrive at any time. */
@@ -50,6 +53,7 @@ export class PodSetup {
     }
     const { hostname } = hostnameOf(this.pod.current, clusterDomain);
     try {
+      const runtimeHandler = await resolveRuntimeHandler(this.context, this.pod.current);
       const ip = isHostNetwork ? undefined : addresses.allocate(uidOf(this.pod.current));
       if (!isHostNetwork && ip === undefined) throw new Error('no addresses left in the podCIDR of the node');
       const warnings =
@@ -57,7 +61,13 @@ export class PodSetup {
       for (const warning of warnings) recorder.event(this.pod.current, 'Warning', 'DNSConfigForming', warning);
       if (ip !== undefined) await this.context.isolate(this.pod.current, ip);
       const ipv6 = ip === undefined ? undefined : addresses.ipv6Of(ip);
-      await runtime.runSandbox(sandboxConfigOf(this.pod.current, { attempt, hostname, ip, ipv6, cgroupParent }));
+      const { allocated } = this.pod;
+      if (hasPodLevelResources(allocated.spec?.resources)) {
+        await runtime.podCgroups?.create(uidOf(allocated), podCgroupResources(allocated));
+      }
+      await runtime.runSandbox(
+        sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }),
+      );
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
       recorder.event(this.pod.current, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${message}`);

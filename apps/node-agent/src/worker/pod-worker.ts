@@ -1,6 +1,6 @@
 import { type DeepReadonly, type Timer, hasReason } from '#machinery';
 import { type PodStatus, resources } from '#api';
-import { isPodTerminal } from '#pods';
+import { isPodTerminal, mayRestartAllContainers } from '#pods';
 import { type ContainerStatus } from '#runtime';
 import { maxRetryMs, retryDelay } from '../pods/back-off';
 import { containerHash } from '../pods/container-hash';
@@ -9,6 +9,7 @@ import { type Decision, type PodAction } from '../pods/pod-action';
 import { findContainer, type PodObject, podText, uidOf } from '../pods/pod-containers';
 import { computeStatus, rejectedStatus, type Verdict } from '../pods/pod-status';
 import { activeSandbox, type PodView } from '../pods/pod-view';
+import { currentRound } from '../pods/restart-policy';
 import { type MountedVolume, VolumePending } from '../volumes/volume';
 import { eventsOf } from './container-starter';
 import { ContainerStarts } from './container-starts';
@@ -322,6 +323,9 @@ export class PodWorker implements LivePod {
       now,
       sandboxes,
       containers,
+      ...(mayRestartAllContainers(this.pod)
+        ? { round: currentRound(this.pod, containers, this.termination !== undefined) }
+        : {}),
       health: (id) => (this.starts.hasPendingHook(id) ? { isStarted: false, isReady: false } : probes.health(id)),
       stopping: this.stopper.stopping,
       blockedUntil: (name, finishedAt) => restarts.blockedUntil(this.starts.restartKey(name), finishedAt, now),
@@ -429,6 +433,7 @@ export class PodWorker implements LivePod {
       await runtime.removeContainer(id);
     }
     for (const { id } of sandboxes) await runtime.removeSandbox(id);
+    await runtime.podCgroups?.remove(uid);
     await filesystem?.volumes.tearDown(uid);
     addresses.release(uid);
     images.forget(uid);

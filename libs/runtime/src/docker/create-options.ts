@@ -59,6 +59,7 @@ export function sandboxOptions(
       PortBindings: bindings,
       Sysctls: { ...(config.ipv6 === undefined ? {} : ipv6Sysctls), ...sysctls },
       ...(cgroupParent === undefined ? {} : { CgroupParent: cgroupParent }),
+      ...handlerOptions(config),
       CpuShares: sandboxShares,
       OomScoreAdj: sandboxOomScoreAdj,
       LogConfig: { Type: 'none', Config: {} },
@@ -114,11 +115,16 @@ export async function containerOptions(
         CgroupPermissions: permissions,
       })),
       ...(sandbox.cgroupParent === undefined ? {} : { CgroupParent: sandbox.cgroupParent }),
+      ...handlerOptions(sandbox),
       ...resourceOptions(config.resources),
       LogConfig: logConfig,
       ...(await securityOptions(security)),
     },
   };
+}
+
+function handlerOptions({ runtimeHandler }: SandboxConfig): HostConfig {
+  return runtimeHandler === undefined ? {} : { Runtime: runtimeHandler };
 }
 
 function bindOptions(propagation: 'rslave' | 'rshared' | undefined): Pick<MountSettings, 'BindOptions'> {

@@ -22,6 +22,7 @@ import {
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroup-parent';
 import { isLocalImage, LocalImages } from '../local-image';
+import { HostPodCgroups } from '../pod-cgroups';
 import { machineStats } from '../stats/machine-stats';
 import { usageOf } from '../stats/cgroup-usage';
 import { copyLog } from './container-log';
@@ -53,10 +54,13 @@ export interface DockerRuntimeOptions extends PodNetworkConfig, DockerImageVolum
 
 type CreateOptions = ContainerCreateOptions & { readonly name: string };
 
+type EngineInfo = Readonly<Record<string, string>> & { readonly Runtimes?: object };
+
 const pollMs = 50;
 
 /** Runs pods on a Docker engine. Containers have the dockershim's names and labels. */
 export class DockerRuntime implements ContainerRuntime {
+  readonly podCgroups: HostPodCgroups;
   private readonly engine: Engine;
   private readonly owner: Owner;
   private readonly network: PodNetwork;
@@ -72,6 +76,8 @@ export class DockerRuntime implements ContainerRuntime {
     const { socketPath, cluster, node, clock } = options;
     this.engine = new Engine(socketPath);
     this.owner = { cluster, node };
+    // systemd would overwrite limits that it has not set itself.
+    this.podCgroups = new HostPodCgroups(cluster, async () => (await this.cgroupDriver()) === 'cgroupfs');
     this.network = new PodNetwork(this.engine, options, options.logger);
     this.images = new ImageStore(this.engine, clock);
     this.local = new LocalImages(this.engine);
@@ -92,7 +98,7 @@ export class DockerRuntime implements ContainerRuntime {
   async info(): Promise<RuntimeInfo> {
     const { Version, ApiVersion } = await this.engine.call((docker) => docker.version());
     if (this.known?.version === Version) return this.known;
-    const info = (await this.engine.call((docker) => docker.info())) as Readonly<Record<string, string>>;
+    const info = (await this.engine.call((docker) => docker.info())) as EngineInfo;
     const driver = info['CgroupDriver'];
     this.known = {
       name: 'docker',
@@ -103,6 +109,8 @@ export class DockerRuntime implements ContainerRuntime {
       operatingSystem: info['OperatingSystem'] ?? '',
       kernelVersion: info['KernelVersion'] ?? '',
       architecture: info['Architecture'] ?? '',
+      // Names with dots are those of containerd's shims, and not valid in a RuntimeClass.
+      handlers: Object.keys(info.Runtimes ?? {}).filter((name) => !name.includes('.')),
     };
     return this.known;
   }
@@ -292,12 +300,16 @@ export class DockerRuntime implements ContainerRuntime {
     }
   }
 
-  /** Puts the pod into the cluster's control group, unless it has another. */
+  /** Puts the pod into its own control group or the cluster's, unless the caller has chosen one. */
   private async withCgroupParent(config: SandboxConfig): Promise<SandboxConfig> {
     if (config.cgroupParent !== undefined) return config;
-    const { cgroupDriver } = this.known ?? (await this.info());
-    const cgroupParent = cgroupParentOf(this.options.cluster, cgroupDriver);
+    const cgroupParent =
+      (await this.podCgroups.find(config.pod.uid)) ?? cgroupParentOf(this.options.cluster, await this.cgroupDriver());
     return cgroupParent === undefined ? config : { ...config, cgroupParent };
+  }
+
+  private async cgroupDriver(): Promise<RuntimeInfo['cgroupDriver']> {
+    return (this.known ?? (await this.info())).cgroupDriver;
   }
 
   private async inspected(podUid?: string) {

@@ -1,7 +1,7 @@
 import { rmdir } from 'node:fs/promises';
 import { cgroupOf } from '../cgroup-parent';
 import { isLocalImage } from '../local-image';
-import { cgroupPlaces } from '../native/cgroups';
+import { cgroupTree } from '../native/cgroups';
 import { type DockerApi } from './docker-api';
 import { messageOf, statusOf } from './errors';
 import { keys } from './labels';
@@ -35,7 +35,7 @@ export async function purgeCluster(docker: DockerApi, cluster: string): Promise<
     const removal = removeNetwork(docker, Id, removed);
     leftovers.push(await attempt(removal, `network ${Name}`, () => networkCommand(docker, Id, Name)));
   }
-  for (const place of await cgroupPlaces(cgroupOf(cluster))) await removeIfEmpty(place);
+  for (const place of await cgroupTree(cgroupOf(cluster))) await removeIfEmpty(place);
   return leftovers.flat();
 }
 

@@ -7,7 +7,7 @@ const root = '/sys/fs/cgroup';
  * The directories that a cgroup may have: with cgroup v1 one for each mounted hierarchy, and maybe one in a v2 hierarchy beside
  * them.
  */
-export async function cgroupPlaces(cgroup: string): Promise<string[]> {
+async function cgroupPlaces(cgroup: string): Promise<string[]> {
   return [root, ...(await readdir(root)).map((name) => path.join(root, name))].map((place) => path.join(place, cgroup));
 }
 
@@ -21,4 +21,20 @@ export async function removeCgroup(cgroup: string): Promise<void> {
       if (error.code !== 'ENOENT' && error.code !== 'ENOTDIR') throw error;
     });
   }
+}
+
+/** The directories of a cgroup and of all groups below it, each after its children. */
+export async function cgroupTree(cgroup: string): Promise<string[]> {
+  const below = async (directory: string): Promise<string[]> => {
+    const entries = await readdir(directory, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined;
+      throw error;
+    });
+    if (entries === undefined) return [];
+    const children = entries
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => below(path.join(directory, name)));
+    return [...(await Promise.all(children)).flat(), directory];
+  };
+  return (await Promise.all((await cgroupPlaces(cgroup)).map(below))).flat();
 }

@@ -9,7 +9,7 @@ import { type ContainerRecord, type SandboxRecord } from './records';
 const unknownExitCode = 255;
 
 export async function containerStatusOf(layout: Layout, record: ContainerRecord): Promise<ContainerStatus> {
-  const { id, sandboxId, sandbox, config, imageId, createdAt } = record;
+  const { id, sandboxId, sandbox, config, imageId, createdAt, user } = record;
   return {
     id,
     sandboxId,
@@ -20,6 +20,7 @@ export async function containerStatusOf(layout: Layout, record: ContainerRecord)
     ...(await stateOf(layout, record)),
     image: config.image,
     imageId,
+    ...(user === undefined ? {} : { user }),
     labels: config.labels,
     annotations: config.annotations,
   };

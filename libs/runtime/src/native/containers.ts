@@ -11,6 +11,7 @@ import { type ImageStore } from './images/image-store';
 import { lowerFile } from './images/layers/lower-layers';
 import { mountRoot, unmount } from './mounts';
 import { containerSpec } from './oci/oci-spec';
+import { type OciSpec } from './oci/spec-types';
 import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
 import { type ContainerRecord, newId } from './records';
 import { type Supervisor } from './oci-runtime/supervisor';
@@ -62,14 +63,16 @@ export class Containers {
       createdAt: Math.floor(clock.now()),
     };
     try {
-      await this.writeBundle(record);
-      await records.putContainer(record);
+      const { uid, gid, additionalGids = [] } = (await this.writeBundle(record)).process.user;
+      const supplementalGroups = [...additionalGids].sort((a, b) => a - b);
+      const created = { ...record, user: { uid, gid, supplementalGroups } };
+      await records.putContainer(created);
+      return created;
     } catch (error) {
       await rm(this.parts.layout.container(id), { recursive: true, force: true });
       await images.release(user(id));
       throw error;
     }
-    return record;
   }
 
   /**
@@ -149,12 +152,13 @@ export class Containers {
    * Creates the OCI bundle. Rejects if the image or this machine cannot run the container, so that `CreateContainer` fails, as in
    * CRI.
    */
-  private async writeBundle(record: ContainerRecord): Promise<void> {
+  private async writeBundle(record: ContainerRecord): Promise<OciSpec> {
     const { layout, runtime } = this.parts;
     const bundle = layout.container(record.id);
     const spec = await this.specOf(record);
     await mkdir(bundle, { recursive: true, mode: 0o700 });
     await runtime.writeBundle(bundle, spec);
+    return spec;
   }
 
   private async specOf(record: ContainerRecord) {

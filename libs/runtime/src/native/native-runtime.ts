@@ -26,6 +26,7 @@ import { usageOf } from '../stats/cgroup-usage';
 import { type PodNetworkConfig } from '../docker/network';
 import { forwardPort } from '../docker/port-forward';
 import { isLocalImage } from '../local-image';
+import { HostPodCgroups } from '../pod-cgroups';
 import { machineStats } from '../stats/machine-stats';
 import { attachToContainer } from './attach';
 import { copyLog } from './container-log';
@@ -77,6 +78,7 @@ const rotationMs = 10_000;
  * root.
  */
 export class NativeRuntime implements ContainerRuntime {
+  readonly podCgroups: HostPodCgroups;
   private readonly layout: Layout;
   private readonly hub: EventHub;
   private opening: Promise<NativeParts> | undefined;
@@ -94,6 +96,7 @@ export class NativeRuntime implements ContainerRuntime {
   constructor(private readonly options: NativeRuntimeOptions) {
     this.layout = new Layout(options.directory);
     this.hub = new EventHub(options.logger);
+    this.podCgroups = new HostPodCgroups(options.cluster, () => Promise.resolve(options.rootless === undefined));
   }
 
   async info(): Promise<RuntimeInfo> {
@@ -119,7 +122,8 @@ export class NativeRuntime implements ContainerRuntime {
 
   async runSandbox(config: SandboxConfig): Promise<SandboxStatus> {
     const { sandboxes } = await this.parts();
-    const record = await this.sandboxTurns.run(() => sandboxes.run(config));
+    const sandbox = await this.withCgroupParent(config);
+    const record = await this.sandboxTurns.run(() => sandboxes.run(sandbox));
     this.hub.emit('created', record.id, config.pod.uid);
     this.hub.emit('started', record.id, config.pod.uid);
     return sandboxStatusOf(record);
@@ -153,7 +157,7 @@ export class NativeRuntime implements ContainerRuntime {
   async createContainer(sandboxId: string, pod: SandboxConfig, config: ContainerConfig): Promise<string> {
     const { containers } = await this.parts();
     await this.sandbox(sandboxId);
-    const { id } = await containers.create(sandboxId, pod, config);
+    const { id } = await containers.create(sandboxId, await this.withCgroupParent(pod), config);
     this.hub.emit('created', id, pod.pod.uid);
     return id;
   }
@@ -359,6 +363,12 @@ export class NativeRuntime implements ContainerRuntime {
   private async runningContainer(id: string): Promise<void> {
     const { state } = await this.containerStatus(id);
     if (state !== 'running') throw new RuntimeError('invalid-argument', `container ${id} is not running`);
+  }
+
+  /** Puts the pod into its own control group if it has one, unless the caller has chosen another. */
+  private async withCgroupParent(config: SandboxConfig): Promise<SandboxConfig> {
+    const cgroupParent = config.cgroupParent ?? (await this.podCgroups.find(config.pod.uid));
+    return cgroupParent === undefined ? config : { ...config, cgroupParent };
   }
 
   private async sandbox(id: string): Promise<SandboxRecord> {

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type Clock, delay } from '#machinery';
 import { cgroupOf } from '../cgroup-parent';
 import { type PodNetworkConfig } from '../docker/network';
-import { cgroupPlaces } from './cgroups';
+import { cgroupTree } from './cgroups';
 import { exists } from './host-facts';
 import { Layout } from './layout';
 import { unmount } from './mounts';
@@ -47,7 +47,7 @@ export async function purgeNative({ directory, clock, cniPlugins, ...network }: 
   } finally {
     await steward.close();
   }
-  await removeCgroups(cgroupOf(network.cluster));
+  for (const group of await cgroupTree(cgroupOf(network.cluster))) await rmdir(group);
   await rm(directory, { recursive: true, force: true });
   if (failures.length > 0)
     throw new AggregateError(failures, `cannot release the network of pods: ${String(failures[0])}`);
@@ -79,15 +79,4 @@ async function purgeRuntime(layout: Layout, records: Records, steward: Steward, 
   }
   for (const id of await readdir(layout.containers)) await unmount(steward, layout.rootfs(id));
   for (const id of await readdir(layout.sandboxes)) await unmount(steward, layout.shm(id));
-}
-
-/** Removes a cgroup and its children from every hierarchy. */
-async function removeCgroups(group: string): Promise<void> {
-  for (const own of await cgroupPlaces(group)) {
-    if (!(await exists(own).catch(() => false))) continue;
-    for (const entry of await readdir(own, { withFileTypes: true })) {
-      if (entry.isDirectory()) await rmdir(path.join(own, entry.name));
-    }
-    await rmdir(own);
-  }
 }

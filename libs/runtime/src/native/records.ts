@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type ContainerConfig, type PodIdentity, type SandboxConfig } from '../container-runtime';
+import { type ContainerConfig, type ContainerUser, type PodIdentity, type SandboxConfig } from '../container-runtime';
 import { type ImageConfig } from './images/image-config';
 import { type Layout } from './layout';
 import { type CniAttachment } from './network/cni/cni-network';
@@ -30,6 +30,8 @@ export interface ContainerRecord {
   readonly layers: readonly string[];
   readonly image: ImageConfig;
   readonly stopSignal: string;
+  /** Absent in records of older versions. */
+  readonly user?: ContainerUser;
   readonly createdAt: number;
   readonly startedAt?: number;
   readonly main?: ProcessRef;

@@ -1,0 +1,67 @@
+import { type PodStatus } from '#api';
+import { formatQuantity, parseQuantity, subtractQuantities } from '#machinery';
+import { podLimits, podRequests, type ResourceAmounts } from '#pods';
+import { type PodObject } from './pod-containers';
+import { type Resources } from './resources';
+
+type Amounts = Record<string, string>;
+
+/** The resources of a container, with the pod's limits of CPU and memory where it has none of its own (KEP-2837). */
+export function withPodLimits(own: Resources = {}, pod?: Resources): Resources {
+  if (pod?.limits === undefined) return own;
+  const limits = { ...own.limits };
+  for (const name of ['cpu', 'memory']) {
+    const inherited = pod.limits[name];
+    if (inherited !== undefined && parseQuantity(limits[name] ?? '0').nanos === 0n) limits[name] = inherited;
+  }
+  return { ...own, limits };
+}
+
+/**
+ * `allocatedResources` and `resources` of a pod's status.
+ * @param allocated the pod with its allocated resources
+ * @param applied the pod as of the last resize that was completed
+ */
+export function podResourceStatus(
+  allocated: PodObject,
+  applied = allocated,
+): Pick<PodStatus, 'allocatedResources' | 'resources'> {
+  const allocatedResources = formatted(podRequests(allocated));
+  const requests = applied === allocated ? allocatedResources : formatted(podRequests(applied));
+  const limits = formatted(podLimits(applied));
+  return {
+    ...(allocatedResources === undefined ? {} : { allocatedResources }),
+    resources: { ...(limits === undefined ? {} : { limits }), ...(requests === undefined ? {} : { requests }) },
+  };
+}
+
+/**
+ * The pod-level resources that an earlier agent reported in the status. The status has totals, which include the
+ * overhead and resources that only containers state.
+ */
+export function reportedPodResources({ spec, status }: PodObject, of: 'allocated' | 'applied'): Resources {
+  const stated = spec?.resources ?? {};
+  const totals = {
+    limits: status?.resources?.limits,
+    requests: of === 'allocated' ? status?.allocatedResources : status?.resources?.requests,
+  };
+  const reported = (kind: 'limits' | 'requests'): Amounts => {
+    const amounts = { ...stated[kind] };
+    for (const name of Object.keys(amounts)) {
+      const total = totals[kind]?.[name];
+      if (total === undefined) continue;
+      const overhead = parseQuantity(spec?.overhead?.[name] ?? '0');
+      amounts[name] = formatQuantity(subtractQuantities(parseQuantity(total), overhead));
+    }
+    return amounts;
+  };
+  return {
+    ...(stated.limits === undefined ? {} : { limits: reported('limits') }),
+    ...(stated.requests === undefined ? {} : { requests: reported('requests') }),
+  };
+}
+
+function formatted(amounts: ResourceAmounts): Amounts | undefined {
+  if (amounts.size === 0) return undefined;
+  return Object.fromEntries([...amounts].map(([name, amount]) => [name, formatQuantity(amount)]));
+}

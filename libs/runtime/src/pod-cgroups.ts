@@ -1,0 +1,69 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { cgroupOf } from './cgroup-parent';
+import { type ContainerResources, type PodCgroups } from './container-runtime';
+import { enableControllers } from './native/cgroup-controllers';
+import { removeCgroup } from './native/cgroups';
+import { exists } from './native/host-facts';
+import { type CgroupHierarchies, type LimitingController, limitSteps } from './native/launcher/cgroup-steps';
+import { cgroupHierarchies } from './native/launcher/hierarchies';
+import { resourcesOf } from './native/oci/oci-spec';
+
+/** The control groups of pods, as directories `pod<uid>` in the group of the cluster. */
+export class HostPodCgroups implements PodCgroups {
+  private hierarchies: Promise<CgroupHierarchies> | undefined;
+
+  /** @param isUsable whether containers can be put into groups that this process creates */
+  constructor(
+    private readonly cluster: string,
+    private readonly isUsable: () => Promise<boolean>,
+  ) {}
+
+  async create(podUid: string, resources: ContainerResources): Promise<void> {
+    if (!(await this.isUsable())) return;
+    for (const directory of await this.directories(podUid)) await mkdir(directory, { recursive: true });
+    await this.update(podUid, resources);
+  }
+
+  /** The pod's group, relative to the root of a hierarchy. Undefined if it has none. */
+  async find(podUid: string): Promise<string | undefined> {
+    const [directory] = await this.directories(podUid);
+    return directory !== undefined && (await exists(directory)) ? this.groupOf(podUid) : undefined;
+  }
+
+  async update(podUid: string, resources: ContainerResources): Promise<void> {
+    const group = await this.find(podUid);
+    if (group === undefined) return;
+    const hierarchies = await this.mounted();
+    const controllers = await enableControllers(hierarchies, cgroupOf(this.cluster));
+    for (const [verb, file, value] of limitSteps(hierarchies, group, resourcesOf(resources, { controllers }))) {
+      await writeFile(String(file), String(value), { flag: 'r+' }).catch((error: unknown) => {
+        if (verb !== 'try-write') throw error;
+      });
+    }
+  }
+
+  async remove(podUid: string): Promise<void> {
+    const group = await this.find(podUid);
+    if (group !== undefined) await removeCgroup(group);
+  }
+
+  private groupOf(podUid: string): string {
+    return `${cgroupOf(this.cluster)}/pod${podUid}`;
+  }
+
+  /** The directories that hold the pod's limits. Empty if this process may not write to control groups. */
+  private async directories(podUid: string): Promise<string[]> {
+    const hierarchies = await this.mounted();
+    const limited: readonly LimitingController[] = ['cpu', 'memory'];
+    const roots =
+      hierarchies.version === 2
+        ? [hierarchies.mountPoint]
+        : limited.flatMap((name) => hierarchies.mountPoints[name] ?? []);
+    return roots.map((root) => path.join(root, this.groupOf(podUid)));
+  }
+
+  private mounted(): Promise<CgroupHierarchies> {
+    return (this.hierarchies ??= cgroupHierarchies());
+  }
+}
