@@ -216,6 +216,14 @@ describe.each(combinations)('with $name', ({ name, needs, subnet, wanted }) => {
       expect(await pods.ended(id)).toMatchObject({ exitCode: 0 });
     });
 
+    test('detaches at the end of the input if the container keeps its input open', async () => {
+      const { id } = await run(['sh', '-c', 'cat; echo closed'], { stdin: true });
+      await runtime.startContainer(id);
+      await runtime.attach(id, { tty: false, stdin: new PassThrough().end('hello\n'), stdout: new Collector() });
+      expect(await until(async () => (await pods.logOf(id)) || undefined)).toBe('hello\n');
+      expect(await runtime.containerStatus(id)).toMatchObject({ state: 'running' });
+    });
+
     test('attaches to the terminal of a container, and resizes it', async () => {
       const { id } = await pods.run(['sh', '-c', 'tty; echo ready; read x; stty size; echo "got $x"; exit 3'], {
         tty: true,

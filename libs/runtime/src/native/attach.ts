@@ -6,7 +6,8 @@ import { type Supervisor } from './oci-runtime/supervisor';
 
 /**
  * Connects to the supervisor's attach socket, whose type SOCK_SEQPACKET Node does not support. Copies standard input to the
- * socket, and each packet from it to standard output, preceded by its length in four bytes.
+ * socket, and each packet from it to standard output, preceded by its length in four bytes. With an argument it ends shortly after its
+ * input, so that the supervisor has time to read the last packets.
  */
 const bridge = `
 use strict; use Socket;
@@ -17,6 +18,7 @@ my $writer = fork() // die "fork: $!";
 if ($writer == 0) {
   while (my $n = sysread(STDIN, my $data, 8192)) { defined(syswrite($s, $data)) or last; }
   shutdown($s, 1);
+  if (@ARGV) { select(undef, undef, undef, 0.2); kill 15, $reader; }
   exit 0;
 }
 close(STDIN);
@@ -31,16 +33,29 @@ const headerBytes = 4;
 /** The first byte of a packet names the stream; this is conmon's number for standard error. */
 const stderrStream = 3;
 
+interface Target {
+  readonly supervisor: Supervisor;
+  readonly bundle: string;
+  readonly id: string;
+  /** Whether the end of the client's input closes that of the container. Otherwise the client detaches then, as with containerd. */
+  readonly closesInput: boolean;
+}
+
 /** Connects streams and terminal size to a container's main process until it ends or `signal` aborts. */
 export async function attachToContainer(
-  { supervisor, bundle, id }: { readonly supervisor: Supervisor; readonly bundle: string; readonly id: string },
+  { supervisor, bundle, id, closesInput }: Target,
   { stdin, stdout, stderr, resize, signal }: Omit<ExecOptions, 'command'>,
 ): Promise<void> {
   signal?.throwIfAborted();
-  const child = spawn('perl', ['-e', bridge], { cwd: bundle, stdio: 'pipe', detached: true });
+  const child = spawn('perl', ['-e', bridge, ...(closesInput ? [] : ['detach'])], {
+    cwd: bundle,
+    stdio: 'pipe',
+    detached: true,
+  });
   const kill = (): void => {
     // The process group: the program forks.
-    if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGKILL');
+    if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)
+      process.kill(-child.pid, 'SIGKILL');
   };
   signal?.addEventListener('abort', kill, { once: true });
   let problem = '';

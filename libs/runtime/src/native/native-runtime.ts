@@ -226,7 +226,11 @@ export class NativeRuntime implements ContainerRuntime {
   async attach(id: string, options: Omit<ExecOptions, 'command'>): Promise<void> {
     const { supervisor } = await this.parts();
     await this.runningContainer(id);
-    await attachToContainer({ supervisor, bundle: this.layout.container(id), id }, options);
+    const { stdinOnce, tty } = (await this.container(id)).config;
+    await attachToContainer(
+      { supervisor, bundle: this.layout.container(id), id, closesInput: stdinOnce && !tty },
+      options,
+    );
   }
 
   async logs(id: string, options: LogOptions, stdout: Writable, stderr: Writable, signal?: AbortSignal): Promise<void> {
