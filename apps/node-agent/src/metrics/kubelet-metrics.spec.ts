@@ -49,6 +49,21 @@ test('an agent measures starts and syncs of pods, and relists', async () => {
   await harness.stop();
 });
 
+test('counts each end of a container once', async () => {
+  const metrics = new Registry();
+  const harness = await new AgentHarness().start({}, { metrics });
+  harness.cluster.add(harness.pod('web'));
+  for (let crash = 0; crash < 2; crash++) {
+    await harness.run(100);
+    harness.runtime.exit('main', 139);
+  }
+  await harness.run(60_000);
+  expect(await metrics.metrics()).toContain(
+    'kubelet_terminated_containers_total{container_type="container",exit_code="139",reason="Error"} 2\n',
+  );
+  await harness.stop();
+});
+
 test('counts the results of probes until the pod is removed', () => {
   const metrics = new ProbeMetrics();
   const key = { podUid: 'u1', namespace: 'default', pod: 'web', container: 'main', type: 'Liveness' } as const;

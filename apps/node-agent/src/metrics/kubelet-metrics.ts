@@ -1,3 +1,5 @@
+import { type ContainerStateTerminated, type ContainerStatus, type PodStatus } from '#api';
+import { type DeepReadonly } from '#machinery';
 import { Counter, Histogram, type Registry } from '#telemetry';
 
 /** Durations in seconds, with the default buckets of Prometheus' client libraries. */
@@ -6,6 +8,12 @@ const podStartBuckets = [
   0.5, 1, 2, 3, 4, 5, 6, 8, 10, 20, 30, 45, 60, 120, 180, 240, 300, 360, 480, 600, 900, 1200, 1800, 2700, 3600,
 ];
 const storageBuckets = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 15, 25, 50, 120, 300, 600];
+
+const containerTypes = [
+  ['initContainerStatuses', 'init_container'],
+  ['containerStatuses', 'container'],
+  ['ephemeralContainerStatuses', 'ephemeral_container'],
+] as const;
 
 /** What an agent counts while it works, with the kubelet's names. */
 export class KubeletMetrics {
@@ -18,6 +26,7 @@ export class KubeletMetrics {
   private readonly relistInterval: Histogram;
   private readonly storageDuration: Histogram;
   private readonly evictions: Counter;
+  private readonly terminations: Counter;
 
   constructor(registry: Registry) {
     const registers = [registry];
@@ -67,6 +76,13 @@ export class KubeletMetrics {
       'Cumulative number of pod evictions by eviction signal',
       'eviction_signal',
     );
+    this.terminations = counter(
+      'kubelet_terminated_containers_total',
+      'Cumulative number of container terminations.',
+      'container_type',
+      'exit_code',
+      'reason',
+    );
     this.storageDuration = histogram(
       'storage_operation_duration_seconds',
       'Storage operation duration',
@@ -100,6 +116,19 @@ export class KubeletMetrics {
     if (interval !== undefined) this.relistInterval.observe(interval);
   }
 
+  /** Counts the containers that have ended between two statuses of a pod. */
+  podStatusChanged(before: DeepReadonly<PodStatus>, after: DeepReadonly<PodStatus>): void {
+    for (const [list, type] of containerTypes) {
+      for (const status of after[list] ?? []) {
+        const ended = lastEnd(status);
+        if (ended === undefined) continue;
+        const known = lastEnd(before[list]?.find(({ name }) => name === status.name));
+        if (known !== undefined && known.containerID === ended.containerID) continue;
+        this.terminations.inc({ container_type: type, exit_code: ended.exitCode, reason: ended.reason ?? '' });
+      }
+    }
+  }
+
   /** @param signal for example `emptydirfs.limit` */
   podEvicted(signal: string): void {
     this.evictions.inc({ eviction_signal: signal });
@@ -117,4 +146,8 @@ export class KubeletMetrics {
       seconds,
     );
   }
+}
+
+function lastEnd(status: DeepReadonly<ContainerStatus> | undefined): ContainerStateTerminated | undefined {
+  return status?.state?.terminated ?? status?.lastState?.terminated;
 }

@@ -230,6 +230,7 @@ export class PodWorker implements LivePod {
     if (!this.isGone) {
       const status = computeStatus(view, previous, node, isFinished, this.verdict);
       statuses.set(this.pod, status);
+      this.context.metrics.podStatusChanged(previous, status);
       if (status.phase !== 'Pending') this.reportStart();
     }
     if (isFinished) return this.finish();
