@@ -33,6 +33,8 @@ export async function copyLog(
 ): Promise<void> {
   if (isAborted(signal) || options.limitBytes === 0) return;
   let toSkip = options.tailLines === undefined ? 0 : (await countLines(source, options, signal)) - options.tailLines;
+  // The container may write more lines after they were counted.
+  let linesLeft = options.follow ? Infinity : (options.tailLines ?? Infinity);
   let budget = options.limitBytes ?? Infinity;
   const isOpen = { stdout: false, stderr: false };
   try {
@@ -44,6 +46,7 @@ export async function copyLog(
         if (endsLine) toSkip--;
         continue;
       }
+      if (endsLine && linesLeft-- === 0) return;
       const whole = options.timestamps && !isContinued ? Buffer.concat([Buffer.from(`${time} `), text]) : text;
       const bytes = whole.subarray(0, budget);
       budget -= bytes.length;
