@@ -1,5 +1,5 @@
 /** HTTP and streaming protocols that the gateway and the node agent share. */
 export { channel } from './src/channel';
 export { answerMalformedRequest, rememberDeletion } from './src/malformed-request';
-export { spdyServer } from './src/spdy-server';
+export { framesSent, spdyServer } from './src/spdy-server';
 export { type SpdyConnection, type SpdyStream } from 'spdy-transport';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { Duplex } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import spdy from 'spdy-transport';
-import { spdyServer, type SpdyStream } from '#streaming';
+import { framesSent, spdyServer, type SpdyStream } from '#streaming';
 
 test('a stream accepts no more data while the client does not read, and continues afterwards', async () => {
   let isReading = true;
@@ -27,8 +27,13 @@ test('a stream accepts no more data while the client does not read, and continue
   for (let turn = 0; turn < 20; turn++) await nextTurn();
   expect(accepted).toBeLessThan(2 ** 19);
 
+  const sent = jest.fn();
+  const allSent = framesSent(server, serverSide).then(sent);
+  await nextTurn();
+  expect(sent).not.toHaveBeenCalled();
+
   isReading = true;
   resume();
-  await finished;
+  await Promise.all([finished, allSent]);
   expect(accepted).toBe(15 * 2 ** 16);
 });

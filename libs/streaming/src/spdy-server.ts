@@ -1,8 +1,11 @@
 import { type Duplex } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
 import { type SpdyConnection } from 'spdy-transport';
 
 /** Bytes of outgoing frames that may wait for the socket. */
 const maximumBacklog = 256 * 1024;
+/** spdy-transport has no event for an empty queue. */
+const flushPollMs = 5;
 
 /** Starts a SPDY/3.1 server on a socket. It reads nothing before `start`, so add listeners first. */
 export async function spdyServer(socket: Duplex): Promise<SpdyConnection> {
@@ -35,4 +38,9 @@ function acceptKubernetesClients({ _spdyState: { parser, streamWindow, window } 
 function applyBackpressure({ _spdyState: { framer } }: SpdyConnection): void {
   const tick = framer.tick.bind(framer);
   framer.tick = () => (framer.readableLength < maximumBacklog ? tick() : framer.tickSync());
+}
+
+/** Resolves when all frames that were written so far have been passed to the socket, or when that has closed. */
+export async function framesSent({ _spdyState: { framer } }: SpdyConnection, socket: Duplex): Promise<void> {
+  while (!socket.destroyed && (framer.count > 0 || framer.readableLength > 0)) await delay(flushPollMs);
 }

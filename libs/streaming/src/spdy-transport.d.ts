@@ -16,8 +16,13 @@ declare module 'spdy-transport' {
     /** Not part of the public API. */
     readonly _spdyState: {
       readonly parser: { parseKVs: (body: unknown, done: ParsedHeaders) => void };
-      /** `tick` makes queued frames readable, `tickSync` only the control frames among them. */
-      readonly framer: { readonly readableLength: number; tick: () => boolean; tickSync: () => boolean };
+      /** `count` is the number of queued chunks. `tick` makes queued frames readable, `tickSync` only the control frames among them. */
+      readonly framer: {
+        readonly count: number;
+        readonly readableLength: number;
+        tick: () => boolean;
+        tickSync: () => boolean;
+      };
       /** The initial window of new streams. */
       readonly streamWindow: SpdyWindow;
       /** The window of the connection. */

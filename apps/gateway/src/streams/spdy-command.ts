@@ -1,6 +1,6 @@
 import { type Duplex, type Readable } from 'node:stream';
 import { type WebSocket } from 'ws';
-import { channel, type SpdyStream, spdyServer } from '#streaming';
+import { channel, framesSent, type SpdyConnection, type SpdyStream, spdyServer } from '#streaming';
 import { CommandBridge } from './command-bridge';
 
 /** Upstream's `DefaultStreamCreationTimeout`. */
@@ -24,7 +24,8 @@ export async function serveSpdyCommand(
   names: readonly string[],
   protocol: string,
 ): Promise<void> {
-  const streams = await openedStreams(client, names);
+  const connection = await spdyServer(client);
+  const streams = await openedStreams(client, connection, names);
   const bridge = new CommandBridge(
     agent,
     {
@@ -33,7 +34,7 @@ export async function serveSpdyCommand(
         if (stream === undefined || data.length === 0) done();
         else stream.write(data, () => done());
       },
-      end: () => void endAll(client, streams),
+      end: () => void endAll(client, connection, streams),
       pause: () => client.pause(),
       resume: () => client.resume(),
     },
@@ -47,8 +48,11 @@ export async function serveSpdyCommand(
   if (resize !== undefined) onLine(resize, (line) => bridge.send(channel.resize, line));
 }
 
-async function openedStreams(client: Duplex, names: readonly string[]): Promise<Map<string, SpdyStream>> {
-  const connection = await spdyServer(client);
+function openedStreams(
+  client: Duplex,
+  connection: SpdyConnection,
+  names: readonly string[],
+): Promise<Map<string, SpdyStream>> {
   const streams = new Map<string, SpdyStream>();
   return new Promise((resolve, reject) => {
     const fail = (): void => reject(new Error('the client did not open its streams'));
@@ -72,8 +76,13 @@ async function openedStreams(client: Duplex, names: readonly string[]): Promise<
 }
 
 /** Ends all streams, then the connection. */
-async function endAll(client: Duplex, streams: ReadonlyMap<string, SpdyStream>): Promise<void> {
+async function endAll(
+  client: Duplex,
+  connection: SpdyConnection,
+  streams: ReadonlyMap<string, SpdyStream>,
+): Promise<void> {
   await Promise.all([...streams.values()].map((stream) => new Promise<void>((resolve) => stream.end(() => resolve()))));
+  await framesSent(connection, client);
   client.end();
   const timer = setTimeout(() => client.destroy(), lingerMs);
   client.once('close', () => clearTimeout(timer));
