@@ -192,6 +192,7 @@ describe("the node's HTTPS server", () => {
     symlinkSync(home, join(systemLogs, 'link'));
     expect((await get('/logs/')).body).toContain('<a href="app/">app/</a>');
     expect((await get('/logs/app/')).body).toContain('<a href="%3Cb%3E.log">&#60;b&#62;.log</a>');
+    expect(await get('/logs/app')).toMatchObject({ code: 301 });
     expect(await get('/logs/app/%3Cb%3E.log')).toEqual({ code: 200, body: 'started' });
     for (const path of ['missing', 'link/secret', '..%2fsecret', '%00']) {
       expect(await get(`/logs/${path}`)).toMatchObject({ code: 404 });

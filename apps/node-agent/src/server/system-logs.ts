@@ -31,7 +31,9 @@ export async function serveSystemLogs({
   });
   try {
     const stats = await file.stat();
-    if (stats.isDirectory()) {
+    if (stats.isDirectory() && name !== '' && !name.endsWith('/')) {
+      response.writeHead(301, { location: `${encodeURIComponent(path.basename(name))}/` }).end();
+    } else if (stats.isDirectory()) {
       const page = await listing(pathOf(file));
       response.writeHead(200, { 'content-type': 'text/html; charset=utf-8' }).end(page);
     } else if (stats.isFile()) {
@@ -49,7 +51,10 @@ async function openWithin(root: string, name: string): Promise<fs.FileHandle> {
   const isWithin = (real: string): boolean => real === realRoot || real.startsWith(`${realRoot}/`);
   const target = await fs.realpath(path.join(realRoot, name));
   if (!isWithin(target)) throw notFound();
-  // Opening a named pipe would block otherwise.
+  const stats = await fs.stat(target);
+  // Opening a device may have effects.
+  if (!stats.isFile() && !stats.isDirectory()) throw notFound();
+  // The file may have been replaced by a named pipe since, which would block.
   const file = await fs.open(target, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);
   let isAccepted = false;
   try {
