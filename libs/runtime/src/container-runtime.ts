@@ -332,6 +332,9 @@ export interface PodCgroups {
    * that of a container.
    */
   update(podUid: string, resources: ContainerResources): Promise<void>;
+  /** The bytes that are charged to the group, including files in memory. Undefined if the pod has no group. */
+  memoryUsage(podUid: string): Promise<number | undefined>;
+  exists(podUid: string): Promise<boolean>;
   /** To be called when the pod has no sandbox left. Succeeds if it has no group. */
   remove(podUid: string): Promise<void>;
 }

@@ -1,17 +1,19 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { cgroupOf } from './cgroup-parent';
 import { type ContainerResources, type PodCgroups } from './container-runtime';
 import { enableControllers } from './native/cgroup-controllers';
-import { removeCgroup } from './native/cgroups';
+import { cgroupTree } from './native/cgroups';
 import { exists } from './native/host-facts';
+import { ignoreMissing } from './native/images/content/blob-store';
 import { type CgroupHierarchies, type LimitingController, limitSteps } from './native/launcher/cgroup-steps';
 import { cgroupHierarchies } from './native/launcher/hierarchies';
 import { resourcesOf } from './native/oci/oci-spec';
+import { usageOfGroups } from './stats/cgroup-usage';
 
 /** The control groups of pods, as directories `pod<uid>` in the group of the cluster. */
 export class HostPodCgroups implements PodCgroups {
-  private hierarchies: Promise<CgroupHierarchies> | undefined;
+  private hierarchies: CgroupHierarchies | undefined;
 
   /** @param isUsable whether containers can be put into groups that this process creates */
   constructor(
@@ -44,8 +46,21 @@ export class HostPodCgroups implements PodCgroups {
   }
 
   async remove(podUid: string): Promise<void> {
+    // The runtime creates the group in further hierarchies. Those of the limits go last, so that a retry finds the rest.
+    if (!(await this.exists(podUid))) return;
+    const limiting = await this.directories(podUid);
+    const others = (await cgroupTree(this.groupOf(podUid))).filter((directory) => !limiting.includes(directory));
+    for (const directory of [...others, ...limiting.reverse()]) await rmdir(directory).catch(ignoreMissing);
+  }
+
+  async exists(podUid: string): Promise<boolean> {
+    return (await this.find(podUid)) !== undefined;
+  }
+
+  async memoryUsage(podUid: string): Promise<number | undefined> {
     const group = await this.find(podUid);
-    if (group !== undefined) await removeCgroup(group);
+    if (group === undefined) return undefined;
+    return (await usageOfGroups({ memory: group, unified: group }, '/sys/fs/cgroup'))?.memoryUsageBytes;
   }
 
   private groupOf(podUid: string): string {
@@ -63,7 +78,7 @@ export class HostPodCgroups implements PodCgroups {
     return roots.map((root) => path.join(root, this.groupOf(podUid)));
   }
 
-  private mounted(): Promise<CgroupHierarchies> {
-    return (this.hierarchies ??= cgroupHierarchies());
+  private async mounted(): Promise<CgroupHierarchies> {
+    return (this.hierarchies ??= await cgroupHierarchies());
   }
 }

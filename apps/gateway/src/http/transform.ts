@@ -42,7 +42,7 @@ export function tableOf(resource: ServedResource, objects: readonly Item[], opti
   };
 }
 
-/** A bookmark as a table: one row without values. Its object has the metadata, which marks the end of the initial events. */
+/** A bookmark as a table: one row without values. Its object carries the annotation `k8s.io/initial-events-end`. */
 export function bookmarkTable(resource: ServedResource, bookmark: Item, options: TableOptions): object {
   const { columns } = resource.strategy.table ?? defaultTable(resource);
   const object = options.includeObject === 'Object' ? bookmark : partialObject(bookmark, options.version);

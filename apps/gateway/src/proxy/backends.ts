@@ -118,7 +118,7 @@ export class Backends {
 
   private node({ name, scheme, port }: ProxyName): Backend {
     const agent = this.nodes.agentOn(name);
-    // Clients assume the kubelet's usual port, which only one of several nodes on a machine can have.
+    // 10250 is an alias of the agent's port, since clients hard-code it.
     if (port === '' || [agent.port, defaultKubeletPort].includes(Number(port))) {
       const authority = `${agent.host}:${agent.port}`;
       return { scheme: 'https', authority, connect: (signal) => this.nodes.connect(agent, signal) };

@@ -67,7 +67,7 @@ export function sandboxConfigOf(
 
 export interface ContainerFacts {
   readonly attempt: number;
-  /** See `PodView`. */
+  /** The number of RestartAllContainers restarts so far, if the pod has such a rule. */
   readonly round?: number;
   readonly image: ImageStatus;
   readonly env: ContainerConfig['env'];

@@ -1,8 +1,8 @@
 import { milliValue, parseQuantity, wholeValue, zeroQuantity } from '#machinery';
-import { containerResources as containerTotals, podLimits, podRequests, qosClassOf } from '#pods';
+import { containerResources as containerTotals, podRequests, qosClassOf } from '#pods';
 import { type ContainerResources } from '#runtime';
 import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
-import { withPodLimits } from '../pods/pod-resources';
+import { enforcedPodLimits, withPodLimits } from '../pods/pod-resources';
 
 const period = 100_000;
 const systemNodeCritical = 2_000_001_000;
@@ -13,28 +13,23 @@ export function containerResources(
   container: ContainerSpec,
   memoryCapacity: number,
 ): ContainerResources {
-  const { limits, requests } = withPodLimits(container.resources, pod.spec?.resources);
+  // Ephemeral containers are never resized, so an inherited limit would keep the pod's from being lowered.
+  const inherited = findContainer(pod, container.name)?.kind === 'ephemeral' ? undefined : pod.spec?.resources;
+  const { limits, requests } = withPodLimits(container.resources, inherited);
   const cpuLimit = milli(limits?.cpu);
   return {
-    ...cgroupSettings(milli(requests?.cpu) || cpuLimit, cpuLimit, bytes(limits?.memory)),
+    ...cgroupSettings(milli(requests?.cpu) || unclaimedShare(pod, 'cpu') || cpuLimit, cpuLimit, bytes(limits?.memory)),
     oomScoreAdj: oomScoreAdjust(pod, container, memoryCapacity),
   };
 }
 
-/** The settings of a pod's own cgroup. It has a limit if the pod states one, or if each of its containers does. */
+/** The settings of a pod's own cgroup. */
 export function podCgroupResources(pod: PodObject): ContainerResources {
-  const { resources, containers = [], initContainers = [] } = pod.spec ?? {};
-  const limits = podLimits(pod);
-  const limitOf = (name: 'cpu' | 'memory') => {
-    const isLimited = [...initContainers, ...containers].every(
-      (container) => milli(withPodLimits(container.resources, resources).limits?.[name]) > 0,
-    );
-    return (isLimited ? limits.get(name) : undefined) ?? zeroQuantity;
-  };
+  const limits = enforcedPodLimits(pod);
   return cgroupSettings(
     Number(milliValue(podRequests(pod).get('cpu') ?? zeroQuantity)),
-    Number(milliValue(limitOf('cpu'))),
-    Number(wholeValue(limitOf('memory'))),
+    Number(milliValue(limits.get('cpu') ?? zeroQuantity)),
+    Number(wholeValue(limits.get('memory') ?? zeroQuantity)),
   );
 }
 
@@ -61,7 +56,7 @@ export function oomScoreAdjust(pod: PodObject, container: ContainerSpec, memoryC
   if (findContainer(pod, container.name)?.kind === 'sidecar') {
     request = Math.max(request, Math.min(...(pod.spec?.containers ?? []).map(memoryRequest)));
   }
-  const adjust = 1000 - Math.floor((1000 * (request + unclaimedMemoryShare(pod))) / memoryCapacity);
+  const adjust = 1000 - Math.floor((1000 * (request + unclaimedShare(pod, 'memory'))) / memoryCapacity);
   return Math.min(999, Math.max(3, adjust));
 }
 
@@ -69,13 +64,14 @@ function memoryRequest({ resources }: ContainerSpec): number {
   return bytes(resources?.requests?.memory ?? resources?.limits?.memory);
 }
 
-/** The memory that the pod requests beyond its containers, divided evenly among them. */
-function unclaimedMemoryShare(pod: PodObject): number {
+/** What the pod requests beyond its containers, divided evenly among them. In millicores or bytes. */
+function unclaimedShare(pod: PodObject, name: 'cpu' | 'memory'): number {
   const { resources, containers = [], initContainers = [] } = pod.spec ?? {};
-  const requested = bytes(resources?.requests?.memory);
-  if (requested === 0) return 0;
-  const claimed = Number(wholeValue(containerTotals(pod, 'requests').get('memory') ?? zeroQuantity));
-  return Math.floor((requested - claimed) / (containers.length + initContainers.length));
+  const requested = resources?.requests?.[name];
+  if (requested === undefined) return 0;
+  const unit = name === 'cpu' ? milliValue : wholeValue;
+  const unclaimed = unit(parseQuantity(requested)) - unit(containerTotals(pod, 'requests').get(name) ?? zeroQuantity);
+  return Math.max(0, Math.floor(Number(unclaimed) / (containers.length + initContainers.length)));
 }
 
 function milli(quantity: string | undefined): number {

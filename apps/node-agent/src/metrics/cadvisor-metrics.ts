@@ -229,7 +229,9 @@ export function cadvisorMetrics({ machine, pods }: Measurement): readonly Family
   families.add(usageMetrics, { ...noLabels, id: '/' }, machine, machine.timestamp);
   for (const [{ pod, sandbox, interfaces, containers }, usage] of pods) {
     const ofPod = { ...noLabels, namespace: pod.namespace, pod: pod.name };
-    const id = `${sandbox.cgroup.slice(0, sandbox.cgroup.lastIndexOf('/'))}/pod${pod.uid}`;
+    const parent = sandbox.cgroup.slice(0, sandbox.cgroup.lastIndexOf('/'));
+    // Only pods with pod-level resources have a cgroup of their own.
+    const id = parent.endsWith(`/pod${pod.uid}`) ? parent : `${parent}/pod${pod.uid}`;
     families.add(usageMetrics, { ...ofPod, id }, usage, usage.timestamp);
     families.add(podMetrics, { ...ofPod, id }, usage, usage.timestamp);
     const ofSandbox = labelsOf(ofPod, sandbox);

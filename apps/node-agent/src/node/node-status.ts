@@ -132,7 +132,7 @@ export function computeNodeStatus(facts: Facts): NodeStatus {
   };
 }
 
-/** What the runtime supports. While it is unavailable, what it supported before. */
+/** What the runtime supports. Keeps the last reported features while the runtime is down. */
 function runtimeFeatures(
   { info }: NodeHealth,
   previous: DeepReadonly<Node> | undefined,

@@ -3,7 +3,14 @@ import { type DeepReadonly } from '#machinery';
 import { type ContainerStatus } from '#runtime';
 import { type Decision, hashAnnotation, type PodAction } from './pod-action';
 import { containersOf, type ContainerKind, type PodContainer } from './pod-containers';
-import { activeSandbox, isSuperseded, latestOf, type PodView, supersededRunning } from './pod-view';
+import {
+  activeSandbox,
+  isRestartedWithOthers,
+  isSuperseded,
+  latestOf,
+  type PodView,
+  supersededRunning,
+} from './pod-view';
 import { shouldRestart } from './restart-policy';
 import { decideTermination } from './decide-termination';
 
@@ -56,7 +63,8 @@ function decideSandbox(view: PodView): Decision {
   const [newest] = sandboxes;
   const hasFailedInit = containersOf(pod).some(({ spec, kind }) => {
     const latest = kind === 'init' ? latestOf(view, spec.name) : undefined;
-    return latest?.state === 'exited' && latest.exitCode !== 0 && !shouldRestart(pod, spec, kind, latest.exitCode ?? 0);
+    if (latest === undefined || isSuperseded(view, latest)) return false;
+    return latest.state === 'exited' && latest.exitCode !== 0 && !shouldRestart(pod, spec, kind, latest.exitCode ?? 0);
   });
   // As upstream: a pod with restartPolicy Never gets no second sandbox after it has run a container.
   const isSpent = newest !== undefined && pod.spec?.restartPolicy === 'Never' && view.containers.length > 0;
@@ -88,7 +96,8 @@ class Plan {
   /** Kills containers without a grace period, before all containers restart. */
   kill(containers: readonly ContainerStatus[]): Decision {
     for (const { id, name } of containers) {
-      if (this.view.stopping.has(id)) continue;
+      // A stop with a grace period is cut short.
+      if ((this.view.stopping.get(id) ?? Infinity) <= this.view.now) continue;
       this.actions.push({ type: 'stop-container', id, name, message: `Stopping container ${name}`, graceSeconds: 0 });
     }
     return this.running();
@@ -172,7 +181,7 @@ class Plan {
 
   private start({ spec, kind }: PodContainer): void {
     const latest = latestOf(this.view, spec.name);
-    if (latest?.state === 'exited') {
+    if (latest?.state === 'exited' && !isRestartedWithOthers(this.view, latest)) {
       const until = this.view.blockedUntil(spec.name, latest.finishedAt ?? latest.createdAt);
       if (until !== undefined) {
         this.backingOff.set(spec.name, until);

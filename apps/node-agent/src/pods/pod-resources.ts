@@ -17,6 +17,15 @@ export function withPodLimits(own: Resources = {}, pod?: Resources): Resources {
   return { ...own, limits };
 }
 
+/** The limits of a pod as a whole. It has one for a resource if it states it, or if each of its containers does. */
+export function enforcedPodLimits(pod: PodObject): ResourceAmounts {
+  const { resources, containers = [], initContainers = [] } = pod.spec ?? {};
+  const isLimited = (name: string): boolean =>
+    resources?.limits?.[name] !== undefined ||
+    [...initContainers, ...containers].every((one) => parseQuantity(one.resources?.limits?.[name] ?? '0').nanos > 0n);
+  return new Map([...podLimits(pod)].filter(([name]) => isLimited(name)));
+}
+
 /**
  * `allocatedResources` and `resources` of a pod's status.
  * @param allocated the pod with its allocated resources
@@ -28,7 +37,7 @@ export function podResourceStatus(
 ): Pick<PodStatus, 'allocatedResources' | 'resources'> {
   const allocatedResources = formatted(podRequests(allocated));
   const requests = applied === allocated ? allocatedResources : formatted(podRequests(applied));
-  const limits = formatted(podLimits(applied));
+  const limits = formatted(enforcedPodLimits(applied));
   return {
     ...(allocatedResources === undefined ? {} : { allocatedResources }),
     resources: { ...(limits === undefined ? {} : { limits }), ...(requests === undefined ? {} : { requests }) },
@@ -41,14 +50,16 @@ export function podResourceStatus(
  */
 export function reportedPodResources({ spec, status }: PodObject, of: 'allocated' | 'applied'): Resources {
   const stated = spec?.resources ?? {};
+  if (status?.resources === undefined) return stated;
   const totals = {
-    limits: status?.resources?.limits,
-    requests: of === 'allocated' ? status?.allocatedResources : status?.resources?.requests,
+    limits: status.resources.limits,
+    requests: of === 'allocated' ? status.allocatedResources : status.resources.requests,
   };
   const reported = (kind: 'limits' | 'requests'): Amounts => {
-    const amounts = { ...stated[kind] };
-    for (const name of Object.keys(amounts)) {
+    const amounts: Amounts = {};
+    for (const name of Object.keys(stated[kind] ?? {})) {
       const total = totals[kind]?.[name];
+      // The resource was added to the spec after the last report.
       if (total === undefined) continue;
       const overhead = parseQuantity(spec?.overhead?.[name] ?? '0');
       amounts[name] = formatQuantity(subtractQuantities(parseQuantity(total), overhead));

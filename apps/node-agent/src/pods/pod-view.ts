@@ -1,7 +1,7 @@
 import { type ContainerStatus, type SandboxStatus } from '#runtime';
 import { type ContainerSpec, findContainer, type PodObject } from './pod-containers';
 import { type ResizeState } from './resources';
-import { roundOf } from './restart-policy';
+import { restartsAllContainers, roundOf } from './restart-policy';
 
 /** Health of one running container, from its probes and hooks. */
 export interface ContainerHealth {
@@ -60,6 +60,12 @@ export function latestOf(view: Pick<PodView, 'containers'>, name: string): Conta
 /** Whether a container is from before a restart of all containers. Ephemeral containers are not restarted. */
 export function isSuperseded({ pod, round }: Pick<PodView, 'pod' | 'round'>, container: ContainerStatus): boolean {
   return round !== undefined && roundOf(container) < round && findContainer(pod, container.name)?.kind !== 'ephemeral';
+}
+
+/** Whether a container restarts only because another one has caused a restart of all. It gets no back-off for that. */
+export function isRestartedWithOthers(view: Pick<PodView, 'pod' | 'round'>, container: ContainerStatus): boolean {
+  const spec = isSuperseded(view, container) ? findContainer(view.pod, container.name)?.spec : undefined;
+  return spec !== undefined && !restartsAllContainers(spec, container.exitCode ?? 0);
 }
 
 /** The containers that still run although all containers have to restart. */

@@ -5,9 +5,9 @@ import { type ContainerSpec, type PodObject } from './pod-containers';
 export type Resources = DeepReadonly<ResourceRequirements>;
 
 export interface Allocation {
-  /** By name. */
+  /** The resources of each container, by its name. */
   readonly containers: ReadonlyMap<string, Resources>;
-  /** Those of the pod as a whole (KEP-2837). */
+  /** The pod-level resources (KEP-2837). */
   readonly pod: Resources;
 }
 
@@ -25,7 +25,7 @@ export interface ResizeState {
    * does not matter.
    */
   readonly restarts: ReadonlySet<string>;
-  /** The pod with the resources of the last resize that was completed. Absent: they are the allocated ones. */
+  /** The pod with the resources of the last resize that was completed. Absent unless a resize is in progress. */
   readonly applied?: PodObject;
   /** `PodResizePending` and `PodResizeInProgress`, if they are true. */
   readonly conditions: readonly PodCondition[];

@@ -2,8 +2,8 @@ import { type ContainerStatus } from '#runtime';
 import { type ContainerKind, containersOf, type ContainerSpec, type PodObject } from './pod-containers';
 
 /**
- * Annotation of a container: how often all containers of its pod had been restarted when it was created. A restarted
- * agent reads from it which containers belong to an earlier round.
+ * Annotation of a container: the number of RestartAllContainers restarts before it was created. A restarted agent
+ * reads from it which containers belong to an earlier round.
  */
 export const roundAnnotation = 'nestor.dev/restart-round';
 
@@ -28,6 +28,10 @@ function ruleAction({ restartPolicyRules = [] }: ContainerSpec, exitCode: number
   })?.action;
 }
 
+export function restartsAllContainers(spec: ContainerSpec, exitCode: number): boolean {
+  return ruleAction(spec, exitCode) === 'RestartAllContainers';
+}
+
 export function roundOf({ annotations }: ContainerStatus): number {
   return Number(annotations[roundAnnotation] ?? 0);
 }
@@ -50,7 +54,7 @@ export function currentRound(pod: PodObject, containers: readonly ContainerStatu
   const isTriggered = exits.some(
     ({ spec, kind, code, at = 0 }) =>
       code !== undefined &&
-      ruleAction(spec, code) === 'RestartAllContainers' &&
+      restartsAllContainers(spec, code) &&
       // The agent itself stops the sidecars of a pod that has done its work.
       !(kind === 'sidecar' && hadEnded(pod, exits, at)),
   );
@@ -69,7 +73,7 @@ interface Exit {
 function hadEnded(pod: PodObject, exits: readonly Exit[], time: number): boolean {
   const isFinal = ({ spec, kind, code, at = Infinity }: Exit): boolean =>
     code !== undefined &&
-    // The new round may kill a container within the same millisecond.
+    // On equal timestamps, exit code 137 means that the restart killed the container, so the exit is not final.
     (at < time || (at === time && code !== killedExitCode)) &&
     !shouldRestart(pod, spec, kind, code);
   return (

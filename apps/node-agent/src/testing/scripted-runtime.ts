@@ -46,6 +46,8 @@ export class ScriptedRuntime implements ContainerRuntime {
   collection: ImageCollection | undefined;
   /** Names of containers that ignore their stop signal. */
   readonly stubborn = new Set<string>();
+  /** Of each pod with a cgroup. */
+  podMemoryUsage = 0;
   /** Of `info`. */
   handlers: readonly string[] | undefined;
   isAvailable = true;
@@ -61,6 +63,8 @@ export class ScriptedRuntime implements ContainerRuntime {
     update: async (uid, resources) => {
       if (this.limitedPods.has(uid)) this.call('update-pod-cgroup', `update-pod-cgroup ${limitsText(resources)}`);
     },
+    exists: async (uid) => this.limitedPods.has(uid),
+    memoryUsage: async (uid) => (this.limitedPods.has(uid) ? this.podMemoryUsage : undefined),
     remove: async (uid) => {
       if (this.limitedPods.delete(uid)) this.call('remove-pod-cgroup');
     },

@@ -16,7 +16,7 @@ export interface StartRequest {
   readonly pod: PodObject;
   readonly container: ContainerSpec;
   readonly attempt: number;
-  /** See `PodView`. */
+  /** The number of RestartAllContainers restarts so far, if the pod has such a rule. */
   readonly round: number | undefined;
   readonly sandboxId: string;
   readonly sandbox: SandboxConfig;

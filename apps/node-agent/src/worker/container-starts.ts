@@ -5,7 +5,14 @@ import { goDuration, retryDelay } from '../pods/back-off';
 import { containerHash } from '../pods/container-hash';
 import { type Decision, type PodAction } from '../pods/pod-action';
 import { findContainer, podText, uidOf } from '../pods/pod-containers';
-import { activeSandbox, latestOf, type PodView, runningTargetOf, type Waiting } from '../pods/pod-view';
+import {
+  activeSandbox,
+  isRestartedWithOthers,
+  latestOf,
+  type PodView,
+  runningTargetOf,
+  type Waiting,
+} from '../pods/pod-view';
 import { type MountedVolume } from '../volumes/volume';
 import { eventsOf, startContainer } from './container-starter';
 import { type ContainerStopper } from './container-stopper';
@@ -55,7 +62,7 @@ export class ContainerStarts {
     const container = findContainer(pod, name)?.spec;
     if (sandbox === undefined || container === undefined) return;
     const latest = latestOf(view, name);
-    if (latest?.state === 'exited')
+    if (latest?.state === 'exited' && !isRestartedWithOthers(view, latest))
       restarts.next(this.restartKey(name), latest.finishedAt ?? latest.createdAt, clock.now());
     const { hostname } = hostnameOf(this.pod.current, clusterDomain);
     let startedId: string | undefined;

@@ -49,7 +49,7 @@ export class ContainerStopper {
       // Another call has shortened the deadline and stops the container.
       if (this.stopping.get(id) !== deadline) return;
       const spent = clock.monotonic() - startedAt;
-      const left = spent === 0 || graceMs === 0 ? graceMs : Math.max(minimumGraceMs, graceMs - spent);
+      const left = spent === 0 ? graceMs : Math.max(minimumGraceMs, graceMs - spent);
       await runtime.stopContainer(id, Math.ceil(left / 1000), spec?.lifecycle?.stopSignal);
     } catch (error) {
       logger.warn({ err: error, container: name, containerId: id }, 'container not stopped');

@@ -190,7 +190,7 @@ describe('resizing a pod in place', () => {
       await addLimited();
       await resizePod(both('2', '100Mi'));
       expect(harness.runtime.takeCalls()).toEqual([
-        'update-pod-cgroup memory=undefined quota=200000 shares=undefined',
+        `update-pod-cgroup memory=${200 * mi} quota=200000 shares=undefined`,
         `update a memory=${100 * mi} quota=200000 shares=2048`,
         `update-pod-cgroup memory=${100 * mi} quota=200000 shares=2048`,
       ]);
@@ -199,6 +199,18 @@ describe('resizing a pod in place', () => {
         resources: both('2', '100Mi'),
       });
       expect(container('web', 'a')?.resources).toEqual({});
+    });
+
+    it('applies limits that were added while the agent was stopped, and warns that they are not shared', async () => {
+      await add('web', { a: { requests: { cpu: '1' } }, b: { limits: { memory: '50Mi' } } });
+      await harness.stop();
+      await resizePod({ limits: { memory: '200Mi' } });
+      const update = jest.spyOn(harness.runtime, 'updateResources');
+      await harness.start({ capacity: { cpu: '4', memory: '1Gi' } });
+      await harness.run(200);
+      expect(update.mock.calls).toMatchObject([[harness.runtime.running('a')?.id, { memoryLimitBytes: 200 * mi }]]);
+      await resizePod({ limits: { memory: '300Mi' } });
+      expect(harness.cluster.events.join()).toContain('Warning PodLimitsNotShared');
     });
 
     it('restarts a container whose inherited limit changes, if its resize policy says so', async () => {
@@ -212,9 +224,7 @@ describe('resizing a pod in place', () => {
 
     it('does not set a limit below the usage of the pod, also after a restart of the agent', async () => {
       await addLimited();
-      const { id, pod, name } = harness.runtime.running('a')!;
-      const usage = { cpuNanoseconds: 0, memoryWorkingSetBytes: 0, memoryRssBytes: 0, timestamp: 0, startedAt: 0 };
-      harness.runtime.usage = [{ containerId: id, pod, name, ...usage, memoryUsageBytes: 150 * mi }];
+      harness.runtime.podMemoryUsage = 150 * mi;
       await resizePod(both('1', '100Mi'));
       await harness.stop();
       await harness.start({ capacity: { cpu: '4', memory: '1Gi' } });
@@ -223,7 +233,7 @@ describe('resizing a pod in place', () => {
         'attempting to set pod memory limit (104857600) below current usage',
       );
       expect(harness.status('web').resources).toEqual(both('1', '200Mi'));
-      harness.runtime.usage = [];
+      harness.runtime.podMemoryUsage = 0;
       await harness.run(11_000);
       expect(harness.runtime.takeCalls()).toContain(`update a memory=${100 * mi} quota=100000 shares=1024`);
       expect(harness.status('web').resources).toEqual(both('1', '100Mi'));

@@ -15,12 +15,13 @@ import {
   withAllocation,
 } from '../pods/resources';
 import { exceededCapacity } from './admission';
+import { warnIfLimitsAreNotShared } from './pod-cgroup';
 import { resizeMessage } from './resize-message';
 import { type WorkerContext } from './worker-context';
 
 const retryMs = 10_000;
 
-/** The resources include the limits that the container inherits from its pod. */
+/** `actual` and `wanted` include the limits that the container inherits from its pod. */
 interface Change {
   readonly id: string;
   readonly container: ContainerSpec;
@@ -43,7 +44,7 @@ export class PodResizer implements ResizeState {
   private allocation: Allocation | undefined;
   /** While a resize is in progress: the pod with the resources that it had before. */
   applied: PodObject | undefined;
-  /** The limits of the pod's cgroup that the resize in progress has raised. */
+  /** The limits of the pod's cgroup while a resize is in progress. */
   private raised: ContainerResources = {};
   private pending: PodCondition | undefined;
   private inProgress: PodCondition | undefined;
@@ -102,11 +103,12 @@ export class PodResizer implements ResizeState {
     try {
       await this.checkMemoryUsage(allocated, changes, before, after);
       // The pod's limits may never be below those of its containers: they grow first and shrink last.
-      this.raised = { ...this.raised, ...increases(before, after) };
+      this.raised = higherLimits(before, after);
       await podCgroups?.update(uidOf(pod), this.raised);
       await this.apply(allocated, changes);
       if (this.changesOf(allocated, containers).length > 0) return;
       await podCgroups?.update(uidOf(pod), after);
+      await warnIfLimitsAreNotShared(this.context, allocated);
     } catch (error) {
       return this.fail(allocated, error instanceof Error ? error.message : String(error));
     }
@@ -192,7 +194,7 @@ export class PodResizer implements ResizeState {
 
   /**
    * Rejects if a new memory limit is below the current usage: the kernel would kill a container.
-   * @param before the settings of the pod's cgroup, like `after`
+   * @param before the settings of the pod's cgroup before the resize; `after` are those after it
    */
   private async checkMemoryUsage(
     pod: PodObject,
@@ -206,17 +208,16 @@ export class PodResizer implements ResizeState {
     const isPodDecreasing = podLimit < (before.memoryLimitBytes ?? Infinity) && !changes.some(needsRestart);
     if (decreasing.length === 0 && !isPodDecreasing) return;
     const stats = (await this.context.runtime.stats()).filter((own) => own.pod.uid === uidOf(pod));
-    const exceeded = (subject: string, limit: number, id?: string): string[] => {
-      const counted = stats.filter(({ containerId }) => id === undefined || containerId === id);
-      const usage = counted.reduce((sum, { memoryUsageBytes }) => sum + memoryUsageBytes, 0);
-      return usage < limit
-        ? []
-        : [`attempting to set ${subject} memory limit (${limit}) below current usage (${usage})`];
-    };
+    const ofContainers = (id?: string): number =>
+      stats.reduce((sum, own) => (id === undefined || own.containerId === id ? sum + own.memoryUsageBytes : sum), 0);
+    // The pod's cgroup is also charged for what ended containers have left in memory-backed volumes.
+    const podUsage = (await this.context.runtime.podCgroups?.memoryUsage(uidOf(pod))) ?? ofContainers();
+    const exceeded = (subject: string, limit: number, usage: number): string[] =>
+      usage < limit ? [] : [`attempting to set ${subject} memory limit (${limit}) below current usage (${usage})`];
     const problems = [
-      ...(isPodDecreasing ? exceeded('pod', podLimit) : []),
+      ...(isPodDecreasing ? exceeded('pod', podLimit, podUsage) : []),
       ...decreasing.flatMap(({ id, container, wanted }) =>
-        exceeded(`container ${goQuote(container.name)}`, memoryLimit(wanted), id),
+        exceeded(`container ${goQuote(container.name)}`, memoryLimit(wanted), ofContainers(id)),
       ),
     ];
     if (problems.length === 0) return;
@@ -279,11 +280,12 @@ function lowersMemoryLimit({ actual, wanted }: Change): boolean {
   return memoryLimit(wanted) < memoryLimit(actual);
 }
 
-/** The limits of `after` that are higher than those of `before`. */
-function increases(before: ContainerResources, after: ContainerResources): ContainerResources {
-  const { cpuPeriod, cpuQuota = 0, memoryLimitBytes = 0 } = after;
+/** The higher of each two limits. A limit that one of them lacks is left out. */
+function higherLimits(a: ContainerResources, b: ContainerResources): ContainerResources {
+  const cpuQuota = Math.max(a.cpuQuota ?? Infinity, b.cpuQuota ?? Infinity);
+  const memoryLimitBytes = Math.max(a.memoryLimitBytes ?? Infinity, b.memoryLimitBytes ?? Infinity);
   return {
-    ...(cpuQuota > (before.cpuQuota ?? Infinity) ? { cpuPeriod, cpuQuota } : {}),
-    ...(memoryLimitBytes > (before.memoryLimitBytes ?? Infinity) ? { memoryLimitBytes } : {}),
+    ...(cpuQuota === Infinity ? {} : { cpuPeriod: b.cpuPeriod, cpuQuota }),
+    ...(memoryLimitBytes === Infinity ? {} : { memoryLimitBytes }),
   };
 }

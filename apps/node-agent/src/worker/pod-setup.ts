@@ -7,6 +7,7 @@ import { type PodObject, uidOf } from '../pods/pod-containers';
 import { addressesOf } from '../pods/pod-status';
 import { activeSandbox, type PodView } from '../pods/pod-view';
 import { type MountedVolume, VolumeError, VolumePending } from '../volumes/volume';
+import { warnIfLimitsAreNotShared } from './pod-cgroup';
 import { resolveRuntimeHandler } from './runtime-handler';
 import { type WorkerContext } from './worker-context';
 
@@ -64,6 +65,7 @@ export class PodSetup {
       const { allocated } = this.pod;
       if (hasPodLevelResources(allocated.spec?.resources)) {
         await runtime.podCgroups?.create(uidOf(allocated), podCgroupResources(allocated));
+        await warnIfLimitsAreNotShared(this.context, allocated);
       }
       await runtime.runSandbox(
         sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }),

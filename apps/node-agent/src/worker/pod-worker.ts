@@ -434,12 +434,12 @@ export class PodWorker implements LivePod {
       await runtime.removeContainer(id);
     }
     for (const { id } of sandboxes) await runtime.removeSandbox(id);
-    await runtime.podCgroups?.remove(uid);
     await filesystem?.volumes.tearDown(uid);
     addresses.release(uid);
     images.forget(uid);
     restarts.forget(`${uid}_`);
     probes.metrics.forget(uid);
+    await runtime.podCgroups?.remove(uid);
     this.timer?.cancel();
     this.state = 'cleaned';
     this.onGone();

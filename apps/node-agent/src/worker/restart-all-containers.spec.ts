@@ -54,6 +54,16 @@ describe('the restart rule RestartAllContainers', () => {
     expect(condition('AllContainersRestarting')?.status).toBe('False');
   });
 
+  it('delays only the container that causes further restarts', async () => {
+    await add([container('watcher', restartAll('In', 42)), container('worker')]);
+    await exit('watcher', 42);
+    await exit('watcher', 42);
+    expect(harness.status('job').containerStatuses).toMatchObject([
+      { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } },
+      { restartCount: 2, ready: true },
+    ]);
+  });
+
   it('does not restart for another exit code', async () => {
     await add([container('watcher', restartAll('In', 42)), container('worker')]);
     expect(await exit('watcher', 1)).toEqual([]);

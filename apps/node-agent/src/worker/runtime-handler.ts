@@ -5,7 +5,7 @@ import { type WorkerContext } from './worker-context';
 
 /**
  * The `handler` of a pod's RuntimeClass, or undefined for the default. Rejects if the runtime cannot isolate the pod in
- * the way it asks for: admission may have allowed it more because of that isolation.
+ * the way it asks for: Pod Security relaxes its checks for pods with a user namespace, so they must not run without one.
  */
 export async function resolveRuntimeHandler(
   { client, runtime }: Pick<WorkerContext, 'client' | 'runtime'>,

@@ -186,6 +186,7 @@ function settle(entry: Entry, isWritten: boolean): void {
 const resizeConditions = ['PodResizePending', 'PodResizeInProgress'];
 const owned = new Set([
   ...['PodReadyToStartContainers', 'Initialized', 'Ready', 'ContainersReady', 'PodScheduled'],
+  'AllContainersRestarting',
   ...resizeConditions,
 ]);
 

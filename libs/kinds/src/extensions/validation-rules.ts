@@ -150,7 +150,7 @@ class Evaluator {
       const isOptional = rule.optionalOldSelf === true;
       // A rule about a change holds while there is nothing to compare with.
       if (condition.uses('oldSelf') && oldSelf === undefined && !isOptional) continue;
-      // Only such rules apply to a value that an update leaves as it was.
+      // Ratcheting: for an unchanged value, evaluate only transition rules.
       if (isKept && !condition.uses('oldSelf')) continue;
       const shown = (rule.message ?? '') === '' ? rule.rule.trim() : (rule.message ?? '').trim();
       try {

@@ -11,8 +11,8 @@ export function keepAllButEphemeralContainers(pod: Pod, old: DeepReadonly<Pod>):
 }
 
 /**
- * For `pods/resize`: restores everything except resources and resize policies. Containers that were added, removed or
- * renamed are kept, so that validation rejects them.
+ * For `pods/resize`: restores everything except resources and resize policies. Changes to the list of containers are
+ * passed on, so that validation rejects them.
  */
 export function keepAllButResources(pod: Pod, old: DeepReadonly<Pod>): void {
   const { containers = [], initContainers, resources } = pod.spec ?? {};

@@ -118,8 +118,8 @@ export function setEquals(a: FieldSet, b: FieldSet): boolean {
 }
 
 /**
- * The same set with sorted keys. Go clients keep `fieldsV1` as bytes and compare them, also with what they have encoded from a
- * map, whose keys Go sorts. Parts that are sorted already are not copied.
+ * The same set with sorted keys. Go clients compare `fieldsV1` byte for byte with JSON whose keys Go has
+ * sorted. Parts that are sorted already are not copied.
  */
 export function sortedSet(set: FieldSet): FieldSet {
   if (isSorted(set)) return set;

@@ -57,6 +57,8 @@ type CreateOptions = ContainerCreateOptions & { readonly name: string };
 type EngineInfo = Readonly<Record<string, string>> & { readonly Runtimes?: object };
 
 const pollMs = 50;
+/** Handlers can be added to a running engine. */
+const infoLifetimeMs = 60_000;
 
 /** Runs pods on a Docker engine. Containers have the dockershim's names and labels. */
 export class DockerRuntime implements ContainerRuntime {
@@ -71,12 +73,13 @@ export class DockerRuntime implements ContainerRuntime {
   private readonly events: EventStream;
   private readonly scores = new OomScores();
   private known: RuntimeInfo | undefined;
+  private knownAt = 0;
 
   constructor(private readonly options: DockerRuntimeOptions) {
     const { socketPath, cluster, node, clock } = options;
     this.engine = new Engine(socketPath);
     this.owner = { cluster, node };
-    // systemd would overwrite limits that it has not set itself.
+    // Pods get no cgroup of their own with the systemd driver: systemd would overwrite limits that it has not set itself.
     this.podCgroups = new HostPodCgroups(cluster, async () => (await this.cgroupDriver()) === 'cgroupfs');
     this.network = new PodNetwork(this.engine, options, options.logger);
     this.images = new ImageStore(this.engine, clock);
@@ -94,12 +97,14 @@ export class DockerRuntime implements ContainerRuntime {
     });
   }
 
-  /** Checks that the engine answers. The rest is cached until the engine's version changes. */
+  /** Checks that the engine answers. The rest is cached for a minute, or until the engine's version changes. */
   async info(): Promise<RuntimeInfo> {
     const { Version, ApiVersion } = await this.engine.call((docker) => docker.version());
-    if (this.known?.version === Version) return this.known;
+    const now = this.options.clock.monotonic();
+    if (this.known?.version === Version && now < this.knownAt + infoLifetimeMs) return this.known;
     const info = (await this.engine.call((docker) => docker.info())) as EngineInfo;
     const driver = info['CgroupDriver'];
+    this.knownAt = now;
     this.known = {
       name: 'docker',
       version: Version,

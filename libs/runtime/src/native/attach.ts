@@ -6,8 +6,8 @@ import { type Supervisor } from './oci-runtime/supervisor';
 
 /**
  * Connects to the supervisor's attach socket, whose type SOCK_SEQPACKET Node does not support. Copies standard input to the
- * socket, and each packet from it to standard output, preceded by its length in four bytes. With an argument it ends shortly after its
- * input, so that the supervisor has time to read the last packets.
+ * socket, and each packet from it to standard output, preceded by its length in four bytes. With `detach` it exits 200 ms after the
+ * end of its input, so that the supervisor has time to read the last packets.
  */
 const bridge = `
 use strict; use Socket;

@@ -23,7 +23,7 @@ export async function runtimeInfo(
     operatingSystem: await operatingSystem(),
     kernelVersion: release(),
     architecture: architectures[arch()] ?? arch(),
-    // Both name the node's OCI runtime, whichever program that is: they isolate containers in the same way.
+    // Both handlers map to the node's single OCI runtime: they isolate containers in the same way.
     handlers: ['crun', 'runc'],
     hasSupplementalGroupsPolicy: true,
     limits: userNamespace === undefined ? [controllersLimit(controllers)] : limitsOf(userNamespace, problem),
