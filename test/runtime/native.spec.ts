@@ -217,7 +217,7 @@ describe.each(combinations)('with $name', ({ name, needs, subnet, wanted }) => {
     });
 
     test('detaches at the end of the input if the container keeps its input open', async () => {
-      const { id } = await run(['sh', '-c', 'cat; echo closed'], { stdin: true });
+      const { id } = await pods.run(['sh', '-c', 'cat; echo closed'], { stdin: true });
       await runtime.startContainer(id);
       await runtime.attach(id, { tty: false, stdin: new PassThrough().end('hello\n'), stdout: new Collector() });
       expect(await until(async () => (await pods.logOf(id)) || undefined)).toBe('hello\n');
