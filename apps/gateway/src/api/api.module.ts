@@ -43,7 +43,7 @@ export class ApiModule {
           inject: [DISCOVERY_ROUTES, CONFIG, GatewayStatus, GatewayMetrics, ChangeLog, MORE_ROUTES],
           useFactory: (
             discovery: readonly PathRoute[],
-            { serviceAccounts: { issuer, keyPem, verificationKeyPems = [] }, shared }: GatewayConfig,
+            { serviceAccounts: { issuer, keyPem, verificationKeyPems = [] }, shared, tls }: GatewayConfig,
             status: GatewayStatus,
             metrics: GatewayMetrics,
             changes: ChangeLog,
@@ -51,7 +51,10 @@ export class ApiModule {
           ) =>
             new PathHandler([
               ...discovery,
-              issuerRoute({ issuer, keyPems: [keyPem, ...verificationKeyPems] }, () => status.address),
+              issuerRoute(
+                { issuer, keyPems: [keyPem, ...verificationKeyPems], certificatePem: tls.certificatePem },
+                () => status.address,
+              ),
               metrics.route(shared && (() => shared.renderMetrics())),
               changesRoute(changes),
               ...more,
