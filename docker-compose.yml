@@ -151,6 +151,8 @@ x-agent-environment: &agent-environment
   CLUSTER_CIDR: ${NESTOR_POD_CIDR:-10.244.0.0/16}
   SERVICE_CIDR: ${NESTOR_SERVICE_CIDR:-10.96.0.0/16}
   CLUSTER_DNS: ${NESTOR_DNS_IP:-10.96.0.10}
+  # The root directory of the host's first process.
+  HOST_ROOT: /proc/1/root
   # On the host's network the other services are reached through their published ports.
   NATS_URL: tls://127.0.0.1:${NESTOR_NATS_PORT:-4222}
   API_SERVERS: https://127.0.0.1:${NESTOR_API_PORT:-6443}

@@ -85,6 +85,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
           clock,
           allocatable: () => allocatable,
           podLogs: logsDirectory,
+          hostRoot: config.hostRoot,
           memory: new MemoryBacking(logger),
           csi: csi?.volumes,
           recorder,

@@ -25,6 +25,8 @@ export interface NodeAgentConfig {
   readonly allowPrivileged?: boolean;
   /** Sysctls that pods may set besides the safe ones. `*` at the end stands for any characters. Default: none. */
   readonly allowedUnsafeSysctls?: readonly string[];
+  /** Where an agent in a container sees the root directory of the host, for `hostPath` volumes. Default: its own root. */
+  readonly hostRoot?: string;
   /** Overrides measured capacity: `cpu`, `memory`, `ephemeral-storage`, `pods`, extended resources. */
   readonly capacity?: Readonly<Record<string, string>>;
   /** Reserved for the system: subtracted from capacity to give allocatable. */

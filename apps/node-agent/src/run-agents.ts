@@ -76,6 +76,7 @@ export async function runAgents(
       reachesPods: hasRealPods,
       imageGarbage,
       allowedUnsafeSysctls: settings.ALLOWED_UNSAFE_SYSCTLS,
+      hostRoot: settings.HOST_ROOT,
       logBufferBytes: settings.LOGS_BUFFER * 2 ** 20,
       server: { ...server, host: listen.host, port: listen.port },
       ...(clientCertificate === undefined ? {} : { clientCertificate }),

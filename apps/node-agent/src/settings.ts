@@ -24,6 +24,11 @@ export const settings = {
     default: '/var/lib/nestor',
     help: "directory of the pods' files; must have the same path on the container engine's host",
   },
+  HOST_ROOT: {
+    kind: 'string',
+    optional: true,
+    help: "for an agent in a container: where it sees the host's root directory, to check and create hostPath volumes",
+  },
   CLUSTER_NAME: {
     kind: 'string',
     default: 'nestor',

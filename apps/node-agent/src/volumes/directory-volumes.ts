@@ -63,7 +63,7 @@ export function memoryVolumeSize(
 }
 
 export function directoryVolumes(services: VolumeServices): readonly VolumePlugin[] {
-  return [emptyDir(services), hostPath, nfs(services), persistentVolumeClaim(services)];
+  return [emptyDir(services), hostPath(services), nfs(services), persistentVolumeClaim(services)];
 }
 
 async function exists(file: string): Promise<boolean> {

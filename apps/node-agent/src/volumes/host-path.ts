@@ -1,15 +1,16 @@
 import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
+import path from 'node:path';
 import { type HostPathVolumeSource } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { type MountedVolume, type VolumePlugin } from './volume';
+import { type MountedVolume, type VolumePlugin, type VolumeServices } from './volume';
 
-export const hostPath: VolumePlugin = {
+export const hostPath = ({ hostRoot }: VolumeServices): VolumePlugin => ({
   folder: 'kubernetes.io~host-path',
   handles: ({ hostPath }) => hostPath !== undefined,
   isLive: false,
-  setUp: ({ volume }) => checkHostPath(volume.hostPath!),
-};
+  setUp: ({ volume }) => checkHostPath(volume.hostPath!, hostRoot),
+});
 
 const typeChecks: Readonly<Record<string, { is: keyof Stats & `is${string}`; text: string }>> = {
   Directory: { is: 'isDirectory', text: 'a directory' },
@@ -19,15 +20,20 @@ const typeChecks: Readonly<Record<string, { is: keyof Stats & `is${string}`; tex
   BlockDevice: { is: 'isBlockDevice', text: 'a block device' },
 };
 
-/** Creates what the type of the volume allows to create. @throws if the path does not have the type */
-export async function checkHostPath({
-  path: hostPath,
-  type = '',
-}: DeepReadonly<HostPathVolumeSource>): Promise<MountedVolume> {
+/**
+ * Creates what the type of the volume allows to create.
+ * @param hostRoot where this process sees the root of the host; undefined if that is its own
+ * @throws if the path does not have the type
+ */
+export async function checkHostPath(
+  { path: hostPath, type = '' }: DeepReadonly<HostPathVolumeSource>,
+  hostRoot: string | undefined,
+): Promise<MountedVolume> {
   if (hostPath.split('/').includes('..')) throw new Error("must not contain '..'");
   const created = type === 'DirectoryOrCreate' || type === 'FileOrCreate';
   const kind = created ? type.replace('OrCreate', '') : type;
-  const stat = await fs.stat(hostPath).catch((error: NodeJS.ErrnoException) => {
+  const visible = hostRoot === undefined ? hostPath : await resolveBelow(hostRoot, hostPath);
+  const stat = await fs.stat(visible).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
   });
@@ -37,12 +43,41 @@ export async function checkHostPath({
       throw new Error(`hostPath type check failed: ${hostPath} is not ${check.text}`);
     }
   } else if (type === 'FileOrCreate') {
-    await fs.writeFile(hostPath, '', { mode: 0o644, flag: 'a' });
+    await fs.writeFile(visible, '', { mode: 0o644, flag: 'a' });
   } else if (type === 'DirectoryOrCreate' || type === '') {
     // As container runtimes do for a hostPath without a type.
-    await fs.mkdir(hostPath, { recursive: true, mode: 0o755 });
+    await fs.mkdir(visible, { recursive: true, mode: 0o755 });
   } else {
     throw new Error(`hostPath type check failed: ${hostPath} is not ${check?.text ?? 'there'}`);
   }
   return { hostPath, isReadOnly: false };
+}
+
+/** The kernel's limit for one path (path_resolution(7)). */
+const maximumLinks = 40;
+
+/** Resolves a path as a process with the root directory `root` would. The kernel would follow absolute links from this process's root. */
+async function resolveBelow(root: string, target: string): Promise<string> {
+  const pending = target.split('/');
+  let resolved = '/';
+  let links = 0;
+  for (let step = pending.shift(); step !== undefined; step = pending.shift()) {
+    const next = path.join(resolved, step);
+    const link = next === '/' ? undefined : await linkAt(path.join(root, next));
+    if (link === undefined) resolved = next;
+    else if (++links > maximumLinks) throw new Error(`${target}: too many levels of symbolic links`);
+    else {
+      if (path.isAbsolute(link)) resolved = '/';
+      pending.unshift(...link.split('/'));
+    }
+  }
+  return path.join(root, resolved);
+}
+
+/** Undefined if the file is not a symbolic link, or does not exist. */
+function linkAt(file: string): Promise<string | undefined> {
+  return fs.readlink(file).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'EINVAL' || error.code === 'ENOENT') return undefined;
+    throw error;
+  });
 }

@@ -84,7 +84,7 @@ async function mountVolume(
   const { csi, local, hostPath, nfs, mountOptions, volumeMode } = spec ?? {};
   const name = metadata?.name ?? '';
   if (volumeMode === 'Block' && local !== undefined) {
-    return { ...(await checkHostPath({ path: local.path, type: 'BlockDevice' })), isDevice: true };
+    return { ...(await checkHostPath({ path: local.path, type: 'BlockDevice' }, services.hostRoot)), isDevice: true };
   }
   if (csi !== undefined && services.csi !== undefined) {
     const request = persistentCsiVolume(volume, claim, isReadOnly(context));
@@ -92,13 +92,13 @@ async function mountVolume(
     if (request.expandTo !== undefined) await reportExpansion(services, context.pod, claim, volume);
     return mounted;
   }
-  if (hostPath !== undefined) return checkHostPath(hostPath);
+  if (hostPath !== undefined) return checkHostPath(hostPath, services.hostRoot);
   if (nfs !== undefined) return mountNfs(services, context.podDirectory, name, nfs, mountOptions);
   if (local === undefined)
     throw new Error(`the volume type of persistent volume ${name} is not supported by this node`);
   if (metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner)
     await ensureLocalVolume(local.path);
-  const mounted = await checkHostPath({ path: local.path, type: 'Directory' });
+  const mounted = await checkHostPath({ path: local.path, type: 'Directory' }, services.hostRoot);
   // As the kubelet: fsGroup does not apply to the other types.
   if (!isReadOnly(context)) await giveToGroup(mounted.hostPath, context.pod);
   return mounted;

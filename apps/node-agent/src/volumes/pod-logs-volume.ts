@@ -8,7 +8,7 @@ import { type MountedVolume, type VolumePlugin, type VolumeServices } from './vo
  * The hostPaths `/var/log/pods` and `/var/log/containers`: the logs of this node only, although a machine may have several
  * nodes. The hostPath `/var/log` also has the machine's other logs.
  */
-export const podLogs = ({ podLogs: directory }: VolumeServices): VolumePlugin => ({
+export const podLogs = ({ podLogs: directory, hostRoot }: VolumeServices): VolumePlugin => ({
   folder: 'kubernetes.io~host-path',
   handles: ({ hostPath }) => isPodLogs(hostPath?.path),
   isLive: false,
@@ -20,7 +20,7 @@ export const podLogs = ({ podLogs: directory }: VolumeServices): VolumePlugin =>
     if (folder !== '') return { hostPath: path.join(directory, folder), isReadOnly: false };
     // Without root, pods could read hardly any other logs of the machine.
     if (!(await hasMountPoints(folders))) return { hostPath: directory, isReadOnly: false };
-    return { ...(await checkHostPath(hostPath)), nested: nestedIn(directory, folders) };
+    return { ...(await checkHostPath(hostPath, hostRoot)), nested: nestedIn(directory, folders) };
   },
 });
 

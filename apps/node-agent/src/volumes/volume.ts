@@ -48,6 +48,8 @@ export interface VolumeServices {
   readonly allocatable: () => Allocatable;
   /** The directory with the logs of this node's containers. */
   readonly podLogs: string;
+  /** See `NodeAgentConfig`. */
+  readonly hostRoot?: string;
   /** Default: mount(8). */
   readonly mount?: typeof mount;
   /** Absent: volumes of CSI drivers are not supported. */

@@ -444,6 +444,8 @@ async function makeMissing(hostPath: string): Promise<void> {
   try {
     await mkdir(hostPath, { recursive: true });
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
+    // An agent in a container with a read-only root does not see the path. The engine reports it if the host lacks it, too.
+    const { code } = error as NodeJS.ErrnoException;
+    if (code !== 'EEXIST' && code !== 'EROFS' && code !== 'ENOENT') throw error;
   }
 }
