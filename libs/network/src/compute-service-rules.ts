@@ -15,6 +15,8 @@ import { type RuleSet, type ServicePortRule, type TransportProtocol } from './se
 
 /** Services with this label are handled by another proxy. */
 const PROXY_NAME_LABEL = 'service.kubernetes.io/service-proxy-name';
+/** EndpointSlices with this label are only for DNS. */
+const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 
 const protocols: ReadonlyMap<string, TransportProtocol> = new Map([
   ['TCP', 'tcp'],
@@ -116,7 +118,7 @@ function ruleOf(
     (cidr) => parseBlock(cidr.trim())?.family === options.family,
   );
   const all = candidates(
-    slices,
+    slices.filter(({ metadata }) => metadata?.labels?.[HEADLESS_LABEL] === undefined),
     { name, protocol: upperProtocol },
     {
       ...options,

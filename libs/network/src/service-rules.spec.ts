@@ -48,6 +48,12 @@ function show(decision: ServicePortRule['internal']): string {
 }
 
 describe('endpoint choice', () => {
+  test('ignores slices that are labelled as headless', () => {
+    const labels = { 'kubernetes.io/service-name': 'web', 'service.kubernetes.io/headless': '' };
+    const headless = slice('2', { metadata: { namespace: 'default', name: 'web-dns', labels } });
+    expect(show(ruleFor(web(), slice('1'), headless).internal)).toBe('1');
+  });
+
   test.each([
     // endpoints            policy Cluster  policy Local
     ['1 2@there', '1 2', '1'],
