@@ -321,18 +321,18 @@ export interface FormerContainer extends Pick<
 }
 
 /**
- * Control groups that limit all containers of a pod together (KEP-2837). Sandboxes and containers that are created after
- * `create` are in the pod's group. Where this process cannot manage control groups, all methods do nothing.
+ * Per-pod cgroups, which enforce pod-level limits (KEP-2837). Call `create` before creating the sandbox: existing
+ * containers are not moved into the cgroup. All methods are no-ops if this process cannot manage cgroups.
  */
 export interface PodCgroups {
   /** Creates the group unless it exists, and sets its limits. */
   create(podUid: string, resources: ContainerResources): Promise<void>;
   /**
-   * Does nothing if the pod has no group. Absent limits stay as they are. With cgroup v1 the CPU quota may not be below
-   * that of a container.
+   * Changes the given limits and keeps the others. No-op if the pod has no cgroup. With cgroup v1, the kernel rejects a
+   * CPU quota that is lower than a container's quota.
    */
   update(podUid: string, resources: ContainerResources): Promise<void>;
-  /** The bytes that are charged to the group, including files in memory. Undefined if the pod has no group. */
+  /** Memory usage of the pod's cgroup in bytes, including page cache and tmpfs. Undefined if the pod has no cgroup. */
   memoryUsage(podUid: string): Promise<number | undefined>;
   exists(podUid: string): Promise<boolean>;
   /** To be called when the pod has no sandbox left. Succeeds if it has no group. */

@@ -46,8 +46,9 @@ export class HostPodCgroups implements PodCgroups {
   }
 
   async remove(podUid: string): Promise<void> {
-    // The runtime creates the group in further hierarchies. Those of the limits go last, so that a retry finds the rest.
     if (!(await this.exists(podUid))) return;
+    // With cgroup v1, the OCI runtime also creates the cgroup under other controllers. Remove cpu and memory last:
+    // `exists` checks cpu, so a retry after a partial failure still finds the cgroup.
     const limiting = await this.directories(podUid);
     const others = (await cgroupTree(this.groupOf(podUid))).filter((directory) => !limiting.includes(directory));
     for (const directory of [...others, ...limiting.reverse()]) await rmdir(directory).catch(ignoreMissing);

@@ -24,7 +24,7 @@ test('a stream accepts no more data while the client does not read, and continue
   // Less than the window of 1 MiB that this client announces, unlike those of Kubernetes.
   for (let count = 0; count < 15; count++) stream.write(Buffer.alloc(2 ** 16), () => (accepted += 2 ** 16));
   const finished = once(stream.end(), 'finish');
-  // Data follows the response headers, which are compressed on another thread.
+  // No data is queued until zlib has compressed the response headers, which happens asynchronously.
   while (accepted === 0) await nextTurn();
   for (let turn = 0; turn < 20; turn++) await nextTurn();
   expect(accepted).toBeLessThan(2 ** 19);

@@ -98,7 +98,7 @@ export function customStrategy({ custom, version, resource, conversion }: Custom
   };
 }
 
-/** The errors of a value that it did not have before the update. */
+/** The validation errors that the update introduces. */
 function newErrors(
   value: JsonValue,
   old: JsonValue | undefined,

@@ -13,7 +13,7 @@ export function containerResources(
   container: ContainerSpec,
   memoryCapacity: number,
 ): ContainerResources {
-  // Ephemeral containers are never resized, so an inherited limit would keep the pod's from being lowered.
+  // Ephemeral containers are never resized, so an inherited limit would block lowering the pod limit.
   const inherited = findContainer(pod, container.name)?.kind === 'ephemeral' ? undefined : pod.spec?.resources;
   const { limits, requests } = withPodLimits(container.resources, inherited);
   const cpuLimit = milli(limits?.cpu);

@@ -6,7 +6,7 @@ import { type Resources } from './resources';
 
 type Amounts = Record<string, string>;
 
-/** The resources of a container, with the pod's limits of CPU and memory where it has none of its own (KEP-2837). */
+/** A container's resources. Unset CPU and memory limits default to the pod-level limits (KEP-2837). */
 export function withPodLimits(own: Resources = {}, pod?: Resources): Resources {
   if (pod?.limits === undefined) return own;
   const limits = { ...own.limits };
@@ -17,7 +17,7 @@ export function withPodLimits(own: Resources = {}, pod?: Resources): Resources {
   return { ...own, limits };
 }
 
-/** The limits of a pod as a whole. It has one for a resource if it states it, or if each of its containers does. */
+/** The pod's total limits. A resource is limited if `spec.resources` or every container sets a limit for it. */
 export function enforcedPodLimits(pod: PodObject): ResourceAmounts {
   const { resources, containers = [], initContainers = [] } = pod.spec ?? {};
   const isLimited = (name: string): boolean =>
@@ -45,8 +45,8 @@ export function podResourceStatus(
 }
 
 /**
- * The pod-level resources that an earlier agent reported in the status. The status has totals, which include the
- * overhead and resources that only containers state.
+ * Recovers the pod-level resources from the pod's status after an agent restart. The status holds totals, so this
+ * subtracts the pod overhead and ignores resources that are not in `spec.resources`.
  */
 export function reportedPodResources({ spec, status }: PodObject, of: 'allocated' | 'applied'): Resources {
   const stated = spec?.resources ?? {};

@@ -55,7 +55,7 @@ export function currentRound(pod: PodObject, containers: readonly ContainerStatu
     ({ spec, kind, code, at = 0 }) =>
       code !== undefined &&
       restartsAllContainers(spec, code) &&
-      // The agent itself stops the sidecars of a pod that has done its work.
+      // The agent stops the sidecars of a finished pod. Their exits must not trigger a restart.
       !(kind === 'sidecar' && hadEnded(pod, exits, at)),
   );
   return isTriggered ? round + 1 : round;
@@ -69,7 +69,7 @@ interface Exit {
   readonly at?: number;
 }
 
-/** Whether all main containers had ended for good by `time`, or an init container had failed for good. */
+/** Whether the pod had finished by `time`: all main containers, or a failed init container, exited and will not restart. */
 function hadEnded(pod: PodObject, exits: readonly Exit[], time: number): boolean {
   const isFinal = ({ spec, kind, code, at = Infinity }: Exit): boolean =>
     code !== undefined &&

@@ -52,7 +52,7 @@ async function openWithin(root: string, name: string): Promise<fs.FileHandle> {
   const target = await fs.realpath(path.join(realRoot, name));
   if (!isWithin(target)) throw notFound();
   const stats = await fs.stat(target);
-  // Opening a device may have effects.
+  // Opening a device file can have side effects.
   if (!stats.isFile() && !stats.isDirectory()) throw notFound();
   // The file may have been replaced by a named pipe since, which would block.
   const file = await fs.open(target, constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOFOLLOW);

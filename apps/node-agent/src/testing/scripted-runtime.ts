@@ -46,9 +46,9 @@ export class ScriptedRuntime implements ContainerRuntime {
   collection: ImageCollection | undefined;
   /** Names of containers that ignore their stop signal. */
   readonly stubborn = new Set<string>();
-  /** Of each pod with a cgroup. */
+  /** Tracked for each pod that has a cgroup. */
   podMemoryUsage = 0;
-  /** Of `info`. */
+  /** Returned by `info`. */
   handlers: readonly string[] | undefined;
   isAvailable = true;
   private sequence = 0;

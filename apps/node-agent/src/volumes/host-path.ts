@@ -21,7 +21,7 @@ const typeChecks: Readonly<Record<string, { is: keyof Stats & `is${string}`; tex
 };
 
 /**
- * Creates what the type of the volume allows to create.
+ * Checks the path's type, and creates the path for `DirectoryOrCreate` and `FileOrCreate`.
  * @param hostRoot where this process sees the root of the host; undefined if that is its own
  * @throws if the path does not have the type
  */

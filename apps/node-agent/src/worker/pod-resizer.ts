@@ -102,7 +102,7 @@ export class PodResizer implements ResizeState {
     const after = podCgroupResources(allocated);
     try {
       await this.checkMemoryUsage(allocated, changes, before, after);
-      // The pod's limits may never be below those of its containers: they grow first and shrink last.
+      // The pod limit must cover the container limits: raise it before resizing containers, lower it afterwards.
       this.raised = higherLimits(before, after);
       await podCgroups?.update(uidOf(pod), this.raised);
       await this.apply(allocated, changes);
@@ -193,7 +193,7 @@ export class PodResizer implements ResizeState {
   }
 
   /**
-   * Rejects if a new memory limit is below the current usage: the kernel would kill a container.
+   * Throws if a new memory limit is below current usage, because applying it would cause an OOM kill.
    * @param before the settings of the pod's cgroup before the resize; `after` are those after it
    */
   private async checkMemoryUsage(
@@ -280,7 +280,7 @@ function lowersMemoryLimit({ actual, wanted }: Change): boolean {
   return memoryLimit(wanted) < memoryLimit(actual);
 }
 
-/** The higher of each two limits. A limit that one of them lacks is left out. */
+/** The maximum of each limit. A limit is omitted unless both arguments set it. */
 function higherLimits(a: ContainerResources, b: ContainerResources): ContainerResources {
   const cpuQuota = Math.max(a.cpuQuota ?? Infinity, b.cpuQuota ?? Infinity);
   const memoryLimitBytes = Math.max(a.memoryLimitBytes ?? Infinity, b.memoryLimitBytes ?? Infinity);

@@ -1,7 +1,7 @@
 import { isObject, jsonEquals, type JsonValue } from '#machinery';
 import { type Schema } from './schema';
 
-/** Elements of an update correspond to old ones only in lists of the type `map`, by their keys. */
+/** Matches new list items to old ones by key. Only possible with `x-kubernetes-list-type: map`. */
 export function oldItemFinder(schema: Schema, old: JsonValue | undefined): (item: JsonValue) => JsonValue | undefined {
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(old)) return () => undefined;

@@ -103,7 +103,7 @@ class Evaluator {
   private readonly meter: Meter = { spent: 0 };
   private isExhausted = false;
 
-  /** @param isParentUnchanged the update leaves a value that contains this one as it was */
+  /** @param isParentUnchanged the update did not change an enclosing object or list */
   evaluate(
     node: RuleNode,
     value: JsonValue,
@@ -150,7 +150,7 @@ class Evaluator {
       const isOptional = rule.optionalOldSelf === true;
       // A rule about a change holds while there is nothing to compare with.
       if (condition.uses('oldSelf') && oldSelf === undefined && !isOptional) continue;
-      // Ratcheting: for an unchanged value, evaluate only transition rules.
+      // Validation ratcheting: if the update did not change the value, run only the rules that use `oldSelf`.
       if (isKept && !condition.uses('oldSelf')) continue;
       const shown = (rule.message ?? '') === '' ? rule.rule.trim() : (rule.message ?? '').trim();
       try {

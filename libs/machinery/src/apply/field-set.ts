@@ -118,8 +118,8 @@ export function setEquals(a: FieldSet, b: FieldSet): boolean {
 }
 
 /**
- * The same set with sorted keys. Go clients compare `fieldsV1` byte for byte with JSON whose keys Go has
- * sorted. Parts that are sorted already are not copied.
+ * Sorts the keys of a field set recursively. Go's JSON encoder sorts map keys, and Go clients compare `fieldsV1` as raw
+ * bytes. Subtrees that are already sorted are reused.
  */
 export function sortedSet(set: FieldSet): FieldSet {
   if (isSorted(set)) return set;

@@ -37,7 +37,7 @@ interface Target {
   readonly supervisor: Supervisor;
   readonly bundle: string;
   readonly id: string;
-  /** Whether the end of the client's input closes that of the container. Otherwise the client detaches then, as with containerd. */
+  /** If true, EOF from the client closes the container's stdin. If false, it detaches the client, as in containerd. */
   readonly closesInput: boolean;
 }
 
