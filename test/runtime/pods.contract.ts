@@ -113,6 +113,7 @@ export function describePods(get: () => Pods): void {
 
   test('the control group of a pod limits its containers until it is raised', async () => {
     const { pod } = sandboxOf({});
+    // The delay keeps the OOM kill from racing with the container's start, as in the previous test.
     const script = 'setTimeout(() => console.log(Buffer.alloc(2e8, 1).length), 1000)';
     await runtime.podCgroups?.create(pod.uid, { memoryLimitBytes: 64 * 2 ** 20 });
     const { config, sandbox, id } = await run(['node', '-e', script], {}, { pod });
