@@ -111,7 +111,7 @@ export function describePods(get: () => Pods): void {
     expect(await ended(id)).toMatchObject({ exitCode: 137, reason: 'OOMKilled' });
   });
 
-  test('the control group of a pod limits its containers until it is raised', async () => {
+  test('the cgroup of a pod limits its containers until it is raised', async () => {
     const { pod } = sandboxOf({});
     // The delay keeps the OOM kill from racing with the container's start, as in the previous test.
     const script = 'setTimeout(() => console.log(Buffer.alloc(2e8, 1).length), 1000)';
