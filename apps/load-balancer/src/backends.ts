@@ -1,8 +1,8 @@
 import { type Address } from '#process';
 
 /**
- * `ready` backends get new connections. `draining` ones (they respond, but are not ready) keep their existing connections only. Connections of `dead`
- * ones (no response) are closed.
+ * `ready` backends get new connections. `draining` ones (not ready, or slow to respond) keep their existing connections only.
+ * Connections of `dead` ones (no response) are closed.
  */
 export type BackendState = 'ready' | 'draining' | 'dead';
 

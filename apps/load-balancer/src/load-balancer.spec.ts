@@ -102,11 +102,21 @@ describe('the load balancer', () => {
     socket.destroy();
   });
 
-  it('closes the connections of a dead backend', async () => {
+  it('keeps the connections of a backend that misses single checks', async () => {
+    const socket = dial();
+    expect(String(await once(socket, 'data'))).toBe('a:');
+    for (const state of ['dead', 'dead', 'ready', 'dead', 'dead'] as const) await mark(0, state);
+    expect(balancer.available()).toBe(1);
+    socket.write('still here');
+    expect(String(await once(socket, 'data'))).toBe('still here');
+    socket.destroy();
+  });
+
+  it('closes the connections of a backend that misses three checks in a row', async () => {
     const socket = dial();
     expect(String(await once(socket, 'data'))).toBe('a:');
     const closed = once(socket.resume(), 'end');
-    await mark(0, 'dead');
+    for (let check = 0; check < 3; check++) await mark(0, 'dead');
     await closed;
     socket.destroy();
     expect(balancer.available()).toBe(1);

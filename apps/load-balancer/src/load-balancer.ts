@@ -31,6 +31,8 @@ export interface RunningLoadBalancer extends RunningComponent {
 const MAX_CLIENTS = 8_192;
 /** Detects peers that disappeared without closing the connection. */
 const KEEP_ALIVE_MS = 30_000;
+/** Unanswered checks in a row after which connections are closed. A busy gateway misses single checks, but still serves its clients. */
+const MAX_MISSED_CHECKS = 3;
 
 /** Forwards TCP connections to the backends round robin. It does not terminate TLS, so it needs no key. */
 export async function startLoadBalancer(
@@ -106,8 +108,10 @@ class LoadBalancer {
   private async watch(backend: Address): Promise<void> {
     const { clock, check = checkReady } = this.dependencies;
     const { signal } = this.stopping;
-    while (!signal.aborted) {
-      this.mark(backend, await check(backend, this.config.checkTimeoutMs, clock));
+    for (let missed = 0; !signal.aborted;) {
+      const state = await check(backend, this.config.checkTimeoutMs, clock);
+      missed = state === 'dead' ? missed + 1 : 0;
+      this.mark(backend, state === 'dead' && missed < MAX_MISSED_CHECKS ? 'draining' : state);
       await delay(clock, this.config.checkIntervalMs, signal).catch(() => undefined);
     }
   }
