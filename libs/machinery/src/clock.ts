@@ -58,9 +58,16 @@ function toError(reason: unknown): Error {
 /** RFC 3339 has four digits for the year. */
 const latestTime = Date.parse('9999-12-31T23:59:59.999Z');
 
+/** The last result of `formatTime`. Most calls are for the current second, and formatting a date is slow. */
+let formatted = { second: NaN, text: '' };
+
 /** RFC 3339 with second precision, as `metav1.Time` encodes it. Times after the year 9999 become the last second of it. */
 export function formatTime(milliseconds: number): string {
-  return `${new Date(Math.min(milliseconds, latestTime)).toISOString().slice(0, 19)}Z`;
+  const second = Math.floor(Math.min(milliseconds, latestTime) / 1000);
+  if (second !== formatted.second) {
+    formatted = { second, text: new Date(second * 1000).toISOString().replace('.000Z', 'Z') };
+  }
+  return formatted.text;
 }
 
 /** RFC 3339 with microseconds, as `metav1.MicroTime` encodes it. */

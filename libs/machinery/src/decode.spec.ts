@@ -189,6 +189,24 @@ describe('scalars', () => {
     ['2024-01-01T10:00:00Z', true, '2024-01-01T10:00:00.000000Z'],
   ])('time %s', (text, micro, canonical) => expect(decodeTime(text, micro)).toBe(canonical));
 
+  it('keeps every canonical time', () => {
+    const dates = fc.date({ min: new Date(0), max: new Date('9999-12-31'), noInvalidDate: true });
+    fc.assert(
+      fc.property(dates, (date) => {
+        const seconds = date.toISOString().slice(0, 19);
+        expect(decodeTime(`${seconds}Z`, false)).toBe(`${seconds}Z`);
+        expect(decodeTime(`${seconds}.000123Z`, true)).toBe(`${seconds}.000123Z`);
+        expect(decodeTime(`${seconds}.000123Z`, false)).toBe(`${seconds}Z`);
+      }),
+      { seed: 1 },
+    );
+    expect(decodeTime('2024-02-29T00:00:00Z', false)).toBe('2024-02-29T00:00:00Z');
+  });
+
+  it.each(['2023-02-29', '2024-02-30', '2024-04-31', '2024-11-31', '2024-01-32'])('rejects the day %s', (day) => {
+    expect(() => decodeTime(`${day}T10:00:00Z`, false)).toThrow(`parsing time "${day}T10:00:00Z": day out of range`);
+  });
+
   it('reads every base64 that Go writes', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {

@@ -53,9 +53,24 @@ export class QuantityError extends Error {
   override readonly name = 'QuantityError';
 }
 
+/** Recent results by their text. A cluster has few different quantities, and each pod's are parsed many times. */
+const parsed = new Map<string, Quantity>();
+const maximumParsed = 1000;
+/** Longer texts are rare, and could fill the memory. */
+const maximumParsedLength = 12;
+
 /** Parses a quantity from JSON, where it is a string or a number. Throws `QuantityError`. */
 export function parseQuantity(input: string | number | bigint): Quantity {
-  const text = (typeof input === 'number' ? numberText(input) : String(input)).trim();
+  const text = typeof input === 'number' ? numberText(input) : String(input);
+  const known = parsed.get(text);
+  if (known !== undefined) return known;
+  const quantity = parseText(text.trim());
+  if (parsed.size >= maximumParsed) parsed.clear();
+  if (text.length <= maximumParsedLength) parsed.set(text, quantity);
+  return quantity;
+}
+
+function parseText(text: string): Quantity {
   if (text === '0') return { nanos: 0n, format: 'DecimalSI', text };
   const match = /^([+-]?)0*(\d*)(?:(\.)(\d*))?([eEinumkKMGTP]*[-+]?\d*)$/.exec(text);
   if (text === '' || match === null) throw new QuantityError(errorTexts.format);

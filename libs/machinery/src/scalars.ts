@@ -35,15 +35,21 @@ export function decodeBase64(text: string): string {
 }
 
 const timePattern = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
+/** A valid time in UTC, in seconds or microseconds. February 29 is left to the calendar. */
+const canonicalTime =
+  /^\d{4}-(?!02-(?:29|3)|(?:0[469]|11)-31)(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{6})?Z$/;
 const timeLayout = '2006-01-02T15:04:05Z07:00';
 
 /** Converts an RFC 3339 time to UTC with the precision of `metav1.Time` (seconds) or `metav1.MicroTime` (microseconds). */
 export function decodeTime(value: unknown, micro: boolean): string {
   if (typeof value !== 'string')
     throw new DecodeError(`json: cannot unmarshal ${goJsonKind(value)} into Go value of type string`);
+  if (value.length === (micro ? 27 : 20) && canonicalTime.test(value)) return value;
   const match = timePattern.exec(value);
   const milliseconds = match === null ? NaN : Date.parse(value.replace(',', '.'));
   if (match === null || Number.isNaN(milliseconds)) throw new DecodeError(timeError(value, match !== null));
+  // `Date.parse` moves February 30 into March.
+  if (new Date(value.slice(0, 10)).getUTCDate() !== Number(match[3])) throw new DecodeError(timeError(value, true));
   const seconds = new Date(milliseconds).toISOString().slice(0, 19);
   return micro ? `${seconds}.${(match[7] ?? '').slice(0, 6).padEnd(6, '0')}Z` : `${seconds}Z`;
 }
