@@ -65,11 +65,11 @@ export {
   decodeFrozenJson,
   decodeJson,
   encodeJson,
-  freezeAsDecoded,
   type FrozenJsonOptions,
   type ParsedText,
   parseJson,
 } from './src/json-text';
+export { freezeShared } from './src/frozen-json';
 export {
   formatGroupKind,
   formatGroupResource,

@@ -73,30 +73,8 @@ function freezeExact(value: object, levels: number): boolean {
   return isExact;
 }
 
-/**
- * Freezes a value deeply if decoding its encoded text would return an equal one. Otherwise returns false, and parts of the value may be
- * frozen. Does not look into parts that are frozen already.
- */
-export function freezeAsDecoded(value: unknown): boolean {
-  switch (typeof value) {
-    case 'number':
-      return !isRounded(value);
-    case 'bigint':
-      return isRounded(Number(value)) && BigInt.asIntN(64, value) === value;
-    case 'string':
-    case 'boolean':
-      return true;
-    case 'object':
-      if (value === null || Object.isFrozen(value)) return true;
-      for (const key in value) if (!freezeAsDecoded((value as Record<string, unknown>)[key])) return false;
-      Object.freeze(value);
-      return true;
-    default:
-      return false;
-  }
-}
-
-function isRounded(value: number): boolean {
+/** Whether `JSON.parse` may have rounded the number. */
+export function isRounded(value: number): boolean {
   return value > Number.MAX_SAFE_INTEGER || value < -Number.MAX_SAFE_INTEGER;
 }
 

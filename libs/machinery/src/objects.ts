@@ -85,7 +85,7 @@ export function deepFreeze<T>(value: T, maximumDepth = Infinity): DeepReadonly<T
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     if (maximumDepth <= 0) throw new RangeError('nested too deeply');
     Object.freeze(value);
-    for (const child of Object.values(value)) deepFreeze(child, maximumDepth - 1);
+    for (const child of Object.values(value)) if (typeof child === 'object') deepFreeze(child, maximumDepth - 1);
   }
   return value as DeepReadonly<T>;
 }

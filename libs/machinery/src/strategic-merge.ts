@@ -14,17 +14,18 @@ const deletePrefix = '$deleteFromPrimitiveList/';
 
 /**
  * Applies a strategic merge patch. Like a merge patch, but it also merges lists whose schema has a merge key, and the patch may
- * contain directives (`$patch`, `$retainKeys`, `$setElementOrder/…`, `$deleteFromPrimitiveList/…`). Returns a new document.
- * Throws an `ApiError` with upstream's code and message.
+ * contain directives (`$patch`, `$retainKeys`, `$setElementOrder/…`, `$deleteFromPrimitiveList/…`). Returns a new document,
+ * which shares unchanged parts with the old one. Throws an `ApiError` with upstream's code and message.
  */
 export function applyStrategicMergePatch(document: JsonObject, patch: JsonValue, schema: Schema): JsonObject {
-  return mergeObject(copyJson(document), copyJson(patchObject(patch)), schema);
+  return mergeObject(document, copyJson(patchObject(patch)), schema);
 }
 
-/** Changes both `original` and `patch`. */
-function mergeObject(original: JsonObject, patch: JsonObject, schema: Schema | undefined): JsonObject {
+/** Changes `patch`. */
+function mergeObject(document: JsonObject, patch: JsonObject, schema: Schema | undefined): JsonObject {
   const marker = patch[directive];
   if (marker !== undefined) return obeyDirective(marker, patch);
+  const original = { ...document };
   retain(original, patch);
   mergeOrderedLists(original, patch, schema);
   for (const [name, value] of Object.entries(patch)) {

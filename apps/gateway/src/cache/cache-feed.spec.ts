@@ -56,6 +56,26 @@ describe('CacheFeed', () => {
     onEnd.call(handler, error);
   };
 
+  it('keeps the equal parts of objects in memory once, also after a restart', async () => {
+    const data = { key: 'value' };
+    for (const name of ['b', 'c']) {
+      const object = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name }, data };
+      const { revision } = await store.put({
+        key: `${prefix}default/${name}`,
+        value: Buffer.from(JSON.stringify(object)),
+      });
+      await feed.waitFor(revision, 1000);
+    }
+    const restarted = new CacheFeed(store, clock, silentLogger());
+    await restarted.start();
+    restarted.stop();
+    for (const cache of [feed.cache(prefix), restarted.cache(prefix)]) {
+      const [, b, c] = cache.range(prefix).map(({ object }) => (object as { data?: object }).data);
+      expect(b).toEqual(data);
+      expect(c).toBe(b);
+    }
+  });
+
   it('resumes an ended watch without a reset', async () => {
     const seen = recorder();
     const before = feed.revision;

@@ -3,7 +3,7 @@ import { type Clock, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { OwnWrites } from './own-writes';
 import { decodeValue, type StoredValue, UnreadableValue } from './stored-value';
-import { type VersionedObject } from './versioned-object';
+import { type SimilarObjects, type VersionedObject } from './versioned-object';
 import { type CacheEvent, type CacheLimits, ResourceCache } from './resource-cache';
 
 const root = '/registry/';
@@ -101,12 +101,16 @@ export class CacheFeed {
     let from = root;
     const loaded: { prefix: string; object: VersionedObject | UnreadableValue }[] = [];
     const end = `${root.slice(0, -1)}0`;
+    let sibling: SimilarObjects['sibling'];
     for (;;) {
       const page = await this.store.range({ key: from, rangeEnd: end, limit: pageSize, revision });
       if (revision === 0) revision = page.revision;
       for (const kv of page.kvs) {
         const prefix = resourcePrefix(kv.key);
-        if (prefix !== undefined) loaded.push({ prefix, object: this.decode(kv) });
+        if (prefix === undefined) continue;
+        const object = this.decode(kv, { sibling });
+        loaded.push({ prefix, object });
+        if (!(object instanceof UnreadableValue)) sibling = object.object;
       }
       const last = page.kvs.at(-1);
       if (!page.more || last === undefined) break;
@@ -131,9 +135,9 @@ export class CacheFeed {
     this.load().catch((failure: unknown) => this.onEnd(toCompactedError(failure)));
   }
 
-  private decode(kv: StoredValue): VersionedObject | UnreadableValue {
+  private decode(kv: StoredValue, similar: SimilarObjects): VersionedObject | UnreadableValue {
     try {
-      return this.ownWrites.find(kv) ?? decodeValue(kv);
+      return this.ownWrites.find(kv, similar) ?? decodeValue(kv, similar);
     } catch (error) {
       if (!(error instanceof UnreadableValue)) throw error;
       this.logger.error({ err: error, key: kv.key }, 'cannot decrypt a value in the store');
@@ -157,7 +161,7 @@ export class CacheFeed {
       if (prefix === undefined) continue;
       try {
         const cache = this.cache(prefix);
-        const object = type === 'put' ? this.decode(kv) : undefined;
+        const object = type === 'put' ? this.decode(kv, cache.similarTo(kv.key)) : undefined;
         if (object instanceof UnreadableValue) {
           cache.putUnreadable(object);
           continue;

@@ -1,6 +1,6 @@
 import { type KubernetesObject } from '#machinery';
 import { type KeyValue } from '#store';
-import { storedAs, type VersionedObject } from './versioned-object';
+import { type SimilarObjects, storedAs, type VersionedObject } from './versioned-object';
 
 interface Write {
   readonly object: KubernetesObject;
@@ -24,9 +24,9 @@ export class OwnWrites {
   }
 
   /** The object of an event. Undefined if it must be decoded. */
-  find({ key, value, modRevision }: KeyValue): VersionedObject | undefined {
+  find({ key, value, modRevision }: KeyValue, similar?: SimilarObjects): VersionedObject | undefined {
     const write = this.writes.get(key);
     if (write === undefined || Buffer.compare(write.value, value) !== 0) return undefined;
-    return storedAs(key, write.object, value, modRevision);
+    return storedAs(key, write.object, value, modRevision, similar);
   }
 }

@@ -1,7 +1,7 @@
 import BTree from 'sorted-btree';
 import { prefixEnd } from './keys';
 import { type UnreadableValue } from './stored-value';
-import { type VersionedObject } from './versioned-object';
+import { type SimilarObjects, type VersionedObject } from './versioned-object';
 
 /** A change of one object. */
 export interface CacheEvent {
@@ -54,6 +54,7 @@ export class ResourceCache {
   private tree: ObjectTree = new BTree<string, VersionedObject>(undefined, compareKeys);
   private events: CacheEvent[] = [];
   private eventBytes = 0;
+  private latest: VersionedObject | undefined;
   private readonly subscribers = new Set<CacheSubscriber>();
   /** Objects that are stored, but that cannot be decrypted. They are not in the cache. */
   readonly unreadable = new Map<string, UnreadableValue>();
@@ -71,6 +72,11 @@ export class ResourceCache {
 
   get(key: string): VersionedObject | undefined {
     return this.tree.get(key);
+  }
+
+  /** Objects with which the next version of a key can share memory. */
+  similarTo(key: string): SimilarObjects {
+    return { previous: this.tree.get(key)?.object, sibling: this.latest?.object };
   }
 
   get size(): number {
@@ -118,6 +124,7 @@ export class ResourceCache {
   put(object: VersionedObject): CacheEvent {
     const previous = this.tree.get(object.key);
     this.tree.set(object.key, object);
+    this.latest = object;
     this.unreadable.delete(object.key);
     return { type: previous === undefined ? 'ADDED' : 'MODIFIED', revision: object.revision, object, previous };
   }
@@ -133,6 +140,7 @@ export class ResourceCache {
     const previous = this.tree.get(key);
     if (previous === undefined) return undefined;
     this.tree.delete(key);
+    if (this.latest === previous) this.latest = undefined;
     return { type: 'DELETED', revision, object: previous.at(revision), previous };
   }
 

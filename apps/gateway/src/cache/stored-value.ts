@@ -1,6 +1,6 @@
 import { ApiError, goQuote, internalError } from '#machinery';
 import { type KeyValue } from '#store';
-import { decodeStored, type VersionedObject } from './versioned-object';
+import { decodeStored, type SimilarObjects, type VersionedObject } from './versioned-object';
 
 /** A value of the store, and what encryption at rest has found out about it. */
 export interface StoredValue extends KeyValue {
@@ -28,10 +28,13 @@ export class UnreadableValue extends ApiError {
 const encryptedPrefix = Buffer.from('k8s:enc:');
 
 /** @throws UnreadableValue, or SyntaxError if it is no object */
-export function decodeValue({ key, value, modRevision, problem }: StoredValue): VersionedObject {
+export function decodeValue(
+  { key, value, modRevision, problem }: StoredValue,
+  similar?: SimilarObjects,
+): VersionedObject {
   if (problem !== undefined) throw new UnreadableValue(key, problem);
   if (encryptedPrefix.equals(value.subarray(0, encryptedPrefix.length))) {
     throw new UnreadableValue(key, 'identity transformer tried to read encrypted data');
   }
-  return decodeStored(key, value, modRevision);
+  return decodeStored(key, value, modRevision, similar);
 }

@@ -4,7 +4,7 @@ import {
   decodeFrozenJson,
   deepFreeze,
   encodeJson,
-  freezeAsDecoded,
+  freezeShared,
   jsonEquals,
 } from '#machinery';
 import { type EncodedParts, partBytes } from './encoded-parts';
@@ -150,14 +150,32 @@ export function encodeForStore(object: KubernetesObject): Buffer {
   return Buffer.from(`${head}${encodeJson(storedMetadata)}${tail === '{}' ? '}' : `,${tail.slice(1)}`}`, 'utf8');
 }
 
+/** Objects with which a new one probably has parts in common. */
+export interface SimilarObjects {
+  /** The former version of the same object. */
+  readonly previous?: DeepReadonly<KubernetesObject> | undefined;
+  /** Another object of the same resource. */
+  readonly sibling?: DeepReadonly<KubernetesObject> | undefined;
+}
+
 /** Decodes a value of the store. Throws `SyntaxError` if it is not an object that `encodeForStore` wrote. */
-export function decodeStored(key: string, value: Uint8Array, revision: number): VersionedObject {
-  const buffer = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+export function decodeStored(
+  key: string,
+  value: Uint8Array,
+  revision: number,
+  { previous, sibling }: SimilarObjects = {},
+): VersionedObject {
   const start = metadataStartOf(value);
   if (start < metadataField.length) throw new SyntaxError(`no metadata in the value of ${key}`);
-  const object = decodeFrozenJson<KubernetesObject>(buffer.toString('utf8'), {
-    prepare: (decoded) => ((decoded.metadata ??= {}).resourceVersion = String(revision)),
-  });
+  const text = Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('utf8');
+  const prepare = (decoded: KubernetesObject): KubernetesObject => {
+    (decoded.metadata ??= {}).resourceVersion = String(revision);
+    return decoded;
+  };
+  const object =
+    freezeShared(prepare(JSON.parse(text) as KubernetesObject), previous, sibling) ??
+    // The object has integers that `JSON.parse` has rounded.
+    decodeFrozenJson<KubernetesObject>(text, { prepare });
   return new VersionedObject(key, object, revision, value, start);
 }
 
@@ -170,9 +188,10 @@ export function storedAs(
   object: KubernetesObject,
   value: Uint8Array,
   revision: number,
+  { previous, sibling }: SimilarObjects = {},
 ): VersionedObject | undefined {
-  const own = atRevision(object, revision);
-  return freezeAsDecoded(own) ? new VersionedObject(key, own, revision, value, metadataStartOf(value)) : undefined;
+  const frozen = freezeShared(atRevision(object, revision), previous, sibling);
+  return frozen && new VersionedObject(key, frozen, revision, value, metadataStartOf(value));
 }
 
 /** Wraps an object that is not stored in this form: converted objects and results of dry runs. */

@@ -3,7 +3,7 @@ import { isObject, type JsonObject } from '../json-tree';
 import { type DeepReadonly, type JsonValue, type KubernetesObject } from '../objects';
 import { type Schema, type StructSchema } from '../schema';
 import { compareObjects, withoutFields } from './compare';
-import { type FieldSet, union } from './field-set';
+import { type FieldSet, sharedSet, union } from './field-set';
 import { strip } from './managers';
 import { childSchema, isSharedList, isSharedObject, tryElementOf } from './typed';
 
@@ -37,7 +37,7 @@ export function createdFields(
   if (set !== undefined) return set;
   const comparison = compareObjects(zeroStruct(schema), object as JsonObject, schema);
   const { added, modified } = ignored === undefined ? comparison : withoutFields(comparison, ignored);
-  set = strip(union(added, modified));
+  set = sharedSet(strip(union(added, modified)));
   if (shape.length > maximumShapeLength) return set;
   const [oldest] = fields.keys();
   if (fields.size >= maximumShapes && oldest !== undefined) fields.delete(oldest);

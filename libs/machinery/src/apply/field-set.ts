@@ -1,4 +1,4 @@
-import { type JsonValue } from '../objects';
+import { deepFreeze, type JsonValue } from '../objects';
 
 /**
  * A set of field paths in the format of `FieldsV1`. Keys are path elements (`f:name`, `k:{…}`, `v:…`, `i:0`). A node is a member
@@ -117,14 +117,28 @@ export function setEquals(a: FieldSet, b: FieldSet): boolean {
   return count === 0;
 }
 
+/** Results of `sharedSet`. */
+const sharedSets = new WeakSet<object>();
+
+/** A sorted and frozen set for many objects. Their writes need not sort or validate it again. */
+export function sharedSet(set: FieldSet): FieldSet {
+  const sorted = deepFreeze(sortedSet(set));
+  sharedSets.add(sorted);
+  return sorted;
+}
+
 /**
  * Sorts the keys of a field set recursively. Go's JSON encoder sorts map keys, and Go clients compare `fieldsV1` as raw
  * bytes. Subtrees that are already sorted are reused.
  */
 export function sortedSet(set: FieldSet): FieldSet {
+  return sharedSets.has(set) ? set : sortKeys(set);
+}
+
+function sortKeys(set: FieldSet): FieldSet {
   if (isSorted(set)) return set;
   const result: MutableFieldSet = {};
-  for (const element of Object.keys(set).sort()) result[element] = sortedSet(set[element] as FieldSet);
+  for (const element of Object.keys(set).sort()) result[element] = sortKeys(set[element] as FieldSet);
   return result;
 }
 
@@ -162,10 +176,12 @@ const elementPattern = /^(?:\.$|[fkv]:|i:-?\d+$)/;
 /** Parses `fieldsV1`. Undefined if it is invalid; upstream drops such entries. */
 export function parseFieldSet(value: JsonValue | undefined): FieldSet | undefined {
   if (value === undefined || value === null) return emptySet;
+  if (typeof value === 'object' && sharedSets.has(value)) return value as FieldSet;
   return isFieldSet(value) ? value : undefined;
 }
 
 function isFieldSet(value: JsonValue): value is MutableFieldSet & Record<string, JsonValue> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  return Object.entries(value).every(([element, child]) => elementPattern.test(element) && isFieldSet(child));
+  for (const element in value) if (!elementPattern.test(element) || !isFieldSet(value[element] ?? null)) return false;
+  return true;
 }
