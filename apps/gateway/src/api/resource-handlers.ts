@@ -39,7 +39,7 @@ import { checkName, checkNamespace, expectedOf } from '../codec/request-checks';
  */
 const minimumWatchSeconds = 1800;
 /** How many objects of a collection are deleted at once, so that the store writes several changes to the disk together. */
-const parallelDeletions = 32;
+const parallelDeletions = 128;
 
 /** Services that the handlers use. */
 export interface HandlerDependencies {

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { type IncomingMessage } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { FakeClock } from '#testing';
@@ -36,6 +37,20 @@ describe('a request body', () => {
     stream.write('half');
     await clock.advance(maximumBodyMs);
     await refused;
+  });
+
+  it('needs no timer if it has arrived completely', async () => {
+    const { clock, stream, body } = upload();
+    Object.assign(stream, { complete: true }).end('all');
+    const setTimer = jest.spyOn(clock, 'setTimer');
+    expect(String(await body.bytes())).toBe('all');
+    expect(setTimer).not.toHaveBeenCalled();
+  });
+
+  it('is rejected at once if the client has disconnected before it is read', async () => {
+    const { stream, body } = upload();
+    await once(stream.destroy(), 'close');
+    await expect(body.bytes()).rejects.toMatchObject({ code: 400 });
   });
 
   it('is rejected when the client disconnects', async () => {

@@ -16,6 +16,11 @@ export function httpBody(request: IncomingMessage, clock: Clock): RequestBody {
 
 /** Rejects with `RequestEntityTooLarge`, `Timeout` or `BadRequest`. */
 async function read(request: IncomingMessage, clock: Clock): Promise<Buffer | undefined> {
+  // A destroyed request emits no further events.
+  if (request.destroyed) throw clientClosed();
+  // Small bodies arrive with the headers.
+  if (request.complete && request.readableLength <= maximumBodyBytes)
+    return (request.read() as Buffer | null) ?? undefined;
   let onTimeout: (error: Error) => void = () => undefined;
   const late = new Promise<never>((_resolve, reject) => (onTimeout = reject));
   const timer = clock.setTimer(maximumBodyMs, () => {
@@ -47,9 +52,13 @@ function readAll(request: IncomingMessage): Promise<Buffer | undefined> {
     request.on('error', () => reject(badRequest('the request body could not be read')));
     request.on('close', () => {
       // Creating an error is expensive, and every request ends with this event.
-      if (!request.readableEnded) reject(badRequest('the client closed the connection'));
+      if (!request.readableEnded) reject(clientClosed());
     });
   });
+}
+
+function clientClosed(): Error {
+  return badRequest('the client closed the connection');
 }
 
 function tooLarge(): Error {

@@ -16,6 +16,7 @@ import { type ApiResult } from '../request/api-result';
 import { decodePath } from '../request/decode-path';
 import { type FlowGate, type Ticket } from '../request/flow-gate';
 import { type Auditor, type AuditTrail } from '../request/request-audit';
+import { nextBatch } from '../request/request-batch';
 import { type RequestObserver } from '../request/request-metrics';
 import { maximumBodyMs } from './body-reader';
 import { ClientConnection } from './client-connection';
@@ -65,7 +66,9 @@ export class HttpAdapter {
     let request: ApiRequest | undefined;
     let ticket: Ticket | undefined;
     try {
-      request = await this.toRequest(incoming, url, new ClientConnection(response), audit);
+      const connection = new ClientConnection(response);
+      await nextBatch();
+      request = await this.toRequest(incoming, url, connection, audit);
       const admitted = this.flows.admit(request);
       ticket = admitted instanceof Promise ? await admitted : admitted;
       Object.assign(head, ticket?.headers);
