@@ -1,10 +1,10 @@
 /** True when a subject matches a pattern of tokens, `*` (one token) and a trailing `>` (one or more), as in NATS. */
 export function subjectMatches(pattern: string, subject: string): boolean {
-  if (!hasWildcard(pattern)) return pattern === subject;
+  const start = fixedStartOf(pattern);
+  if (start === pattern) return pattern === subject;
+  if (!subject.startsWith(start)) return false;
   // Fast path for the most frequent kind, `nestor.api.>`.
-  if (pattern.endsWith('.>') && !pattern.includes('*')) {
-    return subject.length >= pattern.length && subject.startsWith(pattern.slice(0, -1));
-  }
+  if (pattern.length === start.length + 1 && pattern.endsWith('>')) return subject.length > start.length;
   const wanted = pattern.split('.');
   const tokens = subject.split('.');
   for (const [index, token] of wanted.entries()) {
@@ -14,33 +14,48 @@ export function subjectMatches(pattern: string, subject: string): boolean {
   return wanted.length === tokens.length;
 }
 
+/** The text before the first wildcard. */
+function fixedStartOf(pattern: string): string {
+  const end = pattern.search(/(?<=^|\.)[*>](?:\.|$)/);
+  return end < 0 ? pattern : pattern.slice(0, end);
+}
+
 export function hasWildcard(pattern: string): boolean {
   return pattern.includes('*') || pattern.includes('>');
 }
 
+interface Entry<T> {
+  /** Rules out most subjects with one comparison. */
+  readonly start: string;
+  readonly values: Set<T>;
+}
+
 /** Subscriptions by pattern. Exact subjects are found in a map, patterns with wildcards one by one. */
 export class SubjectTable<T> {
-  private readonly exact = new Map<string, Set<T>>();
-  private readonly wildcards = new Map<string, Set<T>>();
+  private readonly exact = new Map<string, Entry<T>>();
+  private readonly wildcards = new Map<string, Entry<T>>();
 
   /** Returns a function that removes the value. */
   add(pattern: string, value: T): () => void {
     const table = hasWildcard(pattern) ? this.wildcards : this.exact;
-    const values = table.get(pattern) ?? new Set<T>();
-    table.set(pattern, values.add(value));
+    const entry = table.get(pattern) ?? { start: fixedStartOf(pattern), values: new Set<T>() };
+    entry.values.add(value);
+    table.set(pattern, entry);
     return () => {
-      values.delete(value);
-      if (values.size === 0 && table.get(pattern) === values) table.delete(pattern);
+      entry.values.delete(value);
+      if (entry.values.size === 0 && table.get(pattern) === entry) table.delete(pattern);
     };
   }
 
   find(subject: string): T[] {
-    const found = [...(this.exact.get(subject) ?? [])];
-    for (const [pattern, values] of this.wildcards) if (subjectMatches(pattern, subject)) found.push(...values);
+    const found = [...(this.exact.get(subject)?.values ?? [])];
+    for (const [pattern, { start, values }] of this.wildcards) {
+      if (subject.startsWith(start) && subjectMatches(pattern, subject)) found.push(...values);
+    }
     return found;
   }
 
   all(): T[] {
-    return [...this.exact.values(), ...this.wildcards.values()].flatMap((values) => [...values]);
+    return [...this.exact.values(), ...this.wildcards.values()].flatMap(({ values }) => [...values]);
   }
 }

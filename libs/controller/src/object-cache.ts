@@ -18,6 +18,8 @@ interface Notification<T> {
   readonly object?: DeepReadonly<T>;
 }
 
+const none: readonly never[] = Object.freeze([]);
+
 /** An informer's objects, indexes and handlers, without any I/O. */
 export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
   private readonly objects = new Map<string, DeepReadonly<T>>();
@@ -45,7 +47,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     const index = this.indexes.get(name);
     if (index === undefined) throw new Error(`no index ${name}`);
     const bucket = index.buckets.get(value);
-    return bucket === undefined ? [] : [...bucket.values()];
+    return bucket === undefined ? none : [...bucket.values()];
   }
 
   /** Does nothing if there is an index of that name. */
@@ -53,7 +55,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     if (this.indexes.has(name)) return;
     const index: Index<T> = { values, buckets: new Map(), handlers: new Map() };
     this.indexes.set(name, index);
-    for (const [key, object] of this.objects) insert(index, key, object);
+    for (const [key, object] of this.objects) insert(index, key, object, values(object));
   }
 
   addHandler(handler: InformerHandler<T>, only?: Selection): () => void {
@@ -88,7 +90,14 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
         notifications.push({ old: object });
       }
     }
-    for (const notification of notifications) this.notify(notification);
+    // One handler at a time, which keeps its code and data in the processor's caches. A handler that is added meanwhile has seen the
+    // new state already.
+    for (const handler of [...this.handlers]) {
+      for (const { old, object } of notifications) {
+        if (this.handlers.has(handler)) this.call(() => tell(handler, old, object));
+      }
+    }
+    for (const notification of notifications) this.notifySelective(notification);
   }
 
   /** Makes the cache equal to a list: objects that are not in the list are deleted. */
@@ -105,8 +114,11 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     this.objects.set(key, object);
     bucketOf(this.namespaces, object.metadata?.namespace ?? '').set(key, object);
     for (const index of this.indexes.values()) {
-      if (old !== undefined) withdraw(index, key, old);
-      insert(index, key, object);
+      const values = index.values(object);
+      // Most updates keep their values. Deleting and adding entries would make the maps grow and rehash.
+      const before = old === undefined ? values : index.values(old);
+      if (!isSameList(before, values)) withdraw(index, key, before);
+      insert(index, key, object, values);
     }
   }
 
@@ -116,11 +128,11 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     const bucket = this.namespaces.get(namespace);
     bucket?.delete(key);
     if (bucket?.size === 0) this.namespaces.delete(namespace);
-    for (const index of this.indexes.values()) withdraw(index, key, old);
+    for (const index of this.indexes.values()) withdraw(index, key, index.values(old));
   }
 
-  private notify({ old, object }: Notification<T>): void {
-    for (const handler of this.handlers) this.call(() => tell(handler, old, object));
+  /** Notifies the handlers that follow one value of an index. */
+  private notifySelective({ old, object }: Notification<T>): void {
     for (const { values, handlers } of this.indexes.values()) {
       if (handlers.size === 0) continue;
       const before = old === undefined ? [] : values(old);
@@ -165,18 +177,22 @@ function isSameVersion(a: DeepReadonly<KubernetesObject>, b: DeepReadonly<Kubern
   return version !== undefined && version === b.metadata?.resourceVersion && a.metadata?.uid === b.metadata?.uid;
 }
 
+function isSameList(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((value, position) => value === b[position]);
+}
+
 function bucketOf<V>(buckets: Map<string, Map<string, V>>, value: string): Map<string, V> {
   let bucket = buckets.get(value);
   if (bucket === undefined) buckets.set(value, (bucket = new Map<string, V>()));
   return bucket;
 }
 
-function insert<T>(index: Index<T>, key: string, object: DeepReadonly<T>): void {
-  for (const value of index.values(object)) bucketOf(index.buckets, value).set(key, object);
+function insert<T>(index: Index<T>, key: string, object: DeepReadonly<T>, values: readonly string[]): void {
+  for (const value of values) bucketOf(index.buckets, value).set(key, object);
 }
 
-function withdraw<T>(index: Index<T>, key: string, object: DeepReadonly<T>): void {
-  for (const value of index.values(object)) {
+function withdraw<T>(index: Index<T>, key: string, values: readonly string[]): void {
+  for (const value of values) {
     const bucket = index.buckets.get(value);
     bucket?.delete(key);
     if (bucket?.size === 0) index.buckets.delete(value);

@@ -79,6 +79,15 @@ describe('WorkQueue', () => {
     expect(clock.pending).toBe(0);
   });
 
+  it('keeps the workers of the next term when the signal of the former one aborts', async () => {
+    const queue = new WorkQueue({ clock: new FakeClock(), random: () => 0 });
+    const [former, next] = [new AbortController(), new AbortController()];
+    const taken = [queue.take(former.signal), queue.take(next.signal), queue.take(former.signal)];
+    former.abort();
+    queue.add('a');
+    expect(await Promise.all(taken)).toEqual([undefined, 'a', undefined]);
+  });
+
   it('measures how long keys have been in work', async () => {
     const clock = new FakeClock();
     const registry = new Registry();

@@ -11,6 +11,12 @@ export interface WorkQueueOptions {
   readonly maxDelayMs?: number;
 }
 
+/** A call of `take` that waits for a key. */
+interface Taker {
+  readonly resolve: (key: string | undefined) => void;
+  readonly signal: AbortSignal | undefined;
+}
+
 /**
  * A queue of keys with client-go's semantics: a key is queued at most once; a key that is added while it is being processed is queued again
  * when `done` is called for it; keys are processed in the order in which they were added. There is at most one entry and one timer per key,
@@ -24,7 +30,9 @@ export class WorkQueue {
   private readonly inWork = new Map<string, number>();
   private readonly delayed = new Map<string, { readonly due: number; readonly timer: Timer }>();
   private readonly failures = new Map<string, number>();
-  private readonly takers: ((key: string | undefined) => void)[] = [];
+  private takers: Taker[] = [];
+  /** Signals that have a listener of this queue. Adding one for each `take` would cost more than many reconciliations. */
+  private readonly signals = new WeakSet<AbortSignal>();
   private closed = false;
 
   constructor(private readonly options: WorkQueueOptions) {
@@ -90,19 +98,11 @@ export class WorkQueue {
   take(signal?: AbortSignal): Promise<string | undefined> {
     if (this.closed || signal?.aborted === true) return Promise.resolve(undefined);
     if (this.length > 0) return Promise.resolve(this.begin());
-    return new Promise((resolve) => {
-      const taker = (key: string | undefined): void => {
-        signal?.removeEventListener('abort', onAbort);
-        resolve(key);
-      };
-      const onAbort = (): void => {
-        const index = this.takers.indexOf(taker);
-        if (index >= 0) this.takers.splice(index, 1);
-        resolve(undefined);
-      };
-      signal?.addEventListener('abort', onAbort, { once: true });
-      this.takers.push(taker);
-    });
+    if (signal !== undefined && !this.signals.has(signal)) {
+      this.signals.add(signal);
+      signal.addEventListener('abort', () => this.release(signal), { once: true });
+    }
+    return new Promise((resolve) => this.takers.push({ resolve, signal }));
   }
 
   /** The key has been processed, successfully or not. */
@@ -121,14 +121,19 @@ export class WorkQueue {
     this.delayed.clear();
     this.dirty.clear();
     this.waiting.length = this.head = 0;
-    for (const taker of this.takers.splice(0)) taker(undefined);
+    for (const { resolve } of this.takers.splice(0)) resolve(undefined);
+  }
+
+  /** Ends the calls of `take` that wait with this signal. */
+  private release(signal: AbortSignal): void {
+    for (const taker of this.takers) if (taker.signal === signal) taker.resolve(undefined);
+    this.takers = this.takers.filter((taker) => taker.signal !== signal);
   }
 
   private enqueue(key: string): void {
     this.waiting.push(key);
     this.options.metrics?.depth(this.length);
-    const taker = this.takers.shift();
-    if (taker !== undefined) taker(this.begin());
+    this.takers.shift()?.resolve(this.begin());
   }
 
   private begin(): string {

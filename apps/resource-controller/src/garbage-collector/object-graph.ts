@@ -87,7 +87,7 @@ export class ObjectGraph {
   find(key: string): ObjectNode | undefined {
     const [groupPlural = '', namespace = '', name = ''] = key.split('|');
     for (const [resource, informer] of this.informers) {
-      if (groupPlural !== `${resource.plural}.${resource.group}`) continue;
+      if (!groupPlural.startsWith(resource.plural) || groupPlural !== `${resource.plural}.${resource.group}`) continue;
       const object = informer.lister.get(namespace, name);
       return object === undefined ? undefined : { resource, object };
     }
@@ -129,7 +129,7 @@ export class ObjectGraph {
     const { metadata } = object;
     const isTerminating = metadata?.deletionTimestamp !== undefined;
     const keys: string[] = [];
-    if (isTerminating || (metadata?.ownerReferences ?? []).length > 0) keys.push(nodeKey(node));
+    if (((isTerminating ? metadata.finalizers : metadata?.ownerReferences) ?? []).length > 0) keys.push(nodeKey(node));
     // An owner in foreground deletion may have waited for this object, or for a reference that it no longer has.
     for (const reference of [...(metadata?.ownerReferences ?? []), ...(old?.metadata?.ownerReferences ?? [])]) {
       const owner = reference.blockOwnerDeletion === true ? this.findByUid(reference.uid) : undefined;

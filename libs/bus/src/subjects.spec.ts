@@ -1,0 +1,21 @@
+import fc from 'fast-check';
+import { subjectMatches, SubjectTable } from './subjects';
+
+const tokens = (...choices: string[]) => fc.array(fc.constantFrom(...choices), { minLength: 1, maxLength: 3 });
+
+test('patterns match like those of NATS', () => {
+  fc.assert(
+    fc.property(tokens('a', 'ab', '*'), fc.boolean(), tokens('a', 'ab', 'b'), (start, hasTail, subjectTokens) => {
+      const pattern = [...start, ...(hasTail ? ['>'] : [])].join('.');
+      const subject = subjectTokens.join('.');
+      const hasLength = hasTail ? subjectTokens.length > start.length : subjectTokens.length === start.length;
+      const isMatch = hasLength && start.every((token, index) => token === '*' || token === subjectTokens[index]);
+      const table = new SubjectTable<string>();
+      table.add(pattern, 'subscriber');
+      expect(subjectMatches(pattern, subject)).toBe(isMatch);
+      expect(table.find(subject)).toEqual(isMatch ? ['subscriber'] : []);
+    }),
+    { seed: 1, numRuns: 2000 },
+  );
+  expect(subjectMatches('>', 'a.b')).toBe(true);
+});

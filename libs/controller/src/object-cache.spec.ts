@@ -1,0 +1,39 @@
+import { type KubernetesObject } from '#machinery';
+import { type CacheChange, ObjectCache } from './object-cache';
+
+const set = (name: string, version: number, app: string): CacheChange<KubernetesObject> => ({
+  type: 'set',
+  object: { metadata: { name, uid: name, resourceVersion: String(version), labels: { app } } },
+});
+
+function newCache(): ObjectCache<KubernetesObject> {
+  return new ObjectCache((error) => {
+    throw error;
+  });
+}
+
+describe('ObjectCache', () => {
+  it('indexes the latest version of an object under its current value only', () => {
+    const cache = newCache();
+    cache.addIndex('app', ({ metadata }) => [metadata?.labels?.app ?? '']);
+    const versions = (app: string) => cache.byIndex('app', app).map(({ metadata }) => metadata?.resourceVersion);
+    cache.apply([set('a', 1, 'web'), set('a', 2, 'web')]);
+    expect(versions('web')).toEqual(['2']);
+    cache.apply([set('a', 3, 'db')]);
+    expect([versions('web'), versions('db')]).toEqual([[], ['3']]);
+  });
+
+  it('reports each object once to a handler that is added during a batch, and nothing more to a removed one', () => {
+    const cache = newCache();
+    const [early, late]: [unknown[], unknown[]] = [[], []];
+    const remove = cache.addHandler({
+      onAdd: ({ metadata }) => {
+        early.push(metadata?.name);
+        remove();
+        cache.addHandler({ onAdd: (object) => void late.push(object.metadata?.name) });
+      },
+    });
+    cache.apply([set('a', 1, 'web'), set('b', 2, 'web')]);
+    expect({ early, late }).toEqual({ early: ['a'], late: ['a', 'b'] });
+  });
+});
