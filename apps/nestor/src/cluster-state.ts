@@ -56,7 +56,7 @@ export function stateOnDisk(directory: DataDirectory, onStore?: (store: LocalSto
     pki: (plan, nodeName, process) =>
       keepPki(directory.pki, { certificates: certificateRequests(plan, nodeName), ...process }),
     openStore: async (options) => {
-      const store = await openStore({ directory: directory.store, ...options });
+      const store = await openStore({ directory: directory.store, sharesValues: true, ...options });
       onStore?.(store);
       return { store, close: () => store.close() };
     },

@@ -2,6 +2,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { FakeClock } from '#testing';
+import { crc32 } from './checksums';
 import { describeKeyValueStore } from './key-value-store.contract';
 import { type DiskStore, type DiskStoreOptions, openStore } from './open-store';
 
@@ -53,6 +54,27 @@ describe('the store on disk', () => {
     expect((await store.put({ key: 'k', value: value(1) })).revision).toBe(status.revision + 1);
     await store.close();
   });
+
+  it.each([false, true])(
+    'keeps values in their buffers during a snapshot only if they are shared: %s',
+    async (sharesValues) => {
+      const directory = temporaryDirectory();
+      let store = await open(directory, { sharesValues });
+      // Several steps of the snapshot.
+      for (let n = 0; n < 12; n++) await store.put({ key: `k${n}`, value: Buffer.alloc(256 * 1024, n) });
+      const bufferOf = async (key: string) => (await store.range({ key })).kvs[0]?.value.buffer;
+      const digests = async () =>
+        (await store.range({ key: 'k', rangeEnd: 'l' })).kvs.map((kv) => `${kv.key} ${crc32(kv.value)}`);
+      const [buffer, before] = [await bufferOf('k0'), await digests()];
+      await store.snapshot();
+      expect((await bufferOf('k0')) === buffer).toBe(sharesValues);
+      expect(await digests()).toEqual(before);
+      await store.close();
+      store = await open(directory);
+      expect(await digests()).toEqual(before);
+      await store.close();
+    },
+  );
 
   it('keeps the remaining TTL of a lease across a restart', async () => {
     const directory = temporaryDirectory();

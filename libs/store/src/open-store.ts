@@ -20,6 +20,11 @@ export interface DiskStoreOptions {
   readonly segmentBytes?: number;
   /** Bytes written to the log between two snapshots. */
   readonly snapshotEveryBytes?: number;
+  /**
+   * A reader in this process keeps the values, as a gateway's cache does. The store then keeps them in the same buffers. Otherwise each
+   * snapshot packs them into a few large ones, which would double their memory here.
+   */
+  readonly sharesValues?: boolean;
   /** Limit for one encoded request, like etcd's `--max-request-bytes`. Default 1.5 MiB. */
   readonly maxRequestBytes?: number;
   /**

@@ -115,6 +115,7 @@ export async function openMember(options: MemberOptions, onClosed: () => void): 
       identity,
       machine,
       everyBytes: options.snapshotEveryBytes ?? DEFAULT_SNAPSHOT_BYTES,
+      repacksValues: options.sharesValues !== true,
       logger,
     },
     { logBytes: member.logBytes, snapshotBytes: member.snapshotBytes },

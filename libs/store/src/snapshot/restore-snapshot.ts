@@ -66,7 +66,7 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
     if ((await files.list(each)).length > 0) throw storeErrors.invalid(`${directory} has a store already`);
   }
   const { appliedIndex: index, appliedTerm: term } = machine;
-  await writeSnapshot(files, directories.snapshot, identity, captureState(machine), () => false);
+  await writeSnapshot(files, directories.snapshot, identity, captureState(machine));
   // Write the log last: a snapshot without a log is treated as a member that has lost its log.
   const hardState = { term, vote: 0n, commit: index };
   const empty = { segments: [], last: undefined, identity: undefined, mark: undefined, tail: [] };

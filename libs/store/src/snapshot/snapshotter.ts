@@ -14,6 +14,8 @@ export interface SnapshotterOptions {
   readonly machine: StateMachine;
   /** Bytes of log between snapshots. The log must also have grown to half the size of the last snapshot. */
   readonly everyBytes: number;
+  /** See `WriteSnapshotOptions`. */
+  readonly repacksValues?: boolean;
   readonly logger?: Logger;
 }
 
@@ -90,12 +92,15 @@ export class Snapshotter {
   }
 
   private async run(): Promise<void> {
-    const { files, directory, identity, machine, logger } = this.options;
+    const { files, directory, identity, machine, repacksValues, logger } = this.options;
     const release = this.hold();
     try {
       const captured = captureState(machine);
       this.bytesSince = 0;
-      const bytes = await writeSnapshot(files, directory, identity, captured, () => this.isStopped);
+      const bytes = await writeSnapshot(files, directory, identity, captured, {
+        isCancelled: () => this.isStopped,
+        repacksValues,
+      });
       if (bytes === undefined) return;
       await this.onDurable({ index: captured.index, term: captured.term });
       this.lastBytes = bytes;

@@ -37,7 +37,7 @@ function contents({ keyspace, leases }: StateMachine): unknown {
 async function written(machine: StateMachine): Promise<StateMachine> {
   const files = new SimulatedFiles();
   const captured = { ...captureState(machine), index: 0, term: 0 };
-  await writeSnapshot(files, '/snapshot', IDENTITY, captured, () => false);
+  await writeSnapshot(files, '/snapshot', IDENTITY, captured, { repacksValues: true });
   return (await loadSnapshot(files, FILE)).machine;
 }
 

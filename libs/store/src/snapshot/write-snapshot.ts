@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { ByteWriter } from '../byte-writer';
 import { type FileSystem, type StoreFile } from '../files';
 import { type Identity } from '../file-header';
 import { snapshotName } from './snapshot-file';
@@ -9,11 +10,17 @@ import { type CapturedState, snapshotSections } from './snapshot-sections';
  */
 const STEP_SECTIONS = 4;
 
+export interface WriteSnapshotOptions {
+  /** Checked between steps. A cancelled snapshot leaves no file behind. */
+  readonly isCancelled?: () => boolean;
+  /** Move the values in memory into the snapshot's buffers, which frees their previous memory. */
+  readonly repacksValues?: boolean;
+}
+
 /**
  * Writes a snapshot to a temporary file and renames it once it is durable, so that a file with the final name is always
  * complete. Other work runs between steps.
  *
- * @param isCancelled checked between steps; a cancelled snapshot leaves no file behind
  * @returns the size in bytes; undefined if cancelled
  */
 export async function writeSnapshot(
@@ -21,14 +28,14 @@ export async function writeSnapshot(
   directory: string,
   identity: Identity,
   captured: CapturedState,
-  isCancelled: () => boolean,
+  { isCancelled = () => false, repacksValues = false }: WriteSnapshotOptions = {},
 ): Promise<number | undefined> {
   const name = path.join(directory, snapshotName(captured.index));
   const unfinished = `${name}.tmp`;
   const file = await files.open(unfinished, 'create');
   let bytes: number | undefined;
   try {
-    bytes = await writeSections(file, snapshotSections(identity, captured, true), isCancelled);
+    bytes = await writeSections(file, snapshotSections(identity, captured, repacksValues), isCancelled);
     if (bytes !== undefined) await file.datasync();
   } catch (error) {
     await file.close();
@@ -58,12 +65,15 @@ async function writeSections(
   return position;
 }
 
+/** Each buffer is valid until the next one is requested. V8 would answer the allocation of new ones with full garbage collections. */
 function* inSteps(sections: Iterable<Buffer>): Generator<Buffer> {
-  let step: Buffer[] = [];
+  const step = new ByteWriter(Infinity);
+  let count = 0;
   for (const section of sections) {
-    if (step.push(section) < STEP_SECTIONS) continue;
-    yield Buffer.concat(step);
-    step = [];
+    step.raw(section);
+    if (++count % STEP_SECTIONS !== 0) continue;
+    yield step.view();
+    step.reset();
   }
-  if (step.length > 0) yield Buffer.concat(step);
+  if (step.length > 0) yield step.view();
 }
