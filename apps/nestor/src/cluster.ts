@@ -64,7 +64,7 @@ const READY_TIMEOUT_MS = 30_000;
 const POLL_MS = 10;
 const DNS_PORT = 53;
 /** How many node agents start at a time: each waits for several answers of the API. */
-const CONCURRENT_AGENTS = 16;
+const CONCURRENT_AGENTS = 64;
 /** The default port of the Kubernetes Dashboard. If it is in use, the system picks a free one. */
 const DASHBOARD_PORT = 8443;
 
@@ -402,6 +402,8 @@ class Composition {
           server: {
             port: 0,
             ...node,
+            // All nodes have the same certificate, so the first one detects an invalid file.
+            loadsCertificateLazily: nodeName !== this.nodeNames[0],
             clientCaPem: pki.authority.certificatePem,
             // The API server may do everything.
             allowedClients: [kubeletClientRequest().commonName],

@@ -46,6 +46,11 @@ export interface NodeAgentConfig {
     readonly onRenewed?: (
       listener: (pair: { readonly certificatePem: string; readonly keyPem: string }) => void,
     ) => () => void;
+    /**
+     * Load the certificate with the first connection instead of at the start. Saves time when one process runs many nodes, but hides
+     * an invalid certificate until then.
+     */
+    readonly loadsCertificateLazily?: boolean;
     /** How many renewals of the certificate have failed. Default: none. */
     readonly renewalErrors?: () => number;
     /** The authority that signs client certificates. */

@@ -1,6 +1,6 @@
 import { type Node, type NodeStatus, resources } from '#api';
 import { deepEqualSemantic } from '#controller';
-import { type DeepReadonly, hasReason, type Timer } from '#machinery';
+import { type DeepReadonly, hasReason, jsonEquals, type Timer } from '#machinery';
 import { type ImageStatus } from '#runtime';
 import { localPath } from '#volumes';
 import { type NodeAgentConfig } from '../config';
@@ -41,6 +41,8 @@ export class NodeReporter {
   /** `refresh` was called while a report was in progress. */
   private isStale = false;
   private failures = 0;
+  /** The inputs of the last beat that found the status up to date. */
+  private confirmed: { readonly node: DeepReadonly<Node>; readonly health: NodeHealth } | undefined;
 
   constructor(private readonly options: NodeReporterOptions) {
     const { client, clock } = options.dependencies;
@@ -145,10 +147,12 @@ export class NodeReporter {
     const { clock, client } = dependencies;
     this.announce(notReadyMessage(health, isUsablePodCidr(node.spec?.podCIDR)) === undefined);
     const isDue = clock.monotonic() - this.reportedAt >= (config.statusReportMs ?? 300_000);
+    if (!isDue && this.confirmed?.node === node && jsonEquals(this.confirmed.health, health)) return;
     // A change of the image list alone is not worth a write.
     const known = node.status?.images;
     const light = this.compute(health, [], node);
     const isSame = deepEqualSemantic(comparable({ ...light, images: [] }), comparable({ ...node.status, images: [] }));
+    this.confirmed = isSame ? { node, health } : undefined;
     if (isSame && !isDue) return;
     const status = this.compute(health, await this.images(health), node);
     const allocatable = { ...removedKeys(node.status?.allocatable, status.allocatable), ...status.allocatable };

@@ -107,6 +107,7 @@ describe("the node's HTTPS server", () => {
         host: '127.0.0.1',
         ...tls(serving),
         clientCaPem: authority.certificatePem,
+        loadsCertificateLazily: true,
         onRenewed: (listener) => {
           renew = listener;
           return () => (renew = undefined);

@@ -69,7 +69,7 @@ export async function startServer(config: ServerConfig, dependencies: ServerDepe
   const contextOf = ({ certificatePem, keyPem }: Pick<ServerConfig, 'certificatePem' | 'keyPem'>) =>
     ({ cert: certificatePem, key: keyPem, ca: config.clientCaPem, minVersion: 'TLSv1.2' }) as const;
   const server = https.createServer({
-    ...contextOf(config),
+    ...(config.loadsCertificateLazily === true ? {} : contextOf(config)),
     requestCert: true,
     rejectUnauthorized: false,
     headersTimeout: headersTimeoutMs,
@@ -79,8 +79,13 @@ export async function startServer(config: ServerConfig, dependencies: ServerDepe
   });
   server.on('clientError', answerMalformedRequest);
   server.on('secureConnection', limitAnonymous());
+  const loadCertificate = (): void => server.setSecureContext(contextOf(config));
+  if (config.loadsCertificateLazily === true) server.prependOnceListener('connection', loadCertificate);
   // Open connections keep the old certificate.
-  const endRenewal = config.onRenewed?.((pair) => server.setSecureContext(contextOf(pair)));
+  const endRenewal = config.onRenewed?.((pair) => {
+    server.off('connection', loadCertificate);
+    server.setSecureContext(contextOf(pair));
+  });
   server.on('request', (request, response) => {
     const handle = async (): Promise<void> => {
       await access.admit(request);

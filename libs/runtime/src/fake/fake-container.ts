@@ -3,6 +3,7 @@ import {
   type ContainerConfig,
   type ContainerStatus,
   type FormerContainer,
+  type PodIdentity,
   RuntimeError,
   type SandboxConfig,
 } from '../container-runtime';
@@ -10,6 +11,9 @@ import { type Behaviour, behaviourOf } from './behaviour';
 import { FakeLog } from './fake-log';
 
 type State = Pick<ContainerStatus, 'state' | 'startedAt' | 'finishedAt' | 'exitCode' | 'reason' | 'message'>;
+
+/** The part of the configuration that the simulation needs after the start. The rest would take 3 KB for each container. */
+type KeptConfig = Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'labels' | 'annotations' | 'resources'>;
 
 const signals: Readonly<Record<string, number>> = {
   SIGHUP: 1,
@@ -25,6 +29,8 @@ const signals: Readonly<Record<string, number>> = {
 export class FakeContainer {
   readonly log = new FakeLog();
   readonly behaviour: Behaviour;
+  readonly pod: PodIdentity;
+  readonly config: KeptConfig;
   private current: State = { state: 'created' };
   private timer: Timer | undefined;
   private onExited: (() => void)[] = [];
@@ -33,12 +39,15 @@ export class FakeContainer {
   constructor(
     readonly id: string,
     readonly sandboxId: string,
-    readonly sandbox: SandboxConfig,
-    readonly config: ContainerConfig,
+    sandbox: SandboxConfig,
+    config: ContainerConfig,
     private readonly imageId: string,
     private readonly clock: Clock,
     private readonly exited: (container: FakeContainer) => void,
   ) {
+    const { name, attempt, image, labels, annotations, resources } = config;
+    this.config = { name, attempt, image, labels, annotations, resources };
+    this.pod = sandbox.pod;
     this.createdAt = clock.now();
     this.behaviour = behaviourOf(sandbox.annotations, config);
   }
@@ -56,12 +65,12 @@ export class FakeContainer {
   }
 
   status(): ContainerStatus {
-    const { id, sandboxId, sandbox, config, imageId, createdAt } = this;
+    const { id, sandboxId, pod, config, imageId, createdAt } = this;
     const { name, attempt, image, labels, annotations } = config;
     return {
       id,
       sandboxId,
-      pod: sandbox.pod,
+      pod,
       name,
       attempt,
       createdAt,

@@ -32,7 +32,6 @@ export interface FakeRuntimeOptions {
 
 interface Sandbox {
   readonly status: SandboxStatus;
-  readonly config: SandboxConfig;
   readonly containers: Map<string, FakeContainer>;
 }
 
@@ -106,7 +105,7 @@ export class FakeRuntime implements ContainerRuntime {
       labels,
       annotations,
     };
-    this.sandboxes.set(status.id, { status, config, containers: new Map() });
+    this.sandboxes.set(status.id, { status, containers: new Map() });
     const ofPod = this.sandboxesByPod.get(pod.uid);
     if (ofPod === undefined) this.sandboxesByPod.set(pod.uid, new Set([status.id]));
     else ofPod.add(status.id);
@@ -178,7 +177,7 @@ export class FakeRuntime implements ContainerRuntime {
       throw new RuntimeError('start-failed', `sandbox "${container.sandboxId}" is not running`);
     }
     container.start();
-    this.emit('started', id, container.sandbox.pod.uid);
+    this.emit('started', id, container.pod.uid);
   }
 
   async stopContainer(id: string, timeoutSeconds: number, signal?: string): Promise<void> {
@@ -195,7 +194,7 @@ export class FakeRuntime implements ContainerRuntime {
     this.containers.delete(id);
     this.formerCpuNanoseconds += container.cpuNanoseconds();
     this.sandboxes.get(container.sandboxId)?.containers.delete(id);
-    this.emit('removed', id, container.sandbox.pod.uid);
+    this.emit('removed', id, container.pod.uid);
   }
 
   async listContainers(podUid?: string): Promise<readonly ContainerStatus[]> {
@@ -272,7 +271,7 @@ export class FakeRuntime implements ContainerRuntime {
       const { memoryBytes } = container.behaviour;
       found.push({
         containerId: container.id,
-        pod: container.sandbox.pod,
+        pod: container.pod,
         name: container.config.name,
         timestamp,
         startedAt: container.startedAt ?? timestamp,
@@ -368,8 +367,8 @@ export class FakeRuntime implements ContainerRuntime {
     imageId: string,
   ): FakeContainer {
     const container = new FakeContainer(id, status.id, pod, config, imageId, this.options.clock, (ended) => {
-      if (ended.isOutOfMemory) this.emit('oom', ended.id, ended.sandbox.pod.uid);
-      this.emit('exited', ended.id, ended.sandbox.pod.uid);
+      if (ended.isOutOfMemory) this.emit('oom', ended.id, ended.pod.uid);
+      this.emit('exited', ended.id, ended.pod.uid);
     });
     this.containers.set(id, container);
     containers.set(id, container);
