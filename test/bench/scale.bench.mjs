@@ -1,0 +1,44 @@
+// Starts 1,000 simulated nodes and fills them with 50,000 pods, in ten steps. The cost of a pod should be the same in each step.
+// BENCH_NODES and BENCH_PODS set other sizes. docs/performance.md has the figures.
+import { Cluster, deployment, report } from './cluster.mjs';
+
+const nodes = Number(process.env.BENCH_NODES ?? 1000);
+const pods = Number(process.env.BENCH_PODS ?? 50_000);
+const steps = 10;
+const deploymentsPerStep = 10;
+const replicas = Math.ceil(pods / steps / deploymentsPerStep);
+const podsPerStep = replicas * deploymentsPerStep;
+const path = '/apis/apps/v1/namespaces/default/deployments';
+
+/** Resolves when the pods of one more step are ready. */
+async function addPods(cluster, step) {
+  for (let index = 0; index < deploymentsPerStep; index++) {
+    const object = deployment(`step-${step}-${index}`, replicas, 'image:1');
+    object.metadata.labels = { step: String(step) };
+    await cluster.call('POST', path, object);
+  }
+  const areReady = async () => {
+    const { items } = await cluster.call('GET', `${path}?labelSelector=step=${step}`);
+    return items.every(({ status }) => status.readyReplicas === replicas);
+  };
+  await cluster.until(areReady, 600_000, 200);
+}
+
+const cluster = new Cluster(['--runtime', 'fake', '--nodes', String(nodes)]);
+try {
+  await cluster.ready();
+  report(`start with ${nodes} nodes`, (performance.now() - cluster.startedAt) / 1000, 20, 's');
+  const start = performance.now();
+  for (let step = 1; step <= steps; step++) {
+    const [stepStart, cpuBefore] = [performance.now(), cluster.cpuSeconds()];
+    await addPods(cluster, step);
+    const perPod = (ms) => `${(ms / podsPerStep).toFixed(1)} ms`;
+    const cpuMs = (cluster.cpuSeconds() - cpuBefore) * 1000;
+    const cost = `${perPod(performance.now() - stepStart)} a pod, ${perPod(cpuMs)} of CPU time`;
+    process.stdout.write(`  ${step * podsPerStep} pods: ${cost}, ${cluster.residentMegabytes().toFixed(0)} MB\n`);
+  }
+  report(`${steps * podsPerStep} pods ready`, (performance.now() - start) / 1000, 60, 's');
+  report('resident memory with them', cluster.residentMegabytes(), 3000, 'MB');
+} finally {
+  await cluster.purge();
+}
