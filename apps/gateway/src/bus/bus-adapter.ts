@@ -11,7 +11,7 @@ import { anonymous } from '../authn/authenticator';
 import { type ApiRequest } from '../request/api-request';
 import { type ApiResult, type WatchResult } from '../request/api-result';
 import { type AuditTrail } from '../request/request-audit';
-import { nextBatch } from '../request/request-batch';
+import { joinBatch } from '../request/request-batch';
 import { readBusRequest } from './bus-request';
 import { ErrorFilter } from './error.filter';
 import { replay } from './replay';
@@ -50,7 +50,7 @@ class BusRequests {
     let status = 500;
     try {
       // Reads are too cheap to gain from a batch.
-      if (method !== 'GET') await nextBatch();
+      if (method !== 'GET') await joinBatch();
       const request = (context.request = readBusRequest(payload, context.user ?? anonymous));
       if (auditor !== undefined) {
         audit = auditor.begin({

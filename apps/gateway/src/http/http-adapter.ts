@@ -16,7 +16,7 @@ import { type ApiResult } from '../request/api-result';
 import { decodePath } from '../request/decode-path';
 import { type FlowGate, type Ticket } from '../request/flow-gate';
 import { type Auditor, type AuditTrail } from '../request/request-audit';
-import { nextBatch } from '../request/request-batch';
+import { joinBatch } from '../request/request-batch';
 import { type RequestObserver } from '../request/request-metrics';
 import { maximumBodyMs } from './body-reader';
 import { ClientConnection } from './client-connection';
@@ -67,7 +67,7 @@ export class HttpAdapter {
     let ticket: Ticket | undefined;
     try {
       const connection = new ClientConnection(response);
-      await nextBatch();
+      await joinBatch();
       request = await this.toRequest(incoming, url, connection, audit);
       const admitted = this.flows.admit(request);
       ticket = admitted instanceof Promise ? await admitted : admitted;

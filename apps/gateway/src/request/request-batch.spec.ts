@@ -1,16 +1,16 @@
-import { nextBatch } from './request-batch';
+import { joinBatch } from './request-batch';
 
-test('requests that arrive in separate callbacks take each step together', async () => {
+test('the first request of an iteration starts at once, and the others take each step together', async () => {
   const steps: string[] = [];
   const handle = async (name: string): Promise<void> => {
-    await nextBatch();
+    await joinBatch();
     steps.push(`decode ${name}`);
     await Promise.resolve();
-    steps.push(`validate ${name}`);
+    steps.push(`store ${name}`);
   };
-  // Callbacks of one iteration of the event loop, like those of two sockets.
+  // Callbacks of one iteration of the event loop, like those of several sockets.
   const arrive = (name: string): Promise<void> => new Promise((resolve) => setImmediate(() => resolve(handle(name))));
-  await Promise.all([arrive('a'), arrive('b')]);
-  await handle('c');
-  expect(steps).toEqual(['decode a', 'decode b', 'validate a', 'validate b', 'decode c', 'validate c']);
+  await Promise.all(['a', 'b', 'c'].map(arrive));
+  expect(steps).toEqual(['decode a', 'store a', 'decode b', 'decode c', 'store b', 'store c']);
+  expect(joinBatch()).toBeUndefined();
 });

@@ -1,14 +1,17 @@
 let batch: Promise<void> | undefined;
 
 /**
- * Resolves when the event loop has read from all sockets that are ready. The requests of one iteration then pass each step of
- * the gateway together, so that its code stays in the processor's caches. A single request is not delayed noticeably.
+ * Lets the requests of one event loop iteration start together, when it has read from all sockets. They then take each step of the
+ * gateway at the same time, so that the step's code stays in the processor's caches.
+ * @returns undefined for the first request of an iteration, so that an idle gateway adds no delay
  */
-export function nextBatch(): Promise<void> {
-  return (batch ??= new Promise((resolve) =>
+export function joinBatch(): Promise<void> | undefined {
+  if (batch !== undefined) return batch;
+  batch = new Promise((resolve) =>
     setImmediate(() => {
       batch = undefined;
       resolve();
     }),
-  ));
+  );
+  return undefined;
 }
