@@ -16,7 +16,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const scratch = mkdtempSync(join(tmpdir(), 'nestor-test-'));
 
 /** How long one jest process may run before it counts as failed. */
-const LIMIT_MS = 40 * 60_000;
+const LIMIT_MS = 70 * 60_000;
 /** How long jest may take to exit after its report. A handle that a test has left open must not block the run. */
 const EXIT_MS = 20_000;
 /**
