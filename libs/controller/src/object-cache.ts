@@ -131,7 +131,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     for (const index of this.indexes.values()) withdraw(index, key, index.values(old));
   }
 
-  /** Notifies the handlers that follow one value of an index. */
+  /** Notifies the handlers that are registered for a single index value, such as the pods of one node. */
   private notifySelective({ old, object }: Notification<T>): void {
     for (const { values, handlers } of this.indexes.values()) {
       if (handlers.size === 0) continue;

@@ -16,7 +16,7 @@ export function freezeShared<T>(value: T, first?: unknown, second?: unknown): De
 function share(value: unknown, first: unknown, second: unknown): unknown {
   switch (typeof value) {
     case 'string':
-      // Equal strings may be separate copies.
+      // Return the existing string, so that the new copy can be garbage collected.
       if (value === first) return first;
       return value === second ? second : value;
     case 'number':
@@ -55,7 +55,7 @@ function shareObject(object: Container, first: Container | undefined, second: Co
   let equalsSecond = second !== undefined;
   const keys = Object.keys(object);
   for (const key of keys) {
-    // The only inherited property that is an object, and could pass for a JSON value.
+    // Reading `__proto__` from `first` or `second` could return Object.prototype, which must not be shared.
     const isPrototype = key === '__proto__';
     const a = isPrototype ? undefined : first?.[key];
     const b = isPrototype ? undefined : second?.[key];
@@ -69,7 +69,7 @@ function shareObject(object: Container, first: Container | undefined, second: Co
   return equalsSecond && hasKeys(second, keys) ? second : Object.freeze(object);
 }
 
-/** The order counts, because it is visible in the encoded object. */
+/** Whether the object has exactly these keys in this order. Key order is visible in the encoded JSON. */
 function hasKeys(object: Container | undefined, keys: readonly string[]): boolean {
   let count = 0;
   for (const key in object) if (key !== keys[count++]) return false;

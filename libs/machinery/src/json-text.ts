@@ -73,7 +73,7 @@ function freezeExact(value: object, levels: number): boolean {
   return isExact;
 }
 
-/** Whether `JSON.parse` may have rounded the number. */
+/** Whether the number is outside the safe integer range, where `JSON.parse` loses precision. */
 export function isRounded(value: number): boolean {
   return value > Number.MAX_SAFE_INTEGER || value < -Number.MAX_SAFE_INTEGER;
 }

@@ -53,10 +53,10 @@ export class QuantityError extends Error {
   override readonly name = 'QuantityError';
 }
 
-/** Recent results by their text. A cluster has few different quantities, and each pod's are parsed many times. */
+/** Cache of parsed quantities by input text. The same few values, such as `100m`, are parsed many times for each pod. */
 const parsed = new Map<string, Quantity>();
 const maximumParsed = 1000;
-/** Longer texts are rare, and could fill the memory. */
+/** Longer inputs are not cached, which bounds the cache's memory. */
 const maximumParsedLength = 12;
 
 /** Parses a quantity from JSON, where it is a string or a number. Throws `QuantityError`. */

@@ -35,7 +35,7 @@ export function decodeBase64(text: string): string {
 }
 
 const timePattern = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
-/** A valid time in UTC, in seconds or microseconds. February 29 is left to the calendar. */
+/** Matches valid UTC timestamps with second or microsecond precision. Excludes February 29, which needs a leap year check. */
 const canonicalTime =
   /^\d{4}-(?!02-(?:29|3)|(?:0[469]|11)-31)(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T(?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{6})?Z$/;
 const timeLayout = '2006-01-02T15:04:05Z07:00';

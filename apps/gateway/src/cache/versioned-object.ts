@@ -174,7 +174,7 @@ export function decodeStored(
   };
   const object =
     freezeShared(prepare(JSON.parse(text) as KubernetesObject), previous, sibling) ??
-    // The object has integers that `JSON.parse` has rounded.
+    // `JSON.parse` rounds integers beyond 2^53: parse such objects again with bigints.
     decodeFrozenJson<KubernetesObject>(text, { prepare });
   return new VersionedObject(key, object, revision, value, start);
 }

@@ -69,7 +69,7 @@ interface Exit {
   readonly at?: number;
 }
 
-/** Whether the pod had finished by `time`: all main containers, or a failed init container, exited and will not restart. */
+/** Whether the pod was terminal at `time`: all main containers had exited, or an init container had failed, with no restart due. */
 function hadEnded(pod: PodObject, exits: readonly Exit[], time: number): boolean {
   const isFinal = ({ spec, kind, code, at = Infinity }: Exit): boolean =>
     code !== undefined &&

@@ -97,7 +97,7 @@ export class DockerRuntime implements ContainerRuntime {
     });
   }
 
-  /** Checks that the engine answers. Its details are cached for a minute, or until the engine's version changes. */
+  /** Checks that the Docker daemon responds. The runtime info is cached for a minute, or until the daemon's version changes. */
   async info(): Promise<RuntimeInfo> {
     const { Version, ApiVersion } = await this.engine.call((docker) => docker.version());
     const now = this.options.clock.monotonic();

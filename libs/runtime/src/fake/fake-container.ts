@@ -12,7 +12,7 @@ import { FakeLog } from './fake-log';
 
 type State = Pick<ContainerStatus, 'state' | 'startedAt' | 'finishedAt' | 'exitCode' | 'reason' | 'message'>;
 
-/** The part of the configuration that the simulation needs after the start. The rest would take 3 KB for each container. */
+/** The fields that a simulated container reads after its creation. The others are dropped to save memory. */
 type KeptConfig = Pick<ContainerConfig, 'name' | 'attempt' | 'image' | 'labels' | 'annotations' | 'resources'>;
 
 const signals: Readonly<Record<string, number>> = {

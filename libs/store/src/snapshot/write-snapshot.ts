@@ -65,7 +65,7 @@ async function writeSections(
   return position;
 }
 
-/** Each buffer is valid until the next one is requested. V8 would answer the allocation of new ones with full garbage collections. */
+/** Joins sections in one reused buffer, valid until the next step. Allocating a buffer for each step triggers full garbage collections. */
 function* inSteps(sections: Iterable<Buffer>): Generator<Buffer> {
   const step = new ByteWriter(Infinity);
   let count = 0;
