@@ -22,4 +22,3 @@ export { type Faults, withFaults } from './src/faults';
 export { type BusCredentials, type BusIdentity, inboxPrefix, requestSubjects } from './src/identity';
 export { type InProcessBusOptions, createInProcessBus } from './src/in-process-bus';
 export { type BusTls, type NatsBusOptions, createNatsBus } from './src/nats-bus';
-export { subjectMatches } from './src/subjects';

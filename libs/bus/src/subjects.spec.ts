@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { subjectMatches, SubjectTable } from './subjects';
+import { SubjectTable } from './subjects';
 
 const tokens = (...choices: string[]) => fc.array(fc.constantFrom(...choices), { minLength: 1, maxLength: 3 });
 
@@ -12,10 +12,14 @@ test('patterns match like those of NATS', () => {
       const isMatch = hasLength && start.every((token, index) => token === '*' || token === subjectTokens[index]);
       const table = new SubjectTable<string>();
       table.add(pattern, 'subscriber');
-      expect(subjectMatches(pattern, subject)).toBe(isMatch);
       expect(table.find(subject)).toEqual(isMatch ? ['subscriber'] : []);
     }),
     { seed: 1, numRuns: 2000 },
   );
-  expect(subjectMatches('>', 'a.b')).toBe(true);
+});
+
+test('the pattern > matches every subject', () => {
+  const table = new SubjectTable<string>();
+  table.add('>', 'subscriber');
+  expect(table.find('a.b')).toEqual(['subscriber']);
 });

@@ -1,12 +1,13 @@
-/** True when a subject matches a pattern of tokens, `*` (one token) and a trailing `>` (one or more), as in NATS. */
-export function subjectMatches(pattern: string, subject: string): boolean {
-  const start = fixedStartOf(pattern);
-  if (start === pattern) return pattern === subject;
-  if (!subject.startsWith(start)) return false;
+/** Compiles a pattern of tokens, `*` (one token) and a trailing `>` (one or more), as in NATS. */
+function subjectMatcher(pattern: string): (subject: string) => boolean {
+  const prefix = literalPrefixOf(pattern);
   // Fast path for the most frequent kind, `nestor.api.>`.
-  if (pattern.length === start.length + 1 && pattern.endsWith('>')) return subject.length > start.length;
+  if (pattern === `${prefix}>`) return (subject) => subject.length > prefix.length && subject.startsWith(prefix);
   const wanted = pattern.split('.');
-  const tokens = subject.split('.');
+  return (subject) => subject.startsWith(prefix) && tokensMatch(wanted, subject.split('.'));
+}
+
+function tokensMatch(wanted: readonly string[], tokens: readonly string[]): boolean {
   for (const [index, token] of wanted.entries()) {
     if (token === '>') return tokens.length > index;
     if (index >= tokens.length || (token !== '*' && token !== tokens[index])) return false;
@@ -15,7 +16,7 @@ export function subjectMatches(pattern: string, subject: string): boolean {
 }
 
 /** The text before the first wildcard. */
-function fixedStartOf(pattern: string): string {
+function literalPrefixOf(pattern: string): string {
   const end = pattern.search(/(?<=^|\.)[*>](?:\.|$)/);
   return end < 0 ? pattern : pattern.slice(0, end);
 }
@@ -25,8 +26,7 @@ export function hasWildcard(pattern: string): boolean {
 }
 
 interface Entry<T> {
-  /** Rules out most subjects with one comparison. */
-  readonly start: string;
+  readonly matches: (subject: string) => boolean;
   readonly values: Set<T>;
 }
 
@@ -38,7 +38,7 @@ export class SubjectTable<T> {
   /** Returns a function that removes the value. */
   add(pattern: string, value: T): () => void {
     const table = hasWildcard(pattern) ? this.wildcards : this.exact;
-    const entry = table.get(pattern) ?? { start: fixedStartOf(pattern), values: new Set<T>() };
+    const entry = table.get(pattern) ?? { matches: subjectMatcher(pattern), values: new Set<T>() };
     entry.values.add(value);
     table.set(pattern, entry);
     return () => {
@@ -49,8 +49,8 @@ export class SubjectTable<T> {
 
   find(subject: string): T[] {
     const found = [...(this.exact.get(subject)?.values ?? [])];
-    for (const [pattern, { start, values }] of this.wildcards) {
-      if (subject.startsWith(start) && subjectMatches(pattern, subject)) found.push(...values);
+    for (const { matches, values } of this.wildcards.values()) {
+      if (matches(subject)) found.push(...values);
     }
     return found;
   }
