@@ -2,6 +2,9 @@ import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
 import { delay } from '#machinery';
+import { execBounded } from '../bounded-exec';
+import { cgroupParentOf } from '../cgroups/parent';
+import { HostPodCgroups } from '../cgroups/pod-cgroups';
 import {
   type ContainerConfig,
   type ContainerResources,
@@ -19,16 +22,13 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '../container-runtime';
-import { execBounded } from '../bounded-exec';
-import { cgroupParentOf } from '../cgroup-parent';
 import { isLocalImage, LocalImages } from '../local-image';
-import { HostPodCgroups } from '../pod-cgroups';
-import { machineStats } from '../stats/machine-stats';
 import { usageOf } from '../stats/cgroup-usage';
-import { copyLog } from './container-log';
-import { containerOptions, resourceOptions, sandboxOptions } from './create-options';
-import { toSandboxStatus } from './container-state';
+import { machineStats } from '../stats/machine-stats';
 import { type PodStats } from '../stats/pod-stats';
+import { copyLog } from './container-log';
+import { toSandboxStatus } from './container-state';
+import { containerOptions, resourceOptions, sandboxOptions } from './create-options';
 import { type DockerApi } from './docker-api';
 import { Engine } from './engine';
 import { engineUsageOf } from './engine-stats';
@@ -36,13 +36,13 @@ import { messageOf, statusOf } from './errors';
 import { EventStream } from './event-stream';
 import { attachToContainer, execInContainer } from './exec';
 import { ImageStore } from './image-store';
-import { addPodAddress } from './ipv6';
 import { DockerImageVolumes, type DockerImageVolumesOptions } from './image-volumes';
 import { Inspections } from './inspections';
+import { addPodAddress } from './ipv6';
 import { keys, type Owner } from './labels';
 import { PodNetwork, type PodNetworkConfig } from './network';
-import { podStatsOf } from './pod-stats';
 import { OomScores } from './oom-score';
+import { podStatsOf } from './pod-stats';
 import { forwardPort } from './port-forward';
 
 export interface DockerRuntimeOptions extends PodNetworkConfig, DockerImageVolumesOptions {

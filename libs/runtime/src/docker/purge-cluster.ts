@@ -1,7 +1,7 @@
 import { rmdir } from 'node:fs/promises';
-import { cgroupOf } from '../cgroup-parent';
+import { cgroupTree } from '../cgroups/directories';
+import { cgroupOf } from '../cgroups/parent';
 import { isLocalImage } from '../local-image';
-import { cgroupTree } from '../native/cgroups';
 import { type DockerApi } from './docker-api';
 import { messageOf, statusOf } from './errors';
 import { keys } from './labels';

@@ -1,6 +1,7 @@
-import { readFile, stat } from 'node:fs/promises';
-import { enableControllers } from './cgroup-controllers';
-import { cgroupHierarchies } from './launcher/hierarchies';
+import { readFile } from 'node:fs/promises';
+import { enableControllers } from '../cgroups/controllers';
+import { cgroupHierarchies } from '../cgroups/hierarchies';
+import { exists } from '../files';
 import { type HostFacts } from './oci/oci-spec';
 import { ownUserNamespace } from './rootless/user-namespace';
 
@@ -29,15 +30,4 @@ export async function hostFacts(cgroup: string): Promise<HostFacts> {
     oomScore: Number(oomScore),
     ...(userNamespace === undefined ? {} : { userNamespace }),
   };
-}
-
-export async function exists(name: string): Promise<boolean> {
-  try {
-    await stat(name);
-    return true;
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return false;
-    throw error;
-  }
 }

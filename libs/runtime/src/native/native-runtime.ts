@@ -2,7 +2,8 @@ import { type Writable } from 'node:stream';
 import { type Clock, type Timer, Turns } from '#machinery';
 import { type Logger } from '#telemetry';
 import { execBounded } from '../bounded-exec';
-import { ImageVolumes } from '../image-volumes';
+import { limitsOf } from '../cgroups/limits';
+import { HostPodCgroups } from '../cgroups/pod-cgroups';
 import {
   type ContainerConfig,
   type ContainerResources,
@@ -22,12 +23,13 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '../container-runtime';
-import { usageOf } from '../stats/cgroup-usage';
 import { type PodNetworkConfig } from '../docker/network';
 import { forwardPort } from '../docker/port-forward';
+import { ImageVolumes } from '../image-volumes';
 import { isLocalImage } from '../local-image';
-import { HostPodCgroups } from '../pod-cgroups';
+import { usageOf } from '../stats/cgroup-usage';
 import { machineStats } from '../stats/machine-stats';
+import { type PodStats } from '../stats/pod-stats';
 import { attachToContainer } from './attach';
 import { copyLog } from './container-log';
 import { sandboxStatusOf } from './container-state';
@@ -38,14 +40,12 @@ import { ensureStoredLocalImages } from './images/local-images';
 import { type ImageStoreOptions } from './images/options';
 import { Layout } from './layout';
 import { rotate } from './log-rotation';
-import { isAlive } from './processes';
-import { type PodStats } from '../stats/pod-stats';
-import { podStatsOf } from './pod-stats';
-import { type ContainerRecord, type SandboxRecord } from './records';
-import { resourcesOf } from './oci/oci-spec';
+import { type CniDirectories } from './network/cni/cni-network';
 import { type WantedPrograms } from './oci-runtime/find-programs';
 import { closeParts, maxConcurrentStarts, openParts, type NativeParts } from './open-parts';
-import { type CniDirectories } from './network/cni/cni-network';
+import { podStatsOf } from './pod-stats';
+import { isAlive } from './processes';
+import { type ContainerRecord, type SandboxRecord } from './records';
 import { type RootlessNetwork } from './rootless/host-ports';
 import { runtimeInfo } from './runtime-info';
 
@@ -207,7 +207,7 @@ export class NativeRuntime implements ContainerRuntime {
     const { runtime, records, host } = await this.parts();
     const record = await this.container(id);
     if ((await this.containerStatus(id)).state === 'running') {
-      await runtime.update(id, this.layout.container(id), resourcesOf(resources, host));
+      await runtime.update(id, this.layout.container(id), limitsOf(resources, host.controllers));
     }
     await records.putContainer({ ...record, config: { ...record.config, resources } });
   }

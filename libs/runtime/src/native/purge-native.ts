@@ -1,17 +1,17 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { cgroupOf } from '../cgroup-parent';
+import { cgroupTree } from '../cgroups/directories';
+import { cgroupOf } from '../cgroups/parent';
 import { type PodNetworkConfig } from '../docker/network';
-import { cgroupTree } from './cgroups';
-import { exists } from './host-facts';
+import { exists } from '../files';
 import { Layout } from './layout';
 import { unmount } from './mounts';
 import { CniNetwork, standardCniDirectories } from './network/cni/cni-network';
 import { purgeNetwork } from './network/native-network';
+import { findPrograms } from './oci-runtime/find-programs';
 import { isAlive, signalProcess } from './processes';
 import { Records } from './records';
-import { findPrograms } from './oci-runtime/find-programs';
 import { networkNamespace } from './sandboxes';
 import { Steward } from './steward';
 

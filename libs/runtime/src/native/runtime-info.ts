@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { arch, release } from 'node:os';
+import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
-import { controllersLimit } from './cgroup-controllers';
-import { limitsOf } from './rootless/limits';
 import { type HostFacts } from './oci/oci-spec';
+import { limitsOf } from './rootless/limits';
 
 /** The names that `uname -m` and Docker use. */
 const architectures: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };

@@ -1,21 +1,21 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
+import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
-import { removeCgroup } from './cgroups';
+import { exists } from '../files';
 import { pauseCode } from '../images/pause-program';
 import { staticElf } from '../images/static-elf';
 import { thisArchitecture } from '../local-image';
-import { exists } from './host-facts';
 import { type Layout } from './layout';
 import { mountShm, unmount } from './mounts';
 import { addressesOf, type CniNetwork, mapsPorts } from './network/cni/cni-network';
 import { type NetworkList } from './network/cni/network-list';
 import { type NativeNetwork } from './network/native-network';
+import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type HostFacts, sandboxSpec } from './oci/oci-spec';
 import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
 import { newId, type Records, type SandboxRecord } from './records';
-import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type Steward } from './steward';
 
 const pollMs = 5;

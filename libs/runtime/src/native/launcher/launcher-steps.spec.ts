@@ -1,7 +1,8 @@
+import { parseHierarchies, type CgroupHierarchies } from '../../cgroups/hierarchies';
+import { limitWrites } from '../../cgroups/limits';
 import { type OciSpec } from '../oci/spec-types';
-import { cgroupSteps, type CgroupHierarchies, limitSteps } from './cgroup-steps';
+import { cgroupSteps } from './cgroup-steps';
 import { encodeSteps, type Step } from './encode-steps';
-import { parseHierarchies } from './hierarchies';
 import { restrictDevices, containerSteps, processSteps } from './launcher-steps';
 
 const version1: CgroupHierarchies = {
@@ -153,7 +154,7 @@ describe('cgroups', () => {
       ['try-write', '/cg/nestor/cgroup.subtree_control', '+pids'],
       ['group', '/cg/nestor/c'],
     ]);
-    expect(limitSteps(version2, '/nestor/c', resources)).toEqual([
+    expect(limitWrites(version2, '/nestor/c', resources)).toEqual([
       ['write', '/cg/nestor/c/cpu.weight', 39],
       ['write', '/cg/nestor/c/cpu.max', '50000 100000'],
       ['write', '/cg/nestor/c/memory.max', 1000],

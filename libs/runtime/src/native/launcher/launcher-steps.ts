@@ -1,8 +1,9 @@
 import path from 'node:path';
+import { type CgroupHierarchies } from '../../cgroups/hierarchies';
+import { RuntimeError } from '../../container-runtime';
 import { capabilityMask } from '../oci/capabilities';
 import { type OciNamespace, type OciProcess, type OciSpec } from '../oci/spec-types';
-import { RuntimeError } from '../../container-runtime';
-import { cgroupSteps, type CgroupHierarchies } from './cgroup-steps';
+import { cgroupSteps } from './cgroup-steps';
 import { type Step } from './encode-steps';
 import { cloneFlags, mountFlags, propagationOptions, rlimits } from './kernel-flags';
 import { mountSteps } from './mount-steps';

@@ -1,6 +1,6 @@
 import path from 'node:path';
+import { type CgroupHierarchies, groupsV1 } from '../../cgroups/hierarchies';
 import { type OciMount, type OciSpec } from '../oci/spec-types';
-import { type CgroupHierarchies, groupsV1 } from './cgroup-steps';
 import { type Step } from './encode-steps';
 import { mountFlags, mountOptions, propagationOptions } from './kernel-flags';
 

@@ -1,12 +1,13 @@
+import { type CgroupHierarchies } from '../../cgroups/hierarchies';
+import { limitWrites } from '../../cgroups/limits';
 import { RuntimeError } from '../../container-runtime';
-import { type CgroupHierarchies, limitSteps } from '../launcher/cgroup-steps';
-import { compileFilter, encodeFilter } from '../seccomp/compile-filter';
-import { syscallArchitectures } from '../seccomp/syscall-numbers';
 import { thisArchitecture } from '../../local-image';
 import { encodeSteps } from '../launcher/encode-steps';
-import { startLaunched, startSocket } from '../launcher/start';
 import { restrictDevices, containerSteps, processSteps } from '../launcher/launcher-steps';
+import { startLaunched, startSocket } from '../launcher/start';
 import { type OciProcess, type OciResources, type OciSpec } from '../oci/spec-types';
+import { compileFilter, encodeFilter } from '../seccomp/compile-filter';
+import { syscallArchitectures } from '../seccomp/syscall-numbers';
 
 export type OciRuntimeName = 'crun' | 'runc' | 'launcher';
 
@@ -68,7 +69,7 @@ export function launcher(hierarchies: CgroupHierarchies): Dialect {
       launch: encodeSteps(containerSteps(spec, hierarchies, filterOf(spec))),
     }),
     process: (process, spec) => encodeSteps(processSteps(restrictDevices(process, spec, hierarchies), filterOf(spec))),
-    resources: (resources, { linux }) => encodeSteps(limitSteps(hierarchies, linux.cgroupsPath, resources)),
+    resources: (resources, { linux }) => encodeSteps(limitWrites(hierarchies, linux.cgroupsPath, resources)),
     message: (said) => said.trim(),
     start: startLaunched,
   };

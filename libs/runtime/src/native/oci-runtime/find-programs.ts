@@ -1,13 +1,13 @@
 import { access, constants, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { cgroupHierarchies } from '../../cgroups/hierarchies';
 import { RuntimeError } from '../../container-runtime';
-import { exists } from '../host-facts';
-import { cgroupHierarchies } from '../launcher/hierarchies';
+import { exists } from '../../files';
 import { installLauncher } from '../launcher/install';
 import { type Layout } from '../layout';
+import { maxBytes, maxFiles } from '../log-rotation';
 import { ownUserNamespace } from '../rootless/user-namespace';
 import { type Steward } from '../steward';
-import { maxBytes, maxFiles } from '../log-rotation';
 import { crun, launcher, type OciRuntimeName, runc } from './dialects';
 import { OciRuntime } from './oci-runtime';
 import { Supervisor } from './supervisor';

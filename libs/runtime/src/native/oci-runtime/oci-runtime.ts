@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { RuntimeError } from '../../container-runtime';
-import { exists } from '../host-facts';
-import { type OciProcess, type OciResources, type OciSpec } from '../oci/spec-types';
+import { exists } from '../../files';
 import { commandOf, type SealedPerl } from '../launcher/sealed-perl';
+import { type OciProcess, type OciResources, type OciSpec } from '../oci/spec-types';
 import { type ProgramResult, tryProgram } from '../run-program';
 import { type Dialect } from './dialects';
 

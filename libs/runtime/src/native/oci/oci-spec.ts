@@ -1,20 +1,15 @@
-import {
-  type ContainerConfig,
-  type ContainerResources,
-  RuntimeError,
-  type SandboxConfig,
-} from '../../container-runtime';
-import { enforceable } from '../cgroup-controllers';
+import { type LimitingController } from '../../cgroups/controllers';
+import { limitsOf } from '../../cgroups/limits';
+import { type ContainerConfig, RuntimeError, type SandboxConfig } from '../../container-runtime';
+import { type ContainerDevice } from '../devices';
 import { type ImageConfig } from '../images/image-config';
-import { type LimitingController } from '../launcher/cgroup-steps';
+import { type UserNamespace } from '../rootless/user-namespace';
+import { type SeccompProfile } from '../seccomp/seccomp-types';
 import { capabilitiesOf } from './capabilities';
 import { resolveUser, type UserFiles } from './image-user';
-import { maskedPaths, readonlyPaths, rootPropagation, systemMounts, withVolumes } from './oci-mounts';
-import { type SeccompProfile } from '../seccomp/seccomp-types';
-import { type OciNamespace, type OciResources, type OciSpec } from './spec-types';
-import { type ContainerDevice } from '../devices';
-import { type UserNamespace } from '../rootless/user-namespace';
 import { inUserNamespace } from './in-user-namespace';
+import { maskedPaths, readonlyPaths, rootPropagation, systemMounts, withVolumes } from './oci-mounts';
+import { type OciNamespace, type OciResources, type OciSpec } from './spec-types';
 
 const ociVersion = '1.0.2';
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -68,7 +63,7 @@ export function sandboxSpec(
     linux: {
       namespaces,
       cgroupsPath,
-      resources: enforceable({ devices: [{ allow: false, access: 'rwm' }], cpu: { shares: 2 } }, host.controllers),
+      resources: { devices: [{ allow: false, access: 'rwm' }], ...limitsOf({ cpuShares: 2 }, host.controllers) },
       sysctl: sysctls,
     },
   };
@@ -129,7 +124,7 @@ export function containerSpec(facts: ContainerFacts): OciSpec {
     linux: {
       namespaces: namespacesOf(facts),
       cgroupsPath,
-      resources: { ...deviceRules(facts), ...resourcesOf(resources, host) },
+      resources: { ...deviceRules(facts), ...limitsOf(resources, host.controllers) },
       devices: devices.map(({ permissions: _, hostPath: __, ...device }) => device),
       ...(isMasked ? { maskedPaths, readonlyPaths } : {}),
       ...(propagation === undefined ? {} : { rootfsPropagation: propagation }),
@@ -146,28 +141,6 @@ function adapted(
   asked: readonly number[] = [],
 ): OciSpec {
   return userNamespace === undefined ? spec : inUserNamespace(spec, userNamespace, { devices, asked, leastOomScore });
-}
-
-/**
- * OCI limits whose controller is available. A container gets no swap: the limit of memory and swap together equals that of
- * memory.
- */
-export function resourcesOf(
-  resources: ContainerResources,
-  { controllers }: Pick<HostFacts, 'controllers'>,
-): OciResources {
-  const { cpuShares: shares, cpuQuota: quota, cpuPeriod: period, memoryLimitBytes: limit, pidsLimit } = resources;
-  const cpu = {
-    ...(shares === undefined ? {} : { shares }),
-    ...(quota === undefined ? {} : { quota }),
-    ...(period === undefined ? {} : { period }),
-  };
-  const limits = {
-    ...(Object.keys(cpu).length === 0 ? {} : { cpu }),
-    ...(limit === undefined ? {} : { memory: { limit, swap: limit } }),
-    ...(pidsLimit === undefined ? {} : { pids: { limit: pidsLimit } }),
-  };
-  return enforceable(limits, controllers);
 }
 
 /** `command` replaces the image's entrypoint and its arguments; `args` alone replaces only the arguments. */

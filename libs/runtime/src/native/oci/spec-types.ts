@@ -1,3 +1,4 @@
+import { type CgroupLimits } from '../../cgroups/limits';
 import { type SeccompProfile } from '../seccomp/seccomp-types';
 
 /** The part of the OCI runtime specification 1.0.2 that Nestor uses. */
@@ -56,7 +57,7 @@ export interface OciDevice {
   readonly gid: number;
 }
 
-export interface OciResources {
+export interface OciResources extends CgroupLimits {
   readonly devices?: readonly {
     readonly allow: boolean;
     readonly type?: string;
@@ -64,7 +65,4 @@ export interface OciResources {
     readonly minor?: number;
     readonly access: string;
   }[];
-  readonly cpu?: { readonly shares?: number; readonly quota?: number; readonly period?: number };
-  readonly memory?: { readonly limit: number; readonly swap: number };
-  readonly pids?: { readonly limit: number };
 }

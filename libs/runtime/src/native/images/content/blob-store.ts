@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreMissing } from '../../../files';
 import { digestOf, hashFor, parseDigest } from './digest';
 import { isOwned, ownerSuffix } from './owner';
 
@@ -123,10 +124,4 @@ export class BlobStore {
 
 async function sizeOf(file: string): Promise<number | undefined> {
   return (await fs.stat(file).catch(ignoreMissing))?.size;
-}
-
-/** A rejection handler that resolves with undefined if the file does not exist, and rethrows any other error. */
-export function ignoreMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code === 'ENOENT') return undefined;
-  throw error;
 }

@@ -1,4 +1,4 @@
-import { cgroupOf, cgroupParentOf } from './cgroup-parent';
+import { cgroupOf, cgroupParentOf } from './parent';
 
 test("names a cluster's control group in the notation of the cgroup driver", () => {
   expect(cgroupParentOf('c', 'cgroupfs')).toBe(cgroupOf('c'));

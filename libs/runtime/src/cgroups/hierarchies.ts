@@ -1,5 +1,22 @@
 import { access, constants, readFile } from 'node:fs/promises';
-import { type CgroupHierarchies } from './cgroup-steps';
+import path from 'node:path';
+
+/** Where cgroups are mounted. */
+export type CgroupHierarchies =
+  | { readonly version: 2; readonly mountPoint: string }
+  /** By controller. Controllers may share a mount point. */
+  | { readonly version: 1; readonly mountPoints: Readonly<Record<string, string>> };
+
+/** Every controller that a container gets a cgroup of with version 1. */
+const controllersV1 = ['memory', 'cpu', 'cpuacct', 'pids', 'devices'] as const;
+
+/** The cgroup directories of a container with cgroup v1, by mounted controller. */
+export function groupsV1(mountPoints: Readonly<Record<string, string>>, group: string): [string, string][] {
+  return controllersV1.flatMap((name): [string, string][] => {
+    const mountPoint = mountPoints[name];
+    return mountPoint === undefined ? [] : [[name, path.join(mountPoint, group)]];
+  });
+}
 
 /**
  * The cgroup hierarchies that this process may write to. Without privileges the result is v1 without controllers, so that no

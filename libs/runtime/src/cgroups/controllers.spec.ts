@@ -1,12 +1,4 @@
-import { controllersLimit, enableControllers, enforceable } from './cgroup-controllers';
-
-const all = { cpu: { shares: 2 }, memory: { limit: 1, swap: 1 }, pids: { limit: 3 }, devices: [] };
-
-test('limits of missing controllers are left out', () => {
-  expect(enforceable(all, new Set(['cpu', 'memory', 'pids']))).toEqual(all);
-  expect(enforceable(all, new Set(['cpu', 'pids']))).toEqual({ cpu: all.cpu, pids: all.pids, devices: [] });
-  expect(enforceable(all, new Set())).toEqual({ devices: [] });
-});
+import { controllersLimit, enableControllers } from './controllers';
 
 test('with cgroup v1 the mounted controllers limit containers', async () => {
   const hierarchies = { version: 1, mountPoints: { cpu: '/cg/cpu', cpuacct: '/cg/cpu', pids: '/cg/pids' } } as const;

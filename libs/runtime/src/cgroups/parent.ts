@@ -1,4 +1,4 @@
-import { type RuntimeInfo } from './container-runtime';
+import { type RuntimeInfo } from '../container-runtime';
 
 /**
  * The control group of all pods of a cluster, in each hierarchy. Like the kubelet's `kubepods` it is a child of the root group: a

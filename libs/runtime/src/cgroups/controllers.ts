@@ -1,8 +1,11 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type RuntimeLimit } from '../container-runtime';
-import { type CgroupHierarchies, limitingControllers, type LimitingController } from './launcher/cgroup-steps';
-import { type OciResources } from './oci/spec-types';
+import { type CgroupHierarchies } from './hierarchies';
+
+/** The controllers that enforce the limits of a container. */
+export const limitingControllers = ['cpu', 'memory', 'pids'] as const;
+export type LimitingController = (typeof limitingControllers)[number];
 
 /**
  * The controllers that limit the containers below `group`. A kernel may lack some of them: Raspberry Pi OS starts with the memory
@@ -27,19 +30,6 @@ export async function enableControllers(
   }
   const enabled = (await readFile(path.join(directory, 'cgroup.subtree_control'), 'utf8')).trim().split(' ');
   return new Set(limitingControllers.filter((name) => enabled.includes(name)));
-}
-
-/** Drops the limits whose controller is off. crun, runc and the launcher would all refuse to create the container. */
-export function enforceable(
-  { cpu, memory, pids, ...others }: OciResources,
-  controllers: ReadonlySet<LimitingController>,
-): OciResources {
-  return {
-    ...others,
-    ...(cpu !== undefined && controllers.has('cpu') ? { cpu } : {}),
-    ...(memory !== undefined && controllers.has('memory') ? { memory } : {}),
-    ...(pids !== undefined && controllers.has('pids') ? { pids } : {}),
-  };
 }
 
 /** The node condition that says which resource limits are not enforced. */

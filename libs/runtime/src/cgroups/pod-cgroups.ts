@@ -1,15 +1,13 @@
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { cgroupOf } from './cgroup-parent';
-import { type ContainerResources, type PodCgroups } from './container-runtime';
-import { enableControllers } from './native/cgroup-controllers';
-import { cgroupTree } from './native/cgroups';
-import { exists } from './native/host-facts';
-import { ignoreMissing } from './native/images/content/blob-store';
-import { type CgroupHierarchies, type LimitingController, limitSteps } from './native/launcher/cgroup-steps';
-import { cgroupHierarchies } from './native/launcher/hierarchies';
-import { resourcesOf } from './native/oci/oci-spec';
-import { usageOfGroups } from './stats/cgroup-usage';
+import { type ContainerResources, type PodCgroups } from '../container-runtime';
+import { exists, ignoreMissing } from '../files';
+import { usageOfGroups } from '../stats/cgroup-usage';
+import { enableControllers, type LimitingController } from './controllers';
+import { cgroupTree } from './directories';
+import { cgroupHierarchies, type CgroupHierarchies } from './hierarchies';
+import { limitWrites, limitsOf } from './limits';
+import { cgroupOf } from './parent';
 
 /** The control groups of pods, as directories `pod<uid>` in the group of the cluster. */
 export class HostPodCgroups implements PodCgroups {
@@ -38,8 +36,8 @@ export class HostPodCgroups implements PodCgroups {
     if (group === undefined) return;
     const hierarchies = await this.mounted();
     const controllers = await enableControllers(hierarchies, cgroupOf(this.cluster));
-    for (const [verb, file, value] of limitSteps(hierarchies, group, resourcesOf(resources, { controllers }))) {
-      await writeFile(String(file), String(value), { flag: 'r+' }).catch((error: unknown) => {
+    for (const [verb, file, value] of limitWrites(hierarchies, group, limitsOf(resources, controllers))) {
+      await writeFile(file, String(value), { flag: 'r+' }).catch((error: unknown) => {
         if (verb !== 'try-write') throw error;
       });
     }
