@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -313,6 +313,29 @@ export function describePods(get: () => Pods): void {
     const lines = (await outputOf(id)).split('\n');
     expect(lines).toEqual(expect.arrayContaining(['1234', '55', '55 77', 'ro', 'rw', 'kept']));
     rmSync(directory, { recursive: true });
+  });
+
+  test('mounts below a read-only mount are read-only only on request', async () => {
+    const isSupported = (await runtime.info()).hasRecursiveReadOnlyMounts === true;
+    const hostPath = mkdtempSync(join(tmpdir(), 'nestor-nested-'));
+    const nested = join(hostPath, 'nested');
+    mkdirSync(nested);
+    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', nested]);
+    try {
+      const mount = { hostPath, readOnly: true, propagation: 'private' } as const;
+      const script = 'for top in /plain /recursive; do touch $top/nested/f 2>/dev/null && echo rw || echo ro; done';
+      const { id } = await run(['sh', '-c', script], {
+        mounts: [
+          { ...mount, containerPath: '/plain' },
+          { ...mount, containerPath: '/recursive', isRecursivelyReadOnly: isSupported },
+        ],
+      });
+      await runtime.startContainer(id);
+      expect(await outputOf(id)).toBe(isSupported ? 'rw\nro\n' : 'rw\nrw\n');
+    } finally {
+      execFileSync('umount', [nested]);
+      rmSync(hostPath, { recursive: true });
+    }
   });
 
   test('in a shared process namespace the pause process has pid 1 and reaps orphans', async () => {

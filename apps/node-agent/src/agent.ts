@@ -115,6 +115,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
       hostIp: config.nodeIp,
       ipv6Of: (ip) => (ip === config.nodeIp ? config.nodeIpv6 : addresses.ipv6Of(ip)),
       runtimeName: await runtimeName(deps),
+      runtimeInfo: () => reporter.runtimeInfo,
     },
     reachesPods,
     clusterDomain: config.clusterDomain,

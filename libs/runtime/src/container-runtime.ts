@@ -55,6 +55,8 @@ export interface Mount {
   readonly hostPath: string;
   readonly containerPath: string;
   readonly readOnly: boolean;
+  /** Makes mounts below `hostPath` read-only, too. Requires `readOnly`, and `hasRecursiveReadOnlyMounts` of the runtime. */
+  readonly isRecursivelyReadOnly?: boolean;
   readonly propagation: 'private' | 'host-to-container' | 'bidirectional';
 }
 
@@ -274,6 +276,8 @@ export interface RuntimeInfo {
   readonly handlers?: readonly string[];
   /** Whether `ignoresImageGroups` always works, and statuses have `user` (KEP-3619). */
   readonly hasSupplementalGroupsPolicy?: boolean;
+  /** Whether the default handler supports `Mount.isRecursivelyReadOnly` (KEP-3857). */
+  readonly hasRecursiveReadOnlyMounts?: boolean;
   /** Node conditions about what does not work on this host. Absent: no limit is known. */
   readonly limits?: readonly RuntimeLimit[];
 }

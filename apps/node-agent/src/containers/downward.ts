@@ -1,7 +1,8 @@
 import { goQuote, parseQuantity } from '#machinery';
 import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
 import { withPodLimits } from '../pods/pod-resources';
-import { addressesOf, type NodeFacts } from '../pods/pod-status';
+import { type NodeFacts } from '../pods/node-facts';
+import { addressesOf } from '../pods/pod-status';
 
 /** Known to the agent before they are in the status of the pod. */
 export interface PodAddresses extends Pick<NodeFacts, 'hostIp' | 'ipv6Of'> {

@@ -41,6 +41,45 @@ describe('files of a pod', () => {
   const read = (containerPath: string, file = ''): Promise<string> =>
     fs.readFile(path.join(mountsOf().get(containerPath)!.hostPath, file), 'utf8');
 
+  describe('with recursiveReadOnly', () => {
+    const addPod = async (recursiveReadOnly: string, isSupported: boolean): Promise<void> => {
+      harness.runtime.hasRecursiveReadOnlyMounts = isSupported;
+      // The node's next report asks the runtime again.
+      await harness.run(15_000);
+      harness.cluster.add(
+        harness.pod('web', (pod) => {
+          pod.spec!.volumes = [{ name: 'data', emptyDir: {} }];
+          pod.spec!.containers[0]!.volumeMounts = [
+            { name: 'data', mountPath: '/data', readOnly: true, recursiveReadOnly },
+          ];
+        }),
+      );
+    };
+    const containerStatus = () => harness.status('web').containerStatuses?.[0];
+
+    it.each([
+      ['Enabled', true, 'Enabled'],
+      ['IfPossible', true, 'Enabled'],
+      ['IfPossible', false, 'Disabled'],
+      ['Disabled', true, 'Disabled'],
+    ])('%s with runtime support %s is reported as %s', async (mode, isSupported, reported) => {
+      await addPod(mode, isSupported);
+      await until(() => harness.status('web').phase === 'Running');
+      expect(mountsOf().get('/data')?.isRecursivelyReadOnly === true).toBe(reported === 'Enabled');
+      expect(containerStatus()?.volumeMounts?.[0]?.recursiveReadOnly).toBe(reported);
+      const [defaultHandler] = harness.cluster.get(resources.nodes, 'n1')?.status?.runtimeHandlers ?? [];
+      expect(defaultHandler?.features?.recursiveReadOnlyMounts).toBe(isSupported);
+    });
+
+    it('does not start a container that requires it from a runtime without support', async () => {
+      await addPod('Enabled', false);
+      await until(() => containerStatus()?.state?.waiting?.reason === 'CreateContainerConfigError');
+      expect(containerStatus()?.state?.waiting?.message).toBe(
+        'failed to resolve recursive read-only mode: volume "data" requested recursive read-only mode, but it is not supported by the runtime',
+      );
+    });
+  });
+
   it('creates volumes, /etc files and the termination log', async () => {
     harness.cluster.add(settings({ color: 'blue' }));
     harness.cluster.add(

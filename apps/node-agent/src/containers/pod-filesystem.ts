@@ -2,6 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type Mount } from '#runtime';
 import { type ContainerSpec, type PodObject, podText, uidOf } from '../pods/pod-containers';
+import { wantsRecursiveReadOnly } from '../pods/recursive-read-only';
 import { type MountedVolume, type VolumeError } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
 import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
@@ -58,6 +59,7 @@ export class PodFilesystem {
     attempt: number,
     mounted: ReadonlyMap<string, MountedVolume>,
     env: ReadonlyMap<string, string>,
+    supportsRecursiveReadOnly = false,
   ): Promise<Mount[]> {
     const directory = this.volumes.podDirectory(uidOf(pod));
     const mounts: Mount[] = [];
@@ -70,6 +72,7 @@ export class PodFilesystem {
         hostPath: await this.sourceOf(container, mount, volume, env, target, pod),
         containerPath: path.posix.resolve('/', mount.mountPath),
         readOnly: mount.readOnly === true || volume.isReadOnly,
+        ...(supportsRecursiveReadOnly && wantsRecursiveReadOnly(mount) ? { isRecursivelyReadOnly: true } : {}),
         propagation: propagations[mount.mountPropagation ?? ''] ?? 'private',
       });
     }

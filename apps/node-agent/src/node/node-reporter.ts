@@ -1,7 +1,7 @@
 import { type Node, type NodeStatus, resources } from '#api';
 import { deepEqualSemantic } from '#controller';
 import { type DeepReadonly, hasReason, jsonEquals, type Timer } from '#machinery';
-import { type ImageStatus } from '#runtime';
+import { type ImageStatus, type RuntimeInfo } from '#runtime';
 import { localPath } from '#volumes';
 import { type NodeAgentConfig } from '../config';
 import { type NodeAgentDependencies } from '../dependencies';
@@ -41,12 +41,18 @@ export class NodeReporter {
   /** `refresh` was called while a report was in progress. */
   private isStale = false;
   private failures = 0;
+  private lastInfo: RuntimeInfo | undefined;
   /** The inputs of the last beat that found the status up to date. */
   private confirmed: { readonly node: DeepReadonly<Node>; readonly health: NodeHealth } | undefined;
 
   constructor(private readonly options: NodeReporterOptions) {
     const { client, clock } = options.dependencies;
     this.lease = new NodeLease(client, clock, options.config.nodeName);
+  }
+
+  /** The runtime's last answer. Undefined if it has never answered. */
+  get runtimeInfo(): RuntimeInfo | undefined {
+    return this.lastInfo;
   }
 
   /** Resolves after the first attempt to register the node. Reporting continues in the background. */
@@ -108,7 +114,8 @@ export class NodeReporter {
   private async health(): Promise<NodeHealth> {
     const { isShuttingDown } = this;
     try {
-      return { info: await this.options.dependencies.runtime.info(), isShuttingDown };
+      this.lastInfo = await this.options.dependencies.runtime.info();
+      return { info: this.lastInfo, isShuttingDown };
     } catch (error) {
       return { error: error instanceof Error ? error.message : String(error), isShuttingDown };
     }

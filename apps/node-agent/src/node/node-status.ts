@@ -143,7 +143,10 @@ function runtimeFeatures(
   }
   const runtimeHandlers = ['', ...(info.handlers ?? [])].map((name) => ({
     name,
-    features: { recursiveReadOnlyMounts: false, userNamespaces: false },
+    features: {
+      recursiveReadOnlyMounts: name === '' && info.hasRecursiveReadOnlyMounts === true,
+      userNamespaces: false,
+    },
   }));
   return { features: { supplementalGroupsPolicy: info.hasSupplementalGroupsPolicy === true }, runtimeHandlers };
 }

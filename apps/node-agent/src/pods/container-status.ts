@@ -1,8 +1,10 @@
 import { type ContainerState, type ContainerStatus as ApiContainerStatus } from '#api';
 import { type DeepReadonly, formatTime } from '#machinery';
 import { type ContainerStatus } from '#runtime';
+import { type NodeFacts } from './node-facts';
 import { type PodContainer } from './pod-containers';
 import { isSuperseded, type PodView } from './pod-view';
+import { supportsRecursiveReadOnly, wantsRecursiveReadOnly } from './recursive-read-only';
 import { resourceStatus } from './resources';
 
 /**
@@ -13,7 +15,8 @@ export function containerStatusOf(
   view: PodView,
   { spec, kind }: PodContainer,
   previous: DeepReadonly<ApiContainerStatus> | undefined,
-  { runtimeName, isTerminal }: { readonly runtimeName: string; readonly isTerminal: boolean },
+  { runtimeName, runtimeInfo }: NodeFacts,
+  isTerminal: boolean,
 ): ApiContainerStatus {
   const history = view.containers.filter(({ name }) => name === spec.name);
   const [latest, before] = history;
@@ -40,7 +43,7 @@ export function containerStatusOf(
       ? {}
       : resourceStatus(spec.resources, isRunning ? view.resize.actual.get(latest.id) : undefined)),
     ...(latest?.user === undefined ? {} : { user: { linux: latest.user } }),
-    ...volumeMountStatuses(spec.volumeMounts),
+    ...volumeMountStatuses(spec.volumeMounts, supportsRecursiveReadOnly(view.pod, runtimeInfo?.())),
   };
 }
 
@@ -116,13 +119,16 @@ const unknownEnd = {
   message: 'The container could not be located when the pod was terminated',
 };
 
-function volumeMountStatuses(mounts: PodContainer['spec']['volumeMounts']): Partial<ApiContainerStatus> {
+function volumeMountStatuses(
+  mounts: PodContainer['spec']['volumeMounts'],
+  isRecursionSupported: boolean,
+): Partial<ApiContainerStatus> {
   if (mounts === undefined || mounts.length === 0) return {};
   return {
-    volumeMounts: mounts.map(({ name, mountPath, readOnly }) => ({
-      name,
-      mountPath,
-      ...(readOnly === true ? { readOnly, recursiveReadOnly: 'Disabled' } : {}),
-    })),
+    volumeMounts: mounts.map((mount) => {
+      const { name, mountPath, readOnly } = mount;
+      const recursiveReadOnly = isRecursionSupported && wantsRecursiveReadOnly(mount) ? 'Enabled' : 'Disabled';
+      return { name, mountPath, ...(readOnly === true ? { readOnly, recursiveReadOnly } : {}) };
+    }),
   };
 }

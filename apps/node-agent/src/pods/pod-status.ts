@@ -5,16 +5,9 @@ import { conditionsOf, initializedVerdict } from './conditions';
 import { containerStatusOf, endedStatuses } from './container-status';
 import { phaseOf } from './phase';
 import { containersOf } from './pod-containers';
+import { type NodeFacts } from './node-facts';
 import { podResourceStatus } from './pod-resources';
 import { activeSandbox, type PodView, supersededRunning } from './pod-view';
-
-export interface NodeFacts {
-  readonly hostIp: string;
-  /** The IPv6 address that belongs to an IPv4 address of the node or of one of its pods. Absent: there are only IPv4 addresses. */
-  readonly ipv6Of?: (ip: string) => string | undefined;
-  /** Prefix of container IDs, for instance `docker`. */
-  readonly runtimeName: string;
-}
 
 /** Why the node ended or rejected a pod. */
 export interface Verdict {
@@ -48,7 +41,8 @@ export function computeStatus(
           view,
           container,
           known?.find(({ name }) => name === container.spec.name),
-          { runtimeName: node.runtimeName, isTerminal },
+          node,
+          isTerminal,
         ),
       );
   const found = {

@@ -50,6 +50,7 @@ export class ScriptedRuntime implements ContainerRuntime {
   podMemoryUsage = 0;
   /** Returned by `info`. */
   handlers: readonly string[] | undefined;
+  hasRecursiveReadOnlyMounts = false;
   isAvailable = true;
   private sequence = 0;
   private readonly listeners = new Set<(event: RuntimeEvent) => void>();
@@ -99,6 +100,7 @@ export class ScriptedRuntime implements ContainerRuntime {
       operatingSystem: 'Test OS',
       kernelVersion: '6.0',
       architecture: 'amd64',
+      hasRecursiveReadOnlyMounts: this.hasRecursiveReadOnlyMounts,
       ...(this.handlers === undefined ? {} : { handlers: this.handlers }),
     };
   }

@@ -4,9 +4,10 @@ import { type ContainerConfig, type ImageCredentials, type Mount, RuntimeError, 
 import { containerConfigOf } from '../containers/container-config';
 import { valueFromFile } from '../containers/env-file';
 import { environmentOf } from '../containers/environment';
-import { ContainerError } from '../containers/errors';
+import { configError, ContainerError } from '../containers/errors';
 import { credentialsFor } from '../images/pull-secrets';
 import { type ContainerSpec, fieldPathOf, type PodObject, uidOf } from '../pods/pod-containers';
+import { supportsRecursiveReadOnly, wantsRecursiveReadOnly } from '../pods/recursive-read-only';
 import { runHook } from '../probes/prober';
 import { setUpImageVolumes } from '../volumes/image-volumes';
 import { type MountedVolume } from '../volumes/volume';
@@ -165,13 +166,27 @@ async function pullCredentials(
 }
 
 async function mountsOf(
-  { filesystem }: WorkerContext,
-  { pod, container, attempt, volumes }: StartRequest,
+  context: WorkerContext,
+  request: StartRequest,
   env: readonly { readonly name: string; readonly value: string }[],
 ): Promise<readonly Mount[]> {
-  if (filesystem === undefined) return [];
+  const { pod, container, attempt, volumes } = request;
+  const isRecursionSupported = await checkRecursiveReadOnly(context, request);
+  if (context.filesystem === undefined) return [];
   const variables = new Map(env.map(({ name, value }) => [name, value]));
-  return filesystem.mountsOf(pod, container, attempt, volumes, variables);
+  return context.filesystem.mountsOf(pod, container, attempt, volumes, variables, isRecursionSupported);
+}
+
+/** Whether mounts that ask for it become recursively read-only. Rejects if a mount requires that, and the runtime cannot. */
+async function checkRecursiveReadOnly({ runtime }: WorkerContext, { pod, container }: StartRequest): Promise<boolean> {
+  const wanting = (container.volumeMounts ?? []).filter(wantsRecursiveReadOnly);
+  if (wanting.length === 0) return false;
+  if (supportsRecursiveReadOnly(pod, await runtime.info())) return true;
+  const required = wanting.find(({ recursiveReadOnly }) => recursiveReadOnly === 'Enabled');
+  if (required === undefined) return false;
+  throw configError(
+    `failed to resolve recursive read-only mode: volume ${goQuote(required.name)} requested recursive read-only mode, but it is not supported by the runtime`,
+  );
 }
 
 /** Block devices of volumes. There are none if containers are simulated. */

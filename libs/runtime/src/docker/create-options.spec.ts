@@ -86,8 +86,17 @@ describe('a container', () => {
       { ...mount, propagation: 'bidirectional' },
     ] as const;
     expect((await hostConfigOf({ mounts })).Mounts?.map(({ BindOptions }) => BindOptions)).toEqual([
-      undefined,
+      {},
       { Propagation: 'rshared' },
+    ]);
+  });
+
+  test('says whether a read-only mount is recursive', async () => {
+    const mount = { hostPath: '/a', containerPath: '/a', readOnly: true, propagation: 'private' } as const;
+    const { Mounts } = await hostConfigOf({ mounts: [mount, { ...mount, isRecursivelyReadOnly: true }] });
+    expect(Mounts?.map(({ BindOptions }) => BindOptions)).toEqual([
+      { ReadOnlyNonRecursive: true },
+      { ReadOnlyForceRecursive: true },
     ]);
   });
 

@@ -102,13 +102,7 @@ export async function containerOptions(
       ...(sandbox.hostNetwork ? { UTSMode: 'host' } : {}),
       IpcMode: sandbox.hostIpc ? 'host' : shared,
       ...pidMode(sandbox, shared, config.targetContainerId),
-      Mounts: config.mounts.map(({ hostPath, containerPath, readOnly, propagation }) => ({
-        Type: 'bind',
-        Source: hostPath,
-        Target: containerPath,
-        ReadOnly: readOnly,
-        ...bindOptions(propagations[propagation]),
-      })),
+      Mounts: config.mounts.map(bindMount),
       Devices: config.devices.map(({ hostPath, containerPath, permissions }) => ({
         PathOnHost: hostPath,
         PathInContainer: containerPath,
@@ -127,8 +121,18 @@ function handlerOptions({ runtimeHandler }: SandboxConfig): HostConfig {
   return runtimeHandler === undefined ? {} : { Runtime: runtimeHandler };
 }
 
-function bindOptions(propagation: 'rslave' | 'rshared' | undefined): Pick<MountSettings, 'BindOptions'> {
-  return propagation === undefined ? {} : { BindOptions: { Propagation: propagation } };
+/** Since Docker 25, read-only mounts are recursive unless the client says otherwise. Older engines ignore both options. */
+function bindMount({ hostPath, containerPath, readOnly, isRecursivelyReadOnly, propagation }: Mount): MountSettings {
+  const recursion = isRecursivelyReadOnly === true ? 'ReadOnlyForceRecursive' : 'ReadOnlyNonRecursive';
+  const options = { Propagation: propagations[propagation], ...(readOnly ? { [recursion]: true } : {}) };
+  return {
+    Type: 'bind',
+    Source: hostPath,
+    Target: containerPath,
+    ReadOnly: readOnly,
+    // The types of dockerode lack the read-only options, and require a propagation.
+    BindOptions: options as MountSettings['BindOptions'],
+  };
 }
 
 function pidMode({ hostPid, shareProcessNamespace }: SandboxConfig, shared: string, target?: string): HostConfig {

@@ -22,6 +22,7 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '../container-runtime';
+import { engineSupportsRecursiveReadOnly } from '../recursive-read-only';
 import { isLocalImage, LocalImages } from '../local-image';
 import { usageOf } from '../stats/cgroup-usage';
 import { machineStats } from '../stats/machine-stats';
@@ -104,6 +105,7 @@ export class DockerRuntime implements ContainerRuntime {
     if (this.known?.version === Version && now < this.knownAt + infoLifetimeMs) return this.known;
     const info = (await this.engine.call((docker) => docker.info())) as EngineInfo;
     const driver = info['CgroupDriver'];
+    const kernelVersion = info['KernelVersion'] ?? '';
     this.knownAt = now;
     this.known = {
       name: 'docker',
@@ -112,10 +114,15 @@ export class DockerRuntime implements ContainerRuntime {
       cgroupVersion: info['CgroupVersion'] === '2' ? 2 : 1,
       cgroupDriver: driver === 'systemd' || driver === 'none' ? driver : 'cgroupfs',
       operatingSystem: info['OperatingSystem'] ?? '',
-      kernelVersion: info['KernelVersion'] ?? '',
+      kernelVersion,
       architecture: info['Architecture'] ?? '',
       // Names with dots are those of containerd's shims, and not valid in a RuntimeClass.
       handlers: Object.keys(info.Runtimes ?? {}).filter((name) => !name.includes('.')),
+      hasRecursiveReadOnlyMounts: engineSupportsRecursiveReadOnly(
+        ApiVersion,
+        info['DefaultRuntime'] ?? '',
+        kernelVersion,
+      ),
     };
     return this.known;
   }

@@ -90,6 +90,7 @@ export class FakeRuntime implements ContainerRuntime {
       operatingSystem: 'Simulated Linux',
       kernelVersion: '6.0.0',
       architecture: 'amd64',
+      hasRecursiveReadOnlyMounts: true,
     };
   }
 

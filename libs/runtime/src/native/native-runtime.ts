@@ -101,7 +101,7 @@ export class NativeRuntime implements ContainerRuntime {
 
   async info(): Promise<RuntimeInfo> {
     const { runtime, host } = await this.parts();
-    return runtimeInfo(await runtime.version(), host, this.options.rootless?.problem);
+    return runtimeInfo({ name: runtime.name, version: await runtime.version() }, host, this.options.rootless?.problem);
   }
 
   /** Name and version of the OCI runtime. */

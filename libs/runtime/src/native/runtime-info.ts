@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { arch, release } from 'node:os';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
+import { supportsRecursiveReadOnly } from '../recursive-read-only';
 import { type HostFacts } from './oci/oci-spec';
 import { limitsOf } from './rootless/limits';
 
@@ -10,7 +11,7 @@ const architectures: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 
 
 /** @param problem why a rootless node has no connection to the outside, if it has none */
 export async function runtimeInfo(
-  version: string,
+  { name, version }: { readonly name: string; readonly version: string },
   { cgroupVersion, controllers, userNamespace }: HostFacts,
   problem?: string,
 ): Promise<RuntimeInfo> {
@@ -26,6 +27,7 @@ export async function runtimeInfo(
     // Both handlers map to the node's single OCI runtime: they isolate containers in the same way.
     handlers: ['crun', 'runc'],
     hasSupplementalGroupsPolicy: true,
+    hasRecursiveReadOnlyMounts: supportsRecursiveReadOnly(name, version, release()),
     limits: userNamespace === undefined ? [controllersLimit(controllers)] : limitsOf(userNamespace, problem),
   };
 }

@@ -19,6 +19,7 @@ function mountStep({ source, destination, type, options }: OciMount): Step[] {
   return [
     ['mount', source, destination, 'bind', kind, ''],
     ...(others === 0 ? [] : [['remount', destination, others] as const]),
+    ...(options.includes('rro') ? [['readonly-recursively', destination] as const] : []),
     ...propagation.map((value): Step => ['propagate', destination, value]),
   ];
 }

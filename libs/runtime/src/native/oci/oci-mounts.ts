@@ -33,9 +33,10 @@ const propagations: Readonly<Record<Mount['propagation'], string>> = {
 
 /** Adds the pod's volumes to the default mounts. A volume replaces the default mount at the same path. */
 export function withVolumes(system: readonly OciMount[], mounts: readonly Mount[]): OciMount[] {
-  const volumes = mounts.map(({ hostPath, containerPath, readOnly, propagation }) =>
-    mount(containerPath, 'bind', hostPath, `rbind ${propagations[propagation]} ${readOnly ? 'ro' : 'rw'}`),
-  );
+  const volumes = mounts.map(({ hostPath, containerPath, readOnly, isRecursivelyReadOnly, propagation }) => {
+    const access = isRecursivelyReadOnly === true ? 'ro rro' : readOnly ? 'ro' : 'rw';
+    return mount(containerPath, 'bind', hostPath, `rbind ${propagations[propagation]} ${access}`);
+  });
   const replaced = new Set(mounts.map(({ containerPath }) => containerPath));
   return [...system.filter(({ destination }) => !replaced.has(destination)), ...volumes];
 }

@@ -25,6 +25,7 @@ my %numbers = (
   mkdirat       => [258, 34],
   mknodat       => [259, 33],
   mount         => [165, 40],
+  mount_setattr => [442, 442],
   openat        => [257, 56],
   openat2       => [437, 437],
   pidfd_open    => [434, 434],

@@ -11,6 +11,10 @@ sub MS_PRIVATE () { 0x40000 }
 sub MS_SLAVE   () { 0x80000 }
 sub MNT_DETACH () { 2 }
 
+sub AT_EMPTY_PATH     () { 0x1000 }
+sub AT_RECURSIVE      () { 0x8000 }
+sub MOUNT_ATTR_RDONLY () { 0x1 }
+
 # State of the process that executes the steps.
 my ($root, @groups, $program, @environment, $report, $listener, %context);
 
@@ -76,6 +80,11 @@ my %verbs = (
     my ($path) = @_;
     on_existing($path, sub { mount($_[0], $_[0], '', MS_BIND | MS_REC, '') });
     on_existing($path, sub { mount('none', $_[0], '', MS_REMOUNT | MS_BIND | MS_RDONLY, '') });
+  },
+  'readonly-recursively' => sub {
+    my $found = existing($_[0]) // die "$_[0]: $!\n";
+    Kernel::call('mount_setattr', $found, '', AT_EMPTY_PATH | AT_RECURSIVE, pack('Q4', MOUNT_ATTR_RDONLY, 0, 0, 0), 32);
+    release($found);
   },
   device => sub {
     my ($path, $mode, $device, $user, $group) = @_;
