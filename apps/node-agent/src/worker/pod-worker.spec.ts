@@ -319,6 +319,25 @@ describe('pod worker', () => {
     expect(harness.runtime.running('main')).toBeUndefined();
   });
 
+  it('terminates a pod whose deadline expires during a pass', async () => {
+    const { runtime, cluster } = harness;
+    const listContainers = runtime.listContainers.bind(runtime);
+    const listing = jest.spyOn(runtime, 'listContainers');
+    await harness.start();
+    cluster.add(harness.pod('web'));
+    await harness.run(15_000);
+    listing.mockImplementationOnce((podUid) => {
+      cluster.clock.jump(10_000);
+      return listContainers(podUid);
+    });
+    cluster.edit(resources.pods, 'default/web', (pod) => {
+      pod.metadata!.generation = 2;
+      pod.spec!.activeDeadlineSeconds = 20;
+    });
+    await harness.run(500);
+    expect(harness.status('web')).toMatchObject({ phase: 'Failed', reason: 'DeadlineExceeded' });
+  });
+
   it('reports a pod as failed only when its containers have ended', async () => {
     await harness.start();
     harness.runtime.stubborn.add('main');

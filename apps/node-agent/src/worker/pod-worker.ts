@@ -211,7 +211,8 @@ export class PodWorker implements LivePod {
 
   private async sync(): Promise<void> {
     if (this.state === 'cleaned') return;
-    this.checkTermination();
+    const startedAt = this.context.clock.now();
+    this.checkTermination(startedAt);
     const observation = await this.observer.observe(this.pod);
     this.fingerprint = fingerprintOf(observation.containers);
     if (this.state === 'new' && !(await this.admit(observation))) return;
@@ -235,7 +236,7 @@ export class PodWorker implements LivePod {
     }
     if (isFinished) return this.finish();
     if (await this.perform(decision.actions, view)) this.isDirty = true;
-    this.scheduleNext(decision);
+    this.scheduleNext(decision, startedAt);
   }
 
   private reportStart(): void {
@@ -245,9 +246,8 @@ export class PodWorker implements LivePod {
     this.startingSince = undefined;
   }
 
-  private checkTermination(): void {
+  private checkTermination(now: number): void {
     const { metadata, spec, status } = this.pod;
-    const now = this.context.clock.now();
     const limit = spec?.activeDeadlineSeconds;
     const startedAt = Date.parse(this.context.statuses.statusOf(uidOf(this.pod))?.startTime ?? status?.startTime ?? '');
     const isOverdue = limit !== undefined && now >= startedAt + limit * 1000;
@@ -445,7 +445,8 @@ export class PodWorker implements LivePod {
     this.onGone();
   }
 
-  private scheduleNext({ backingOff }: Decision): void {
+  /** Sets the timer for the next deadline or retry. One that has expired during this pass starts another pass at once. */
+  private scheduleNext({ backingOff }: Decision, passStartedAt: number): void {
     const { clock, statuses } = this.context;
     const times = [...backingOff.values(), ...this.starts.retryTimes];
     if (this.resizer.retryAt !== undefined) times.push(this.resizer.retryAt);
@@ -453,8 +454,8 @@ export class PodWorker implements LivePod {
     const startTime = Date.parse(statuses.statusOf(uidOf(this.pod))?.startTime ?? '');
     if (limit !== undefined && !Number.isNaN(startTime) && this.termination === undefined)
       times.push(startTime + limit * 1000);
-    const next = Math.min(...times.filter((time) => time > clock.now()));
-    if (Number.isFinite(next)) this.wakeIn(next - clock.now());
+    const next = Math.min(...times.filter((time) => time > passStartedAt));
+    if (Number.isFinite(next)) this.wakeIn(Math.max(0, next - clock.now()));
     else this.timer?.cancel();
   }
 
