@@ -1,6 +1,6 @@
 'use strict';
 
-const swc = (parser, transform) => [
+const swc = (parser, transform, lazy) => [
   '@swc/jest',
   {
     swcrc: false,
@@ -10,21 +10,24 @@ const swc = (parser, transform) => [
       target: 'es2022',
       keepClassNames: true,
     },
-    module: { type: 'commonjs' },
+    module: { type: 'commonjs', lazy },
     // In files of their own, which are only read for errors.
     sourceMaps: true,
   },
 ];
+
+/** @param lazy whether a library is loaded at its first use instead of at the import */
+const transforms = ({ lazy }) => ({
+  '^.+\\.[cm]?[jt]s$': swc({ decorators: true }, { legacyDecorator: true, decoratorMetadata: true }, lazy),
+  '^.+\\.tsx$': swc({ tsx: true }, { react: { runtime: 'automatic' } }, lazy),
+});
 
 /** Libraries resolve to their TypeScript source through the `nestor-source` condition of package.json's `imports`. */
 const shared = {
   rootDir: __dirname,
   testEnvironment: '<rootDir>/tools/jest/node-environment.cjs',
   testEnvironmentOptions: { customExportConditions: ['nestor-source', 'node', 'require', 'default'] },
-  transform: {
-    '^.+\\.[cm]?[jt]s$': swc({ decorators: true }, { legacyDecorator: true, decoratorMetadata: true }),
-    '^.+\\.tsx$': swc({ tsx: true }, { react: { runtime: 'automatic' } }),
-  },
+  transform: transforms({ lazy: false }),
   // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands.
   moduleNameMapper: { '^(\\./index)\\.js$': '$1' },
   // Published as ESM only; jest's module loader needs CommonJS.
@@ -34,7 +37,13 @@ const shared = {
 
 module.exports = {
   projects: [
-    { ...shared, displayName: 'unit', testMatch: ['<rootDir>/{apps,libs,tools}/**/*.spec.ts?(x)'] },
+    {
+      ...shared,
+      displayName: 'unit',
+      testMatch: ['<rootDir>/{apps,libs,tools}/**/*.spec.ts?(x)'],
+      // Each suite loads its modules anew, and uses few of the libraries that they import.
+      transform: transforms({ lazy: true }),
+    },
     {
       ...shared,
       displayName: 'e2e',
