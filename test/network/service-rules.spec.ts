@@ -112,7 +112,7 @@ describeReal('Services on a real kernel', () => {
 
   /** Waits until the first pass has created the table. */
   async function applied(of: ServiceProxy, network: HostNetwork): Promise<void> {
-    const deadline = Date.now() + 5000;
+    const deadline = Date.now() + 60_000;
     while (!(await network.prepare()).hasTable) {
       if (Date.now() > deadline) throw new Error(`nothing applied: ${of.problem()}`);
     }

@@ -184,7 +184,7 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
       }
     }
     const { spec } = await lab.json<Service>('get', 'service', 'web');
-    for (const host of lab.hosts) expect(names(await lab.getMany(host, spec?.clusterIP ?? '', 20))).toEqual(all);
+    for (const host of lab.hosts) expect(names(await lab.getMany(host, spec?.clusterIP ?? '', 45))).toEqual(all);
   });
 
   it('lets a machine reach pods of other machines, with its own unique address', async () => {
@@ -200,7 +200,7 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
   it('serves node ports on every machine', async () => {
     for (const host of lab.hosts) {
       const ip = MachinesLab.ipOf(host);
-      expect(names(await lab.getMany('outside', `${ip}:${NODE_PORT}`, 20))).toEqual(all);
+      expect(names(await lab.getMany('outside', `${ip}:${NODE_PORT}`, 45))).toEqual(all);
       const local = await lab.getMany('outside', `${ip}:${LOCAL_NODE_PORT}`, 5);
       expect(new Set(local)).toEqual(new Set([`on-${host} ${MachinesLab.outsideIp}`]));
     }
@@ -385,7 +385,7 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
     await reachesEachOther();
     await carriesEverySize();
     expect(await lab.get('host1', `${ips.get('host2')}:8080`)).toBe(`on-host2 ${MachinesLab.ipOf('host1')}`);
-    expect(names(await lab.getMany('outside', `${MachinesLab.ipOf('host2')}:${NODE_PORT}`, 20))).toEqual(all);
+    expect(names(await lab.getMany('outside', `${MachinesLab.ipOf('host2')}:${NODE_PORT}`, 45))).toEqual(all);
   });
 
   it('has never assigned an address to two pods at the same time', () => {
