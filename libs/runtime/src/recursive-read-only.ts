@@ -9,7 +9,7 @@ export function supportsRecursiveReadOnly(ociRuntime: string, version: string, k
   return minimum !== undefined && isAtLeast(version, minimum) && isAtLeast(kernelVersion, minimumKernel);
 }
 
-/** Whether a Docker engine can, with its default runtime. */
+/** Whether a Docker engine supports recursive read-only mounts with its default OCI runtime. */
 export function engineSupportsRecursiveReadOnly(
   apiVersion: string,
   ociRuntime: string,

@@ -177,7 +177,7 @@ async function mountsOf(
   return context.filesystem.mountsOf(pod, container, attempt, volumes, variables, isRecursionSupported);
 }
 
-/** Whether mounts that ask for it become recursively read-only. Rejects if a mount requires that, and the runtime cannot. */
+/** Whether the container gets recursive read-only mounts. Rejects if a mount requires them and the runtime lacks support. */
 async function checkRecursiveReadOnly({ runtime }: WorkerContext, { pod, container }: StartRequest): Promise<boolean> {
   const wanting = (container.volumeMounts ?? []).filter(wantsRecursiveReadOnly);
   if (wanting.length === 0) return false;

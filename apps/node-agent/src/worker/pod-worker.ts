@@ -445,7 +445,7 @@ export class PodWorker implements LivePod {
     this.onGone();
   }
 
-  /** Sets the timer for the next deadline or retry. One that has expired during this pass starts another pass at once. */
+  /** Sets the timer for the next deadline or retry. If that time has passed during this pass, the timer fires at once. */
   private scheduleNext({ backingOff }: Decision, passStartedAt: number): void {
     const { clock, statuses } = this.context;
     const times = [...backingOff.values(), ...this.starts.retryTimes];
