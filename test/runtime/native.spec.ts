@@ -147,6 +147,10 @@ describe.each(combinations)('with $name', ({ name, needs, subnet, wanted }) => {
 
     describePods(() => pods);
 
+    test('supports recursive read-only mounts', async () => {
+      expect((await pods.runtime.info()).hasRecursiveReadOnlyMounts).toBe(true);
+    });
+
     test('containers, logs and exit codes survive a restart of the agent', async () => {
       const starter = lab.open();
       const { id, config } = await pods.run(
