@@ -78,7 +78,7 @@ describe('an indexed Job', () => {
     await settled();
     finish('pi-0-00001', 'Failed');
     await settled();
-    // The failed pod keeps the number of failures until its successor has it.
+    // The failed pod keeps its finalizer until a replacement pod carries the failure count of its index.
     expect(untracked()).toEqual([]);
     await cluster.clock.advance(10_000);
     await settled();

@@ -1,6 +1,6 @@
 /** The oldest versions that are known to apply the OCI mount option `rro`. Older ones may ignore it without an error. */
 const minimumVersions: Readonly<Record<string, string>> = { runc: '1.1', crun: '1.8', launcher: '1.0' };
-/** The first kernel with mount_setattr(2). */
+/** Recursive read-only mounts need mount_setattr(2), which was added in Linux 5.12. */
 const minimumKernel = '5.12';
 
 /** Whether an OCI runtime can make a mount and all mounts below it read-only. False for unknown runtimes. */

@@ -59,7 +59,7 @@ export class PodFilesystem {
     attempt: number,
     mounted: ReadonlyMap<string, MountedVolume>,
     env: ReadonlyMap<string, string>,
-    supportsRecursiveReadOnly = false,
+    supportsRecursiveReadOnly: boolean,
   ): Promise<Mount[]> {
     const directory = this.volumes.podDirectory(uidOf(pod));
     const mounts: Mount[] = [];

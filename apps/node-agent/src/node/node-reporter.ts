@@ -50,7 +50,7 @@ export class NodeReporter {
     this.lease = new NodeLease(client, clock, options.config.nodeName);
   }
 
-  /** The runtime's last answer. Undefined if it has never answered. */
+  /** The latest result of `runtime.info()`. Undefined until a call has succeeded. */
   get runtimeInfo(): RuntimeInfo | undefined {
     return this.lastInfo;
   }

@@ -1,12 +1,12 @@
 import { type RuntimeInfo } from '#runtime';
 
-/** What the statuses of pods say about their node. */
+/** The properties of a node that are needed to compute the status of its pods. */
 export interface NodeFacts {
   readonly hostIp: string;
-  /** The IPv6 address that belongs to an IPv4 address of the node or of one of its pods. Absent: there are only IPv4 addresses. */
+  /** Dual stack: maps the IPv4 address of the node or of a pod to its IPv6 address. Absent in an IPv4-only cluster. */
   readonly ipv6Of?: (ip: string) => string | undefined;
   /** Prefix of container IDs, for instance `docker`. */
   readonly runtimeName: string;
-  /** The runtime's last answer. Undefined if it has never answered. */
+  /** The latest result of `runtime.info()`. Undefined until a call has succeeded. */
   readonly runtimeInfo?: () => RuntimeInfo | undefined;
 }

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type RuntimeLimit } from '../container-runtime';
 import { type CgroupHierarchies } from './hierarchies';
 
-/** The controllers that enforce the limits of a container. */
+/** The cgroup controllers that enforce a container's resource limits. */
 export const limitingControllers = ['cpu', 'memory', 'pids'] as const;
 export type LimitingController = (typeof limitingControllers)[number];
 

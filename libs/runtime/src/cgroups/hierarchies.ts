@@ -1,13 +1,13 @@
 import { access, constants, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-/** Where cgroups are mounted. */
+/** The mount points of the cgroup file systems: a single one with cgroup v2, one for each controller with v1. */
 export type CgroupHierarchies =
   | { readonly version: 2; readonly mountPoint: string }
   /** By controller. Controllers may share a mount point. */
   | { readonly version: 1; readonly mountPoints: Readonly<Record<string, string>> };
 
-/** Every controller that a container gets a cgroup of with version 1. */
+/** With cgroup v1, a container gets a cgroup in the hierarchy of each of these controllers. */
 const controllersV1 = ['memory', 'cpu', 'cpuacct', 'pids', 'devices'] as const;
 
 /** The cgroup directories of a container with cgroup v1, by mounted controller. */

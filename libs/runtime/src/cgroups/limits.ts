@@ -14,8 +14,8 @@ export interface CgroupLimits {
 export type LimitWrite = readonly [verb: 'write' | 'try-write', file: string, value: number | string];
 
 /**
- * Omits limits whose controller is off: crun, runc and the launcher would all refuse to create the container. Containers get no
- * swap: the limit of memory and swap together equals that of memory.
+ * Converts container resources to cgroup limits. Omits a limit if its cgroup controller is disabled, because the OCI runtime would
+ * fail to create the container. Disables swap by setting the memory+swap limit to the memory limit.
  */
 export function limitsOf(resources: ContainerResources, controllers: ReadonlySet<LimitingController>): CgroupLimits {
   const { cpuShares: shares, cpuQuota: quota, cpuPeriod: period, memoryLimitBytes: limit, pidsLimit } = resources;
@@ -31,7 +31,7 @@ export function limitsOf(resources: ContainerResources, controllers: ReadonlySet
   };
 }
 
-/** The writes that set or change the limits of a cgroup, in order. */
+/** Returns the cgroup files and values that apply the limits. The caller must write them in this order. */
 export function limitWrites(hierarchies: CgroupHierarchies, group: string, resources: CgroupLimits): LimitWrite[] {
   return hierarchies.version === 2
     ? limitsV2(path.join(hierarchies.mountPoint, group), resources)

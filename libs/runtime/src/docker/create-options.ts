@@ -130,7 +130,7 @@ function bindMount({ hostPath, containerPath, readOnly, isRecursivelyReadOnly, p
     Source: hostPath,
     Target: containerPath,
     ReadOnly: readOnly,
-    // The types of dockerode lack the read-only options, and require a propagation.
+    // Cast because dockerode's `BindOptions` type has no `ReadOnly*` fields and makes `Propagation` required.
     BindOptions: options as MountSettings['BindOptions'],
   };
 }

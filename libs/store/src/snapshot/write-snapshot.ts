@@ -65,7 +65,10 @@ async function writeSections(
   return position;
 }
 
-/** Joins sections in one reused buffer, valid until the next step. Allocating a buffer for each step triggers full garbage collections. */
+/**
+ * Concatenates snapshot sections in a reused buffer, because allocating one for each chunk triggers full garbage collections. Each
+ * result is overwritten by the next one.
+ */
 function* inSteps(sections: Iterable<Buffer>): Generator<Buffer> {
   const step = new ByteWriter(Infinity);
   let count = 0;
