@@ -103,4 +103,4 @@ async function answer(questions) {
 }
 
 if (process.argv[2] === undefined) serve();
-else answer(JSON.parse(process.argv[2]));
+else void answer(JSON.parse(process.argv[2]));

@@ -107,5 +107,5 @@ test.each([
   const config = join(project, `tsconfig.${resolution}.${file}.json`);
   const content = { compilerOptions: { ...compilerOptions, moduleResolution: resolution }, files: [file] };
   await writeFile(config, JSON.stringify(content));
-  await inProject(own('tsc'), ['--project', config]);
+  await inProject(join(root, 'node_modules/typescript/bin/tsc'), ['--project', config]);
 });

@@ -145,7 +145,7 @@ async function startOne(
     async call(method, path, { body, contentType = 'application/json', accept, headers = {} } = {}) {
       const answer = await request(`${gateway.url}${path}`, {
         dispatcher,
-        method: method as 'GET',
+        method,
         headers: {
           authorization: 'Bearer admin',
           'user-agent': 'test/1',

@@ -42,10 +42,7 @@ describe('validation of events', () => {
     [{ reportingInstance: '' }, 'reportingInstance: Required value'],
     [{ action: 'x'.repeat(129) }, 'action: Invalid value: "": can have at most 128 characters'],
     [{ message: 'x'.repeat(1025) }, 'message: Invalid value: "": can have at most 1024 characters'],
-    [
-      { series: { count: 1, lastObservedTime: event.eventTime as string } },
-      'series.count: Invalid value: "": should be at',
-    ],
+    [{ series: { count: 1, lastObservedTime: event.eventTime } }, 'series.count: Invalid value: "": should be at'],
     [{ count: 1 }, 'count: Invalid value: "": needs to be unset'],
     [{ source: { component: 'kubelet' } }, 'source: Invalid value: "": needs to be unset'],
     [{ firstTimestamp: '2026-01-01T12:00:00Z' }, 'firstTimestamp: Invalid value: "": needs to be unset'],

@@ -59,6 +59,7 @@ function refusalOf(given: Given): string | undefined {
     resource: { definition, groupResource: { group: definition.group, resource: definition.plural } } as ServedResource,
     subresource: given.subresource ?? '',
     namespace: given.namespace ?? 'ns',
+    // oxlint-disable-next-line typescript/no-unnecessary-type-assertion -- the compiler needs it
     name: given.name ?? (object as KubernetesObject | undefined)?.metadata?.name ?? '',
     user: given.user ?? { name: 'system:node:a', groups: ['system:nodes'] },
     dryRun: false,
