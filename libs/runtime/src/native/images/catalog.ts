@@ -39,7 +39,6 @@ interface CatalogFile {
  */
 export class Catalog {
   private readonly file: string;
-  private last: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly directory: string,
@@ -67,7 +66,7 @@ export class Catalog {
   update<T>(
     change: (images: readonly ImageRecord[]) => Promise<{ images: readonly ImageRecord[]; result: T }>,
   ): Promise<T> {
-    const work = async (): Promise<T> => {
+    return this.mutex(this.directory, async () => {
       const before = await this.read();
       const { images, result } = await change(before);
       if (images !== before) {
@@ -75,10 +74,6 @@ export class Catalog {
         await writeFileAtomically(this.file, `${JSON.stringify(content)}\n`);
       }
       return result;
-    };
-    // Queue the changes of this process, because waiting for the mutex means polling.
-    const turn = this.last.then(() => this.mutex(this.directory, work));
-    this.last = turn.catch(() => undefined);
-    return turn;
+    });
   }
 }
