@@ -95,6 +95,14 @@ describe('certificate requests', () => {
     );
   });
 
+  it('give a certificate that OpenSSL accepts if they only name an extended usage', async () => {
+    const { requestPem } = await createCertificateRequest({ commonName: 'ann' });
+    const ca = await createAuthority('test', now);
+    const options = { usages: ['client auth'], notBefore: now, notAfter: now + 1000 };
+    const certificate = new X509Certificate(await signCertificateRequest(ca, requestPem, options));
+    expect(certificate.checkIssued(new X509Certificate(ca.certificatePem))).toBe(true);
+  });
+
   it.each(['', 'x', '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----'])('are not %j', (text) => {
     expect(() => readCertificateRequest(text)).toThrow('PEM block type must be CERTIFICATE REQUEST');
   });

@@ -82,12 +82,16 @@ export async function issueForKey(
   const { flags, extended } = keyUsages(certified.usages);
   const extensions: Extension[] = [
     new BasicConstraintsExtension(false, undefined, true),
-    new KeyUsagesExtension(flags, true),
+    // A Key Usage without any bit makes the certificate invalid (RFC 5280, 4.2.1.3).
+    ...(flags === 0 ? [] : [new KeyUsagesExtension(flags, true)]),
     ...(extended.length === 0 ? [] : [new ExtendedKeyUsageExtension([...extended])]),
     await SubjectKeyIdentifierExtension.create(certified.publicKey),
     await AuthorityKeyIdentifierExtension.create(issuerKeys.publicKey),
   ];
-  if (certified.names.length > 0) extensions.push(new SubjectAlternativeNameExtension([...certified.names]));
+  if (certified.names.length > 0) {
+    // Without a subject the alternative names must be critical (RFC 5280, 4.2.1.6).
+    extensions.push(new SubjectAlternativeNameExtension([...certified.names], certified.subject.length === 0));
+  }
   const certificate = await X509CertificateGenerator.create({
     subject: certified.subject,
     issuer: subjectOf(issuer),
