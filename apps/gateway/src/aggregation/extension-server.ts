@@ -1,12 +1,11 @@
-import { setMaxListeners } from 'node:events';
 import http, { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { pipeline, type Duplex, type Readable } from 'node:stream';
-import { type ConnectionOptions } from 'node:tls';
 import { type APIService } from '#api';
 import { type DeepReadonly, internalError } from '#machinery';
 import { type GatewayConfig } from '../config';
-import { type Backend, secure, unreachable, unreachableReason } from '../proxy/backend';
+import { type Backend, secure, type TlsOptions, unreachable, unreachableReason } from '../proxy/backend';
 import { type Backends } from '../proxy/backends';
+import { ConnectionPool } from '../proxy/connection-pool';
 
 export interface ServerRequest {
   readonly method: string;
@@ -18,14 +17,12 @@ export interface ServerRequest {
   readonly signal: AbortSignal;
 }
 
-/** As Go's default transport. */
-const idleMs = 90_000;
 /** Methods whose requests may be repeated. */
 const repeatable = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 /** Sends requests to the extension API server behind an APIService, over TLS. Connections of reads are reused. */
 export class ExtensionServer {
-  private readonly connections = new EndpointAgent((endpoint, signal) => this.connect(endpoint, signal));
+  private readonly connections = new ConnectionPool();
 
   constructor(
     /** With `spec.service`. */
@@ -47,13 +44,11 @@ export class ExtensionServer {
   async send(request: ServerRequest, endpoint = this.endpoints()[0]!): Promise<IncomingMessage> {
     const { method, body } = request;
     if (!repeatable.has(method) || body !== undefined) return answerTo(await this.openAlone(request, endpoint), body);
-    const pooled = http.request({ ...optionsOf(request, endpoint), agent: this.connections, ...{ endpoint } });
+    const destination = { key: endpoint.authority, connect: (signal: AbortSignal) => this.connect(endpoint, signal) };
     try {
-      return await answerTo(pooled);
+      return await this.connections.send(destination, optionsOf(request, endpoint));
     } catch (error) {
-      // The server may have closed an idle connection at this moment.
-      if (!pooled.reusedSocket || request.signal.aborted) throw error;
-      return answerTo(await this.openAlone(request, endpoint));
+      throw unreachable(unreachableReason(error));
     }
   }
 
@@ -78,7 +73,7 @@ export class ExtensionServer {
     return http.request({ ...optionsOf(request, endpoint), createConnection: () => socket });
   }
 
-  private tlsOptions(): ConnectionOptions {
+  private tlsOptions(): TlsOptions {
     const { service, caBundle = '', insecureSkipTLSVerify = false } = this.definition.spec ?? {};
     const ca = Buffer.from(caBundle, 'base64').toString('utf8');
     if (ca !== '' && !ca.includes('-----BEGIN CERTIFICATE-----')) {
@@ -86,7 +81,7 @@ export class ExtensionServer {
     }
     const pair = this.frontProxy?.keyPair();
     return {
-      servername: `${service?.name ?? ''}.${service?.namespace ?? ''}.svc`,
+      host: `${service?.name ?? ''}.${service?.namespace ?? ''}.svc`,
       rejectUnauthorized: !insecureSkipTLSVerify,
       ...(ca === '' ? {} : { ca }),
       ...(pair === undefined ? {} : { cert: pair.certificatePem, key: pair.keyPem }),
@@ -94,44 +89,11 @@ export class ExtensionServer {
   }
 }
 
-type Connect = (endpoint: Backend, signal: AbortSignal) => Promise<Duplex>;
-
-/** Keeps connections by endpoint. */
-class EndpointAgent extends http.Agent {
-  private readonly closing = new AbortController();
-
-  constructor(private readonly open: Connect) {
-    super({ keepAlive: true, timeout: idleMs });
-    // Each connection adds a listener, which Node would report as a leak.
-    setMaxListeners(0, this.closing.signal);
-  }
-
-  override createConnection(
-    options: http.ClientRequestArgs & { endpoint?: Backend },
-    callback?: (error: Error | null, stream: Duplex) => void,
-  ): undefined {
-    // Not the signal of the request, since others may use the connection.
-    this.open(options.endpoint!, this.closing.signal).then(
-      (socket) => callback?.(null, socket),
-      (error: unknown) => callback?.(error as Error, undefined as never),
-    );
-  }
-
-  retire(): void {
-    // The agent then closes connections instead of keeping them.
-    Object.assign(this, { keepAlive: false });
-    for (const socket of Object.values(this.freeSockets).flat()) socket?.destroy();
-  }
-
-  override destroy(): void {
-    this.closing.abort();
-    super.destroy();
-  }
-}
-
-function optionsOf({ method, path, headers, signal }: ServerRequest, { authority }: Backend): http.RequestOptions {
-  // The agent finds connections by host.
-  return { method, path, signal, host: authority, headers: { ...headers, host: authority } };
+function optionsOf(
+  { method, path, headers, signal }: ServerRequest,
+  { authority }: Backend,
+): http.RequestOptions & { signal: AbortSignal } {
+  return { method, path, signal, headers: { ...headers, host: authority } };
 }
 
 function answerTo(outgoing: ClientRequest, body?: Readable): Promise<IncomingMessage> {

@@ -3,6 +3,7 @@ import { type Duplex } from 'node:stream';
 import tls from 'node:tls';
 import { type ApiError, serviceUnavailable } from '#machinery';
 import { tlsReason } from './tls-reason';
+import { verifyServer } from './verify-server';
 
 /** The destination of a proxied request. */
 export interface Backend {
@@ -58,16 +59,37 @@ const reasons: Readonly<Record<string, string>> = {
   ETIMEDOUT: 'connect: connection timed out',
 };
 
-/** Starts TLS on a connection. @throws ServiceUnavailable */
-export function secure(socket: Duplex, options: tls.ConnectionOptions): Promise<Duplex> {
+export interface TlsOptions extends Pick<tls.ConnectionOptions, 'cert' | 'key' | 'rejectUnauthorized'> {
+  /** The name or address for which the server's certificate must be valid. */
+  readonly host?: string;
+  /** Trusted certificates as PEM. As in Go, they need not be roots. Default: the system's CAs. */
+  readonly ca?: string;
+}
+
+/** Starts TLS on a connection, and resolves when the server is verified. @throws ServiceUnavailable */
+export function secure(socket: Duplex, options: TlsOptions): Promise<Duplex> {
+  const { host = '', ca, rejectUnauthorized = true } = options;
   return new Promise((resolve, reject) => {
-    const secured = tls.connect({ ALPNProtocols: ['http/1.1'], ...options, socket });
+    const secured = tls.connect({
+      ...options,
+      ...(host === '' || net.isIP(host) !== 0 ? {} : { servername: host }),
+      socket,
+      ALPNProtocols: ['http/1.1'],
+      allowPartialTrustChain: true,
+      // `verifyServer` decides, before anything is sent.
+      rejectUnauthorized: false,
+    });
     secured.setTimeout(handshakeMs, () => secured.destroy(new Error('net/http: TLS handshake timeout')));
     secured.on('error', (error: Error) => {
       socket.destroy();
       reject(unreachable(tlsReason(error)));
     });
     secured.once('secureConnect', () => {
+      const distrust = rejectUnauthorized ? verifyServer(secured, host, ca) : undefined;
+      if (distrust !== undefined) {
+        secured.destroy(distrust);
+        return;
+      }
       secured.setTimeout(0);
       secured.removeAllListeners('timeout');
       resolve(secured);

@@ -127,8 +127,8 @@ export class NodeConnection {
 
   /** Connects to the agent itself, for one request. */
   connect(agent: AgentAddress, signal: AbortSignal): Promise<Duplex> {
-    const { host, port, cert, key, ca } = this.options(agent);
-    return dial(agent.host, agent.port, signal).then((socket) => secure(socket, { host, port, cert, key, ca }));
+    const { host, cert, key, ca } = this.options(agent);
+    return dial(agent.host, agent.port, signal).then((socket) => secure(socket, { host, cert, key, ca }));
   }
 
   private options(agent: AgentAddress) {

@@ -25,6 +25,7 @@ function certificateReason(code: string, error: Error): string | undefined {
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') {
     return 'certificate has expired or is not yet valid';
   }
+  if (code === 'INVALID_PURPOSE') return 'certificate specifies an incompatible key usage';
   if (code !== 'ERR_TLS_CERT_ALTNAME_INVALID') return undefined;
   const { host, cert } = error as Error & { host?: string; cert?: PeerCertificate };
   const names = (cert?.subjectaltname ?? '').split(', ').map((name) => name.replace(/^(?:DNS|IP Address):/, ''));

@@ -1,12 +1,11 @@
-import https from 'node:https';
-import { type IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
-import { type Duplex } from 'node:stream';
+import { hash } from 'node:crypto';
+import { type OnApplicationShutdown } from '@nestjs/common';
 import { type AdmissionregistrationWebhookClientConfig as ClientConfig } from '#api';
 import { type DeepReadonly, goQuote } from '#machinery';
 import { readBody } from './read-body';
-import { secure, unreachableReason } from '../proxy/backend';
-import { type Backends } from '../proxy/backends';
+import { type Backend, dial, secure, unreachableReason } from './backend';
+import { type Backends } from './backends';
+import { ConnectionPool, type Destination } from './connection-pool';
 
 /** A webhook that could not be called, or that answered something else than a review. */
 export class WebhookError extends Error {
@@ -22,8 +21,12 @@ export interface CallLimits {
   readonly maximumBytes: number;
 }
 
-/** Sends reviews to webhooks, by URL or by Service, over TLS. */
-export class WebhookCaller {
+type Endpoint = Pick<Backend, 'authority' | 'connect'>;
+
+/** Sends reviews to webhooks, by URL or by Service, over TLS. Connections are reused. */
+export class WebhookCaller implements OnApplicationShutdown {
+  private readonly connections = new ConnectionPool();
+
   constructor(private readonly backends: Pick<Backends, 'endpointsOf'>) {}
 
   /**
@@ -41,15 +44,27 @@ export class WebhookCaller {
     const target = new URL(url ?? `https://${host}:${port}${path.startsWith('/') ? '' : '/'}${path}`);
     target.searchParams.set('timeout', `${timeoutSeconds}s`);
     const signal = AbortSignal.timeout(timeoutSeconds * 1000);
-    const authorities = Buffer.from(caBundle, 'base64').toString('utf8');
-    const servername = url === undefined ? host : target.hostname;
-    const tls = {
-      ...(isIP(servername) === 0 ? { servername } : {}),
-      ...(authorities.trim() === '' ? {} : { ca: authorities }),
+    const ca = Buffer.from(caBundle, 'base64').toString('utf8');
+    const serverName = target.hostname.replace(/^\[|\]$/g, '');
+    const headers = {
+      host: target.host,
+      'content-type': 'application/json',
+      'content-length': Buffer.byteLength(review),
+      accept: 'application/json, */*',
+      'user-agent': 'kube-apiserver-admission',
     };
     try {
-      const socket = service === undefined ? undefined : await this.connect(namespace, name, port, tls, signal);
-      const answer = await send(target, review, { ...tls, signal, ...(socket && { createConnection: () => socket }) });
+      const endpoint: Endpoint =
+        url === undefined
+          ? this.endpointOf(namespace, name, port)
+          : { authority: target.host, connect: (closing) => dial(serverName, Number(target.port || 443), closing) };
+      const destination: Destination = {
+        key: `${endpoint.authority} ${serverName} ${hash('sha256', ca)}`,
+        connect: async (closing) =>
+          secure(await endpoint.connect(closing), { host: serverName, ...(ca.trim() === '' ? {} : { ca }) }),
+      };
+      const options = { method: 'POST', path: target.pathname + target.search, headers, signal };
+      const answer = await this.connections.send(destination, options, review);
       const text = (await readBody(answer, maximumBytes)).toString('utf8');
       if (answer.statusCode === 200) return text;
       throw new WebhookError(`an error on the server (${goQuote(text)}) has prevented the request from succeeding`);
@@ -63,34 +78,15 @@ export class WebhookCaller {
     }
   }
 
-  private async connect(
-    namespace: string,
-    name: string,
-    port: number,
-    options: object,
-    signal: AbortSignal,
-  ): Promise<Duplex> {
+  onApplicationShutdown(): void {
+    this.connections.destroy();
+  }
+
+  private endpointOf(namespace: string, name: string, port: number): Endpoint {
     const [endpoint] = this.backends.endpointsOf(namespace, name, port);
     if (endpoint === undefined) throw new WebhookError(`no endpoints available for service ${goQuote(name)}`);
     if (endpoint.isSimulated === true)
       throw new SimulatedWebhookError(`the pods of service ${goQuote(name)} are simulated`);
-    return secure(await endpoint.connect(signal), options);
+    return endpoint;
   }
-}
-
-function send(target: URL, body: string, options: https.RequestOptions): Promise<IncomingMessage> {
-  const headers = {
-    'content-type': 'application/json',
-    'content-length': Buffer.byteLength(body),
-    accept: 'application/json, */*',
-    'user-agent': 'kube-apiserver-admission',
-  };
-  return new Promise((resolve, reject) => {
-    // With an agent, Node would ignore `createConnection`.
-    const connection = options.createConnection === undefined ? { agent: false } : {};
-    const request = https.request(target, { ...options, ...connection, method: 'POST', headers });
-    request.once('response', resolve);
-    request.once('error', reject);
-    request.end(body);
-  });
 }
