@@ -54,7 +54,7 @@ export class ReverseWriter {
     let rest = value;
     for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
     bytes.push(Number(rest));
-    this.buffer.set(bytes, this.reserve(bytes.length));
+    this.raw(bytes);
   }
 
   double(value: number): void {
@@ -63,8 +63,9 @@ export class ReverseWriter {
   }
 
   /** Writes bytes without their length. */
-  raw(bytes: Uint8Array): void {
-    this.buffer.set(bytes, this.reserve(bytes.length));
+  raw(bytes: ArrayLike<number>): void {
+    const position = this.reserve(bytes.length);
+    this.buffer.set(bytes, position);
   }
 
   /** Writes a string with its length. */
@@ -91,6 +92,7 @@ export class ReverseWriter {
     this.varint(length);
   }
 
+  /** May replace `buffer`, so call it before reading that field. */
   private reserve(length: number): number {
     if (this.start < length) this.grow(length);
     return (this.start -= length);
