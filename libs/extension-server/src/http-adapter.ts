@@ -1,6 +1,7 @@
 import { FastifyAdapter } from '@nestjs/platform-fastify';
+import { type FastifyInstance } from 'fastify';
 import { type KeyPair } from '#pki';
-import { answerMalformedRequest } from '#streaming';
+import { answerMalformedRequest, bufferPausedConnections } from '#streaming';
 
 /** Longer than the gateway keeps idle connections, so that it closes first. */
 const keepAliveMs = 120_000;
@@ -10,7 +11,7 @@ const maximumParameterLength = 2048;
 
 /** The HTTPS server of the application's controllers. Clients may show a certificate of `clientCaPem`. */
 export function createHttpAdapter({ certificatePem, keyPem }: KeyPair, clientCaPem: string): FastifyAdapter {
-  return new FastifyAdapter({
+  const adapter = new FastifyAdapter({
     https: {
       cert: certificatePem,
       key: keyPem,
@@ -28,6 +29,8 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair, clientCaP
     clientErrorHandler: answerMalformedRequest,
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   } as never);
+  bufferPausedConnections(adapter.getInstance<FastifyInstance>().server);
+  return adapter;
 }
 
 /** Replaces Fastify's two schema compilers, which are slow to load and not needed. */

@@ -3,6 +3,7 @@ import https from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { bufferPausedConnections } from '#streaming';
 import { type PeerTransportOptions } from '../src/create-peer-transport';
 import { type PeerHandler } from '../src/replication/peer-transport';
 import { MAX_FRAME_BYTES } from './frames';
@@ -36,6 +37,7 @@ export class PeerServer {
     private readonly metricsOf: (peer: bigint) => PeerMetrics,
   ) {
     this.server = createServer(options);
+    bufferPausedConnections(this.server);
     const { server } = this;
     this.endRenewal = options.tls?.onRenewed?.(({ certificatePem: cert, keyPem: key }) => {
       if (server instanceof https.Server)

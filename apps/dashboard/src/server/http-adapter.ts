@@ -1,7 +1,7 @@
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { type FastifyInstance } from 'fastify';
 import { type KeyPair } from '#pki';
-import { answerMalformedRequest } from '#streaming';
+import { answerMalformedRequest, bufferPausedConnections } from '#streaming';
 import { securityHeaders } from './security-headers';
 
 /** Upstream's API server accepts objects of 3 MiB. */
@@ -19,6 +19,7 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair): FastifyA
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   } as never);
   const server = adapter.getInstance<FastifyInstance>();
+  bufferPausedConnections(server.server);
   server.removeAllContentTypeParsers();
   server.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
   server.addHook('onRequest', (_request, reply, done) => {

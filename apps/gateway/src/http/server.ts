@@ -3,7 +3,7 @@ import { createServer, type Server, type ServerOptions } from 'node:https';
 import { type Socket } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
-import { answerMalformedRequest, rememberDeletion } from '#streaming';
+import { answerMalformedRequest, bufferPausedConnections, rememberDeletion } from '#streaming';
 import { type GatewayConfig } from '../config';
 
 /** Longer than the idle timeout of Go clients (90 s), so that the client closes first. */
@@ -60,6 +60,7 @@ export class Listener {
     private readonly onUpgrade: UpgradeListener,
   ) {
     server.on('secureConnection', (socket: Socket) => this.track(socket));
+    bufferPausedConnections(server);
     server.on('request', rememberDeletion);
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) =>
       this.onUpgrade(request, socket, head),

@@ -4,6 +4,7 @@ import { status } from '@grpc/grpc-js';
 import { methodTypes } from '#etcd';
 import { StoreError } from '#store';
 import { type Registry, renderMetrics } from '#telemetry';
+import { bufferPausedConnections } from '#streaming';
 import { type Admission } from '../admission';
 import { type Authenticator } from '../authenticator';
 import { type Call } from '../call';
@@ -48,6 +49,7 @@ export class Gateway {
       response.on('error', () => undefined);
       void this.answer(request, response).catch((error: unknown) => this.refuse(request, response, error));
     });
+    bufferPausedConnections(this.server);
     this.server.timeout = IDLE_MS;
     this.server.requestTimeout = 0;
   }
