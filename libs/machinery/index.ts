@@ -170,3 +170,4 @@ export { applyStrategicMergePatch } from './src/strategic-merge';
 export { nodesOf, strictErrorsOf } from './src/strict-errors';
 export { parseYaml, parseYamlDocuments, YamlSyntaxError } from './src/yaml-text';
 export { KeyedTurns, Turns } from './src/turns';
+export { type BackoffLimits, backoffMs } from './src/backoff';

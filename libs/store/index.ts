@@ -23,6 +23,7 @@ export {
   type Watch,
   type WatchBatch,
   type WatchHandler,
+  WatchHandlerError,
   type WatchRequest,
 } from './src/key-value-store';
 export {

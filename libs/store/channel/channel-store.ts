@@ -13,6 +13,7 @@ import {
   type TxnResponse,
   type Watch,
   type WatchHandler,
+  WatchHandlerError,
   type WatchRequest,
 } from '../src/key-value-store';
 import { type Channel, type ClientMessage, decodeError, type Method, Outbox, type ServerMessage } from './messages';
@@ -75,9 +76,7 @@ export class ChannelStore implements KeyValueStore {
       get revision() {
         return watch.revision;
       },
-      cancel: () => {
-        if (this.watches.delete(id)) this.outbox.add({ id, cancel: true });
-      },
+      cancel: () => this.cancelWatch(id),
     };
   }
 
@@ -128,6 +127,10 @@ export class ChannelStore implements KeyValueStore {
     });
   }
 
+  private cancelWatch(id: number): void {
+    if (this.watches.delete(id)) this.outbox.add({ id, cancel: true });
+  }
+
   private receive(message: ServerMessage): void {
     const { id } = message;
     const watch = this.watches.get(id);
@@ -135,7 +138,12 @@ export class ChannelStore implements KeyValueStore {
       // Batches may still arrive after the watch was cancelled.
       if (watch === undefined) return;
       watch.revision = message.batch.revision;
-      watch.handler.onBatch(message.batch);
+      try {
+        watch.handler.onBatch(message.batch);
+      } catch (error) {
+        this.cancelWatch(id);
+        watch.handler.onEnd(new WatchHandlerError(error));
+      }
       return;
     }
     if ('error' in message && watch !== undefined) {

@@ -2,7 +2,13 @@ import { type etcdserverpb, watchService } from '#etcd';
 import { type Clock, delay, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { storeErrors } from '../src/errors';
-import { StoreError, type Watch, type WatchHandler, type WatchRequest } from '../src/key-value-store';
+import {
+  StoreError,
+  type Watch,
+  type WatchHandler,
+  WatchHandlerError,
+  type WatchRequest,
+} from '../src/key-value-store';
 import { backoffMs } from './backoff';
 import { type Connection, isServiceError } from './connection';
 import { type Connections } from './connections';
@@ -58,7 +64,7 @@ export class RemoteWatch implements Watch {
     this.onOver(this);
   }
 
-  end(error: StoreError): void {
+  end(error: Error): void {
     if (this.over.signal.aborted) return;
     this.cancel();
     try {
@@ -150,7 +156,7 @@ export class RemoteWatch implements Watch {
         this.handler.onBatch(batch);
       } catch (err) {
         this.context.logger.error({ err }, 'a watch handler failed');
-        this.cancel();
+        this.end(new WatchHandlerError(err));
       }
       if (this.over.signal.aborted) return;
     }

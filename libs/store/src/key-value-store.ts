@@ -133,7 +133,8 @@ export interface WatchBatch {
 export interface WatchHandler {
   /**
    * Called in revision order, never concurrently. A store in this process calls it before the promise of the write that
-   * caused the batch resolves. A remote store calls it when the events arrive, which may be later. Must not throw.
+   * caused the batch resolves. A remote store calls it when the events arrive, which may be later. An exception
+   * ends this watch only, and `onEnd` gets a `WatchHandlerError`.
    */
   onBatch(batch: WatchBatch): void;
   /**
@@ -141,6 +142,15 @@ export interface WatchHandler {
    * failed. Not called after `cancel`.
    */
   onEnd(error: Error): void;
+}
+
+/** Ends a watch whose `onBatch` has thrown. */
+export class WatchHandlerError extends Error {
+  override readonly name = 'WatchHandlerError';
+
+  constructor(cause: unknown) {
+    super(`the handler of a watch failed: ${String(cause)}`, { cause });
+  }
 }
 
 export interface Watch {

@@ -5,6 +5,7 @@ import {
   type StoreEvent,
   type Watch,
   type WatchHandler,
+  WatchHandlerError,
   type WatchRequest,
 } from './key-value-store';
 import { contains, endOf } from './mvcc/key-range';
@@ -139,8 +140,8 @@ export class WatchHub {
     try {
       watcher.handler.onBatch({ revision, events });
     } catch (error) {
-      this.drop(watcher);
       this.onHandlerError(error);
+      this.end(watcher, new WatchHandlerError(error));
     }
   }
 

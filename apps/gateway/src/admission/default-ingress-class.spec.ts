@@ -8,7 +8,7 @@ import { defaultIngressClassAdmission } from './default-ingress-class';
 const prefix = '/registry/networking.k8s.io/ingressclasses/';
 
 function admitted(classes: readonly IngressClass[], ingress: Ingress): string | undefined {
-  const cache = new ResourceCache(prefix, 0, { events: 10, bytes: 1000 });
+  const cache = new ResourceCache(prefix, 0, { events: 10, bytes: 1000 }, jest.fn());
   classes.forEach((object) => cache.put(versioned(`${prefix}${object.metadata?.name}`, object, 1)));
   const definition = { group: 'networking.k8s.io', plural: 'ingresses' };
   const request = { operation: 'CREATE', subresource: '', resource: { definition }, object: ingress };

@@ -3,6 +3,7 @@ import { type KeyValueStore } from '#store';
 import { type HealthCheck } from '#telemetry';
 import { AggregationModule } from '../aggregation/aggregation.module';
 import { Aggregator } from '../aggregation/aggregator';
+import { CacheFeed } from '../cache/cache-feed';
 import { STORE } from '../core/core.module';
 import { GatewayStatus } from '../core/gateway-status';
 import { type PathRoute } from '../request/path-route';
@@ -23,12 +24,13 @@ const HEALTH_CHECKS = Symbol('health checks');
   providers: [
     {
       provide: HEALTH_CHECKS,
-      inject: [STORE, GatewayStatus],
-      useFactory: (store: KeyValueStore, status: GatewayStatus) =>
-        healthChecks(
-          async () => void (await store.range({ key: '/registry/', limit: 1, countOnly: true })),
-          () => status.isStopping,
-        ),
+      inject: [STORE, CacheFeed, GatewayStatus],
+      useFactory: (store: KeyValueStore, feed: CacheFeed, status: GatewayStatus) =>
+        healthChecks({
+          storeCheck: async () => void (await store.range({ key: '/registry/', limit: 1, countOnly: true })),
+          cacheProblem: () => feed.problem,
+          isStopping: () => status.isStopping,
+        }),
     },
     {
       provide: DISCOVERY_ROUTES,

@@ -1,18 +1,21 @@
 import { answerHealth } from '#telemetry';
-import { healthChecks } from './health';
+import { healthChecks, type HealthSources } from './health';
 
-const readyz = async (query: string, store: () => Promise<void>): Promise<number | undefined> =>
-  (
-    await answerHealth(
-      healthChecks(store, () => false),
-      '/readyz',
-      new URLSearchParams(query),
-    )
-  )?.status;
+const healthy = { storeCheck: () => Promise.resolve(), cacheProblem: () => undefined, isStopping: () => false };
+
+async function status(path: string, sources: Partial<HealthSources>, query = ''): Promise<number | undefined> {
+  return (await answerHealth(healthChecks({ ...healthy, ...sources }), path, new URLSearchParams(query)))?.status;
+}
 
 it('is not ready without the store, unless its checks are excluded', async () => {
-  const away = (): Promise<void> => Promise.reject(new Error('no answer'));
-  expect(await readyz('', () => Promise.resolve())).toBe(200);
-  expect(await readyz('', away)).toBe(500);
-  expect(await readyz('exclude=etcd&exclude=etcd-readiness', away)).toBe(200);
+  const storeCheck = (): Promise<void> => Promise.reject(new Error('no response'));
+  expect(await status('/readyz', {})).toBe(200);
+  expect(await status('/readyz', { storeCheck })).toBe(500);
+  expect(await status('/readyz', { storeCheck }, 'exclude=etcd&exclude=etcd-readiness')).toBe(200);
+});
+
+it('is alive but not ready while the caches do not follow the store', async () => {
+  const cacheProblem = (): string => 'the watch has ended';
+  expect(await status('/readyz', { cacheProblem })).toBe(500);
+  expect(await status('/livez', { cacheProblem })).toBe(200);
 });

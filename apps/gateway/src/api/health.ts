@@ -38,8 +38,16 @@ const hooks = [
   'kube-apiserver-autoregistration',
 ];
 
+export interface HealthSources {
+  /** Rejects if the store cannot be read. */
+  readonly storeCheck: () => Promise<void>;
+  /** Why the watch caches are outdated, if they are. */
+  readonly cacheProblem: () => string | undefined;
+  readonly isStopping: () => boolean;
+}
+
 /** The health checks, in the order in which `?verbose` prints them. */
-export function healthChecks(storeCheck: () => Promise<void>, isStopping: () => boolean): HealthCheck[] {
+export function healthChecks({ storeCheck, cacheProblem, isStopping }: HealthSources): HealthCheck[] {
   const plain = (name: string, on: HealthCheck['on'] = everywhere): HealthCheck => ({ name, on, check: always });
   return [
     plain('ping'),
@@ -47,7 +55,14 @@ export function healthChecks(storeCheck: () => Promise<void>, isStopping: () => 
     plain('loopback-serving-certificate', ['healthz', 'livez']),
     { name: 'etcd', on: everywhere, check: storeCheck },
     { name: 'etcd-readiness', on: ['readyz'], check: storeCheck },
-    plain('informer-sync', ['readyz']),
+    {
+      name: 'informer-sync',
+      on: ['readyz'],
+      check: () => {
+        const problem = cacheProblem();
+        if (problem !== undefined) throw new Error(problem);
+      },
+    },
     ...hooks.map((name) => plain(`poststarthook/${name}`)),
     plain('autoregister-completion'),
     plain('poststarthook/apiservice-openapi-controller'),

@@ -13,7 +13,7 @@ const good = {
 };
 
 function authenticate(data: Record<string, string>, change: Partial<Secret> = {}, text = token) {
-  const cache = new ResourceCache('/registry/core/secrets/', 1, { events: 10, bytes: 1000 });
+  const cache = new ResourceCache('/registry/core/secrets/', 1, { events: 10, bytes: 1000 }, jest.fn());
   const secret: Secret = {
     apiVersion: 'v1',
     kind: 'Secret',

@@ -6,7 +6,7 @@ import { type Verdict } from './attributes';
 import { RbacAuthorizer } from './rbac-authorizer';
 
 const cacheOf = (plural: string): ResourceCache =>
-  new ResourceCache(`/registry/rbac/${plural}/`, 0, { events: 10, bytes: 1000 });
+  new ResourceCache(`/registry/rbac/${plural}/`, 0, { events: 10, bytes: 1000 }, jest.fn());
 const caches = {
   roles: cacheOf('roles'),
   roleBindings: cacheOf('rolebindings'),

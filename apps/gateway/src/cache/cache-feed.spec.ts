@@ -7,6 +7,10 @@ const prefix = '/registry/core/configmaps/';
 const value = (name: string): Buffer =>
   Buffer.from(`{"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":"${name}"}}`);
 
+function fail(): never {
+  throw new Error('injected');
+}
+
 describe('CacheFeed', () => {
   let clock: FakeClock;
   let store: KeyValueStore;
@@ -98,6 +102,57 @@ describe('CacheFeed', () => {
     await clock.advance(1000);
     expect(seen).toEqual([`reset to b at ${revision}`]);
     expect([...states]).toEqual([`b at ${revision}`]);
+  });
+
+  it('reports a problem from the end of the watch until a new one works', async () => {
+    cut(new Error('connection lost'));
+    expect(feed.problem).toBe('the watch on the store has ended: connection lost');
+    await clock.advance(2000);
+    expect(feed.problem).toBeUndefined();
+  });
+
+  it('reloads the caches after an exception in the middle of a batch', async () => {
+    const seen = recorder();
+    jest.spyOn(feed.cache(prefix), 'put').mockImplementationOnce(fail);
+    const { revision } = await put('b');
+    expect(feed.problem).toMatch(/injected/);
+    await clock.advance(1000);
+    await put('c');
+    expect(seen).toEqual([`reset to a,b at ${revision}`, 'ADDED c']);
+    expect(feed.problem).toBeUndefined();
+  });
+
+  it('resets a subscriber that throws, and goes on serving the others', async () => {
+    const onReset = jest.fn();
+    feed.cache(prefix).subscribe({ onEvents: jest.fn().mockImplementationOnce(fail), onReset });
+    feed.onRevision(fail);
+    const seen = recorder();
+    await put('b');
+    await put('c');
+    expect(seen).toEqual(['ADDED b', 'ADDED c']);
+    expect(onReset).toHaveBeenCalledTimes(1);
+    expect(feed.problem).toBeUndefined();
+  });
+
+  it('reports a subscriber that cannot start over, and retries until it can', async () => {
+    const subscriber = { onEvents: jest.fn(fail), onReset: jest.fn<void, []>(fail) };
+    feed.cache(prefix).subscribe(subscriber);
+    await put('b');
+    await put('c');
+    await clock.advance(5000);
+    expect(feed.problem).toBe(`a subscriber to ${prefix} keeps failing`);
+    expect(subscriber.onEvents).toHaveBeenCalledTimes(1);
+    subscriber.onReset.mockReset();
+    await clock.advance(10_000);
+    expect(feed.problem).toBeUndefined();
+  });
+
+  it('starts although a stored value is no object', async () => {
+    await store.put({ key: `${prefix}default/damaged`, value: Buffer.from('{"kind') });
+    const restarted = new CacheFeed(store, clock, silentLogger());
+    await restarted.start();
+    restarted.stop();
+    expect(restarted.cache(prefix).size).toBe(1);
   });
 
   it('drops the events of compacted revisions, except for the latest', async () => {

@@ -1,5 +1,5 @@
-import { type KeyValueStore, StoreError, type Watch, type WatchBatch } from '#store';
-import { type Clock, type Timer } from '#machinery';
+import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
+import { backoffMs, type Clock, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { OwnWrites } from './own-writes';
 import { decodeValue, type StoredValue, UnreadableValue } from './stored-value';
@@ -10,7 +10,9 @@ const root = '/registry/';
 /** Key with which API servers coordinate compaction. Same name as upstream's, so that both can share a store. */
 export const compactionKey = 'compact_rev_key';
 const pageSize = 1000;
-const restartDelayMs = 200;
+const retryDelays = { firstMs: 200, maxMs: 10_000 };
+/** A new watch that has not ended for so long counts as working, even if nothing is written. */
+const provenAfterMs = 1000;
 
 /** Called after each batch with the revision that the caches have reached. */
 export type RevisionListener = (revision: number) => void;
@@ -26,6 +28,11 @@ export class CacheFeed {
   private readonly listeners = new Set<RevisionListener>();
   private watch: Watch | undefined;
   private restart: Timer | undefined;
+  /** Why the caches do not follow the store, and how often the watch has ended in a row. */
+  private lost: { readonly error: Error; readonly count: number } | undefined;
+  /** Caches with subscribers that have thrown. */
+  private readonly failing = new Set<ResourceCache>();
+  private resetRetry: Timer | undefined;
   private stopped = false;
   private reached = 0;
   private compacted = 0;
@@ -47,6 +54,13 @@ export class CacheFeed {
     return this.compacted;
   }
 
+  /** Why the caches, or what is derived from them, may be outdated. Undefined if they follow the store. */
+  get problem(): string | undefined {
+    if (this.lost !== undefined) return `the watch on the store has ended: ${this.lost.error.message}`;
+    const [cache] = this.failing;
+    return cache && `a subscriber to ${cache.prefix} keeps failing`;
+  }
+
   /** Loads all objects. Rejects if the store cannot be read. */
   async start(): Promise<void> {
     await this.load();
@@ -56,6 +70,7 @@ export class CacheFeed {
     this.stopped = true;
     this.watch?.cancel();
     this.restart?.cancel();
+    this.resetRetry?.cancel();
     for (const waiter of [...this.waiters]) waiter.done(false);
   }
 
@@ -63,7 +78,10 @@ export class CacheFeed {
   cache(prefix: string): ResourceCache {
     let cache = this.caches.get(prefix);
     if (cache === undefined) {
-      cache = new ResourceCache(prefix, this.reached, this.limits);
+      cache = new ResourceCache(prefix, this.reached, this.limits, (err) => {
+        this.logger.error({ err, prefix }, 'a subscriber to the watch cache failed');
+        this.failing.add(this.cache(prefix));
+      });
       this.caches.set(prefix, cache);
     }
     return cache;
@@ -109,6 +127,7 @@ export class CacheFeed {
         const prefix = resourcePrefix(kv.key);
         if (prefix === undefined) continue;
         const object = this.decode(kv, { sibling });
+        if (object === undefined) continue;
         loaded.push({ prefix, object });
         if (!(object instanceof UnreadableValue)) sibling = object.object;
       }
@@ -132,21 +151,30 @@ export class CacheFeed {
   retryUnreadable(): void {
     if ([...this.caches.values()].every(({ unreadable }) => unreadable.size === 0)) return;
     this.watch?.cancel();
+    this.restart?.cancel();
     this.load().catch((failure: unknown) => this.onEnd(toCompactedError(failure)));
   }
 
-  private decode(kv: StoredValue, similar: SimilarObjects): VersionedObject | UnreadableValue {
+  /** Undefined if the value is no object. Such a value must not keep the API from serving all others. */
+  private decode(kv: StoredValue, similar: SimilarObjects): VersionedObject | UnreadableValue | undefined {
     try {
       return this.ownWrites.find(kv, similar) ?? decodeValue(kv, similar);
     } catch (error) {
-      if (!(error instanceof UnreadableValue)) throw error;
-      this.logger.error({ err: error, key: kv.key }, 'cannot decrypt a value in the store');
-      return error;
+      const isEncrypted = error instanceof UnreadableValue;
+      this.logger.error(
+        { err: error, key: kv.key },
+        `cannot ${isEncrypted ? 'decrypt' : 'decode'} a value in the store`,
+      );
+      return isEncrypted ? error : undefined;
     }
   }
 
   /** Watches the store from the caches' revision on. */
   private follow(): void {
+    // Two reloads may overlap.
+    this.watch?.cancel();
+    this.restart?.cancel();
+    if (this.lost !== undefined) this.restart = this.clock.setTimer(provenAfterMs, () => (this.lost = undefined));
     this.watch = this.store.watch(
       { key: '\0', rangeEnd: '\0', startRevision: this.reached + 1 },
       { onBatch: (batch) => this.apply(batch), onEnd: (error) => this.onEnd(error) },
@@ -159,26 +187,25 @@ export class CacheFeed {
       if (kv.key === compactionKey) this.forget(Number(Buffer.from(kv.value).toString()));
       const prefix = resourcePrefix(kv.key);
       if (prefix === undefined) continue;
-      try {
-        const cache = this.cache(prefix);
-        const object = type === 'put' ? this.decode(kv, cache.similarTo(kv.key)) : undefined;
-        if (object instanceof UnreadableValue) {
-          cache.putUnreadable(object);
-          continue;
-        }
-        const event = object === undefined ? cache.remove(kv.key, kv.modRevision) : cache.put(object);
-        if (event === undefined) continue;
-        const events = changed.get(cache);
-        if (events === undefined) changed.set(cache, [event]);
-        else events.push(event);
-      } catch (error) {
-        this.logger.error({ err: error, key: kv.key }, 'cannot decode a value in the store');
-      }
+      const cache = this.cache(prefix);
+      const event = type === 'put' ? this.put(cache, kv) : cache.remove(kv.key, kv.modRevision);
+      if (event === undefined) continue;
+      const events = changed.get(cache);
+      if (events === undefined) changed.set(cache, [event]);
+      else events.push(event);
     }
     // Updates all caches before it notifies subscribers, so that they see the whole transaction.
     this.reached = Math.max(this.reached, batch.revision);
+    this.lost = undefined;
     for (const [cache, events] of changed) cache.publish(events);
     this.announce();
+  }
+
+  private put(cache: ResourceCache, kv: StoredValue): CacheEvent | undefined {
+    const object = this.decode(kv, cache.similarTo(kv.key));
+    if (!(object instanceof UnreadableValue)) return object && cache.put(object);
+    cache.putUnreadable(object);
+    return undefined;
   }
 
   /** Drops the events of revisions that the store no longer has either. */
@@ -189,17 +216,41 @@ export class CacheFeed {
   }
 
   private announce(): void {
+    if (this.failing.size > 0 && this.resetRetry === undefined) this.resetFailed(0);
     for (const waiter of this.waiters) if (waiter.revision <= this.reached) waiter.done(true);
-    for (const listener of this.listeners) listener(this.reached);
+    for (const listener of this.listeners) {
+      try {
+        listener(this.reached);
+      } catch (error) {
+        this.logger.error({ err: error }, 'a listener to the revision of the watch cache failed');
+      }
+    }
   }
 
-  /** Resumes the watch after an error. Reloads everything if that history was compacted. */
+  /** Lets subscribers that have thrown start over, again and again until they succeed. */
+  private resetFailed(attempt: number): void {
+    this.resetRetry = undefined;
+    for (const cache of this.failing) {
+      cache.resetFailed();
+      if (!cache.hasFailedSubscribers) this.failing.delete(cache);
+    }
+    if (this.failing.size === 0) return;
+    this.resetRetry = this.clock.setTimer(backoffMs(attempt, retryDelays, Math.random), () =>
+      this.resetFailed(attempt + 1),
+    );
+  }
+
+  /** Resumes the watch after an error. Reloads everything if that history was compacted, or a batch was applied in part. */
   private onEnd(error: Error): void {
     if (this.stopped) return;
-    const isGone = error instanceof StoreError && error.code === 'compacted';
+    const mustReload =
+      error instanceof WatchHandlerError || (error instanceof StoreError && error.code === 'compacted');
+    const count = this.lost?.count ?? 0;
+    this.lost = { error, count: count + 1 };
     this.logger.warn({ err: error, revision: this.reached }, 'lost the watch on the store');
-    this.restart = this.clock.setTimer(restartDelayMs * (1 + Math.random()), () => {
-      if (!isGone) return this.follow();
+    this.restart?.cancel();
+    this.restart = this.clock.setTimer(backoffMs(count, retryDelays, Math.random), () => {
+      if (!mustReload) return this.follow();
       this.load().catch((failure: unknown) => this.onEnd(toCompactedError(failure)));
     });
   }

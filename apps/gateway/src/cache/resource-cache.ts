@@ -20,10 +20,13 @@ export interface CacheLimits {
   readonly bytes: number;
 }
 
-/** Receives the events of a cache in batches, in revision order and synchronously. */
+/**
+ * Receives the events of a cache in batches, in revision order and synchronously. If it throws, other subscribers are not affected.
+ * It gets no more events then until a call of `onReset` has succeeded.
+ */
 export interface CacheSubscriber {
   onEvents(events: readonly CacheEvent[]): void;
-  /** Events were lost because the store compacted them. Start over from the cache's current contents. */
+  /** Events were lost: the store compacted them, or this subscriber threw. Start over from the cache's current contents. */
   onReset(): void;
 }
 
@@ -56,6 +59,8 @@ export class ResourceCache {
   private eventBytes = 0;
   private latest: VersionedObject | undefined;
   private readonly subscribers = new Set<CacheSubscriber>();
+  /** Subscribers that have thrown, and must start over. */
+  private readonly failed = new Set<CacheSubscriber>();
   /** Objects that are stored, but that cannot be decrypted. They are not in the cache. */
   readonly unreadable = new Map<string, UnreadableValue>();
   /** Every event with a greater revision is in `events`. */
@@ -66,6 +71,8 @@ export class ResourceCache {
     readonly prefix: string,
     revision: number,
     private readonly limits: CacheLimits,
+    /** Called when a subscriber throws. The owner must call `resetFailed` later. */
+    private readonly onSubscriberError: (error: unknown) => void,
   ) {
     this.completeAfter = revision;
   }
@@ -113,7 +120,10 @@ export class ResourceCache {
 
   subscribe(subscriber: CacheSubscriber): () => void {
     this.subscribers.add(subscriber);
-    return () => this.subscribers.delete(subscriber);
+    return () => {
+      this.subscribers.delete(subscriber);
+      this.failed.delete(subscriber);
+    };
   }
 
   get subscriberCount(): number {
@@ -150,7 +160,14 @@ export class ResourceCache {
       this.eventBytes += event.object.value.byteLength;
     }
     this.trim();
-    for (const subscriber of this.subscribers) subscriber.onEvents(events);
+    for (const subscriber of this.subscribers) {
+      if (this.failed.has(subscriber)) continue;
+      try {
+        subscriber.onEvents(events);
+      } catch (error) {
+        this.fail(subscriber, error);
+      }
+    }
   }
 
   /** Empties the cache at a revision. Call `put` for each object and then `announceReset`. */
@@ -163,7 +180,32 @@ export class ResourceCache {
   }
 
   announceReset(): void {
-    for (const subscriber of [...this.subscribers]) subscriber.onReset();
+    this.reset(this.subscribers);
+  }
+
+  get hasFailedSubscribers(): boolean {
+    return this.failed.size > 0;
+  }
+
+  /** Lets the subscribers that have thrown start over. */
+  resetFailed(): void {
+    this.reset(this.failed);
+  }
+
+  private reset(subscribers: ReadonlySet<CacheSubscriber>): void {
+    for (const subscriber of [...subscribers]) {
+      this.failed.delete(subscriber);
+      try {
+        subscriber.onReset();
+      } catch (error) {
+        this.fail(subscriber, error);
+      }
+    }
+  }
+
+  private fail(subscriber: CacheSubscriber, error: unknown): void {
+    if (this.subscribers.has(subscriber)) this.failed.add(subscriber);
+    this.onSubscriberError(error);
   }
 
   /** Drops events up to a revision, except for the latest ones. */

@@ -75,7 +75,7 @@ export class Watcher implements CacheSubscriber {
   onEvents(events: readonly CacheEvent[]): void {
     const { resource, keyPrefix, selection } = this.plan;
     if (resource.strategy.conversion?.webhook === undefined) {
-      this.deliver(events);
+      this.contain(() => this.deliver(events));
       return;
     }
     const objects = events
@@ -99,19 +99,26 @@ export class Watcher implements CacheSubscriber {
   private afterConversion(objects: readonly VersionedObject[], step: () => void): void {
     const conversion = this.plan.resource.prepare(objects);
     if (conversion === undefined && this.waiting === undefined) {
-      step();
+      this.contain(step);
       return;
     }
     const waiting: Promise<void> = Promise.all([this.waiting, conversion]).then(
       () => {
         if (this.waiting === waiting) this.waiting = undefined;
-        if (!this.ended) step();
+        if (!this.ended) this.contain(step);
       },
-      (error: unknown) => {
-        this.fail(error instanceof ApiError ? error.status : internalError(String(error)).status);
-      },
+      (error: unknown) => this.fail(statusOf(error)),
     );
     this.waiting = waiting;
+  }
+
+  /** An exception ends this watch with an error event, after which clients list again. */
+  private contain(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.fail(statusOf(error));
+    }
   }
 
   onReset(): void {
@@ -174,8 +181,11 @@ export class Watcher implements CacheSubscriber {
 
   private fail(status: Status): void {
     if (this.ended) return;
-    this.send({ type: 'ERROR', object: status as unknown as DeepReadonly<KubernetesObject> });
-    this.end();
+    try {
+      this.send({ type: 'ERROR', object: status as unknown as DeepReadonly<KubernetesObject> });
+    } finally {
+      this.end();
+    }
   }
 
   private end(): void {
@@ -189,6 +199,10 @@ export class Watcher implements CacheSubscriber {
     this.unsubscribe?.();
     for (const timer of this.timers) timer.cancel();
   }
+}
+
+function statusOf(error: unknown): Status {
+  return (error instanceof ApiError ? error : internalError(String(error))).status;
 }
 
 function expiredStatus(message: string): Status {
