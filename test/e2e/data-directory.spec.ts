@@ -80,6 +80,14 @@ describe('a data directory', () => {
     await eventually(() => expect(existsSync(`/proc/${pid}`)).toBe(false));
   });
 
+  it("keeps the user's files in a purge", async () => {
+    await cluster.up();
+    writeFileSync(file('notes.txt'), 'mine');
+    expect((await cluster.nestor('down', '--purge')).stdout).toContain('Kept: notes.txt.');
+    expect(readdirSync(cluster.home)).toEqual(['notes.txt']);
+    rmSync(file('notes.txt'));
+  });
+
   it('is used by one of several concurrent starts; the others print its status', async () => {
     const others = Array.from({ length: 3 }, () => up('--port', '0', '--detach'));
     const all = await Promise.all([...others, up('--port', '0', '--detach')]);
@@ -303,6 +311,7 @@ describeWith(['root'], 'a data directory on a separate file system', () => {
   it('is emptied by a purge if it is a mount point', async () => {
     const mounted = new NestorCluster({ runtime: 'fake', home });
     await cluster.nestor('down');
+    for (const name of readdirSync(home)) rmSync(join(home, name), { recursive: true });
     await mounted.up();
     expect(await ended(mounted.nestor('down', '--purge'))).toMatchObject({
       code: 1,

@@ -233,7 +233,7 @@ function addNodeCommands(node: Command, dataDir: () => Option): void {
     .description('remove containers, networks, packet filter rules and files of stopped node agents from this machine')
     .requiredOption(
       '--data-dir <directory>',
-      'DATA_DIR of the agent, or a directory with those of several agents; its whole content is deleted',
+      'DATA_DIR of the agent, or a directory with those of several agents; other files in it are kept',
     )
     .requiredOption('--cluster-name <name>', 'CLUSTER_NAME')
     .requiredOption('--cluster-cidr <network>', 'CLUSTER_CIDR', '10.244.0.0/16')

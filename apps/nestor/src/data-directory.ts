@@ -1,6 +1,8 @@
 import { chmod, mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { inspectDirectory, someOf } from './directory-contents';
+import { UserError } from './user-error';
 
 /** Paths in the data directory of a cluster. */
 export interface DataDirectory {
@@ -50,12 +52,26 @@ export function dataDirectory(path: string): DataDirectory {
   };
 }
 
-/** Creates the directory with mode 0700. */
+/**
+ * Creates the directory with mode 0700.
+ * @throws UserError if it has other files and no data of Nestor
+ */
 export async function ensureDataDirectory(directory: DataDirectory): Promise<void> {
+  await createDataDirectory(directory);
+  const { isDataDirectory, foreign } = await inspectDirectory(directory.root);
+  if (!isDataDirectory) {
+    throw new UserError(
+      `cannot use the data directory ${directory.root}: it has files that Nestor did not create (${someOf(foreign)}); choose a new or empty directory`,
+    );
+  }
+  await chmod(directory.root, 0o700);
+}
+
+/** Creates the directory with mode 0700. Leaves an existing one as it is. */
+export async function createDataDirectory(directory: DataDirectory): Promise<void> {
   await mkdir(directory.root, { mode: 0o700 }).catch(async (error: NodeJS.ErrnoException) => {
     // Try without `recursive` first: with it, a read-only file system is reported as ENOENT.
     if (error.code !== 'ENOENT' && error.code !== 'EEXIST') throw error;
     await mkdir(directory.root, { recursive: true, mode: 0o700 });
   });
-  await chmod(directory.root, 0o700);
 }

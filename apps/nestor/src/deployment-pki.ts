@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { chown, readdir } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -20,6 +21,7 @@ import {
 } from '#pki';
 import { processUser } from '#process';
 import { components } from '../../components';
+import { UserError } from './user-error';
 
 export interface DeploymentPkiOptions {
   readonly directory: string;
@@ -60,8 +62,10 @@ type Folder = Readonly<Record<string, string>>;
 export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promise<readonly string[]> {
   const { directory } = options;
   const authorityDirectory = join(directory, 'authority');
-  await makePrivateDirectory(directory);
-  const pki = await ensurePki(authorityDirectory, { certificates: certificatesOf(options) });
+  const certificates = certificatesOf(options);
+  const isShared = await isSharedDirectory(directory, Object.keys(certificates));
+  if (!isShared) await makePrivateDirectory(directory);
+  const pki = await ensurePki(authorityDirectory, { certificates });
   const bus = await ensureBusAuthority(join(authorityDirectory, 'bus'));
   const ca = pki.authority.certificatePem;
   const of = (name: string): KeyPair => {
@@ -95,8 +99,24 @@ export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promis
   for (const node of options.nodes) folders[`node-${node}`] = identified(`node-${node}`);
   for (const [name, files] of Object.entries(folders)) await writeFolder(join(directory, name), files, options.owner);
   // The owner must be able to open the directory to read the kubeconfig. `authority` keeps its owner.
-  if (options.owner !== undefined) await chown(directory, options.owner, options.owner);
+  if (options.owner !== undefined && !isShared) await chown(directory, options.owner, options.owner);
   return pki.issued;
+}
+
+/**
+ * Whether the directory has other entries than these folders. It then keeps its mode and its owner.
+ * @throws UserError if the first run would replace files in the folders
+ */
+async function isSharedDirectory(directory: string, folders: readonly string[]): Promise<boolean> {
+  const entries = existsSync(directory) ? await readdir(directory) : [];
+  if (entries.includes('authority')) return entries.some((name) => name !== 'authority' && !folders.includes(name));
+  for (const name of entries.filter((entry) => folders.includes(entry))) {
+    const folder = join(directory, name);
+    // Mount points for the folders may exist in advance.
+    if ((await readdir(folder)).length === 0) continue;
+    throw new UserError(`${folder} has files that nestor pki init did not create; choose a new or empty directory`);
+  }
+  return entries.some((name) => !folders.includes(name));
 }
 
 function storesOf({ storeMembers = [] }: DeploymentPkiOptions): readonly string[] {

@@ -5,17 +5,17 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** Mount points below a directory, the deepest first, from the text of /proc/self/mountinfo (proc(5)). */
+/** Mount points at and below a directory, the deepest first, from the text of /proc/self/mountinfo (proc(5)). */
 export function mountsBelow(mountInfo: string, directory: string): string[] {
   return mountInfo
     .split('\n')
     .map((line) => unescape(line.split(' ')[4] ?? ''))
-    .filter((path) => path.startsWith(`${directory}/`))
+    .filter((path) => path === directory || path.startsWith(`${directory}/`))
     .sort((a, b) => b.length - a.length);
 }
 
-/** Unmounts everything below a directory: memory-backed volumes, and bind mounts for subPath. */
-export async function unmountBelow(directory: string): Promise<void> {
+/** Unmounts everything at and below a directory: memory-backed volumes, and bind mounts for subPath. */
+export async function unmountTree(directory: string): Promise<void> {
   if (process.platform !== 'linux' || !existsSync(directory)) return;
   // The table has no links in its paths. A mount that is not found would be deleted with its data.
   const root = await realpath(directory);

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
+import { lstat, readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { connectToDocker, type Leftover, purgeNative, RuntimeError } from '#runtime';
@@ -7,10 +7,13 @@ import { createLogger } from '#telemetry';
 import { removeNetworkPolicies, removeOverlay, removeServiceRules } from './cluster';
 import { readIdentity } from './cluster-state';
 import { type DataDirectory } from './data-directory';
-import { unmountBelow } from './mounts';
+import { type DirectoryContents, inspectDirectory } from './directory-contents';
+import { unmountTree } from './mounts';
 import { networkPlan } from './network-plan';
 import { namespaceFolder, ownNamespace } from './rootless';
 import { UserError } from './user-error';
+
+const identityFile = 'cluster.json';
 
 /** Why a file or directory cannot be removed, by error code. */
 const reasons: Readonly<Record<string, string>> = {
@@ -21,42 +24,72 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /**
- * Removes everything that `up` created: containers, networks, images, packet filter rules, routes, mounts and data.
+ * Removes everything that `up` created: containers, networks, images, packet filter rules, routes, mounts and data. Removes the
+ * directory itself only if nothing else is in it.
  * @throws UserError if Docker or the file system refuses to remove something. Everything else is removed then, and the message has the commands that
  * remove the rest. After any other error the data remains, so that the purge can be repeated.
  */
-export async function purge(directory: DataDirectory, progress: (activity: string) => void): Promise<void> {
+export async function purge(
+  directory: DataDirectory,
+  { own, foreign }: DirectoryContents,
+  progress: (activity: string) => void,
+): Promise<void> {
+  const { root } = directory;
   const identity = await readIdentity(directory);
   let leftovers: readonly Leftover[] = [];
   if (identity !== undefined) {
     // The cluster may have used IPv6 at some time.
     const { clusterCidr, ipv6 } = networkPlan(identity.plan, identity.podPrefix, true);
     const network = { clusterCidr, ipv6ClusterCidr: ipv6?.clusterCidr };
-    leftovers = await removeFromHost({ cluster: identity.name, ...network, dataDir: directory.root }, progress);
+    leftovers = await removeFromHost({ cluster: identity.name, ...network, dataDirs: [root] }, progress);
   }
-  if (ownNamespace() === undefined) progress(`removing ${directory.root}`);
-  const remaining = await removeData(directory.root);
+  const isOutside = ownNamespace() === undefined;
+  if (isOutside) progress(`removing ${foreign.length === 0 ? root : `the data in ${root}`}`);
+  // The folder of the namespace that this process runs in is removed from outside.
+  const data = own.filter((name) => name !== identityFile && (isOutside || name !== namespaceFolder));
+  const remaining = await removeEntries(root, data);
+  // Last, because a purge that is repeated recognises the directory by it.
+  if (remaining.length === 0 && own.includes(identityFile))
+    remaining.push(...(await removeEntries(root, [identityFile])));
+  if (isOutside && remaining.length === 0) remaining.push(...(await removeIfEmpty(root)));
   reportLeftovers(leftovers);
-  if (remaining.length > 0) throw new UserError(`everything is removed except ${remaining.join(', ')}`);
+  reportRemaining(remaining);
 }
 
-/** @returns what cannot be removed, with the reasons */
-async function removeData(root: string): Promise<readonly string[]> {
-  await unmountBelow(root);
+/**
+ * Removes entries of a directory. What is mounted in them is unmounted first, and keeps its data.
+ * @returns what cannot be removed, with the reasons
+ */
+export async function removeEntries(root: string, names: readonly string[]): Promise<string[]> {
   const remaining: string[] = [];
-  const remove = (path: string): Promise<void> =>
-    rm(path, { recursive: true, force: true }).catch((error: NodeJS.ErrnoException) => {
-      const reason = reasons[error.code ?? ''];
-      if (reason === undefined) throw error;
-      remaining.push(`${error.path ?? path} (${reason})`);
-    });
-  // One by one, because removing a directory with a read-only parent fails before its contents are removed.
-  for (const name of existsSync(root) ? await readdir(root) : []) {
-    // The folder of the namespace that this process runs in is removed from outside, by `purgeNamespace`.
-    if (ownNamespace() === undefined || name !== namespaceFolder) await remove(join(root, name));
+  for (const name of names) {
+    const path = join(root, name);
+    await unmountTree(path);
+    await rm(path, { recursive: true, force: true }).catch((error: unknown) => remaining.push(explain(error, path)));
   }
-  if (ownNamespace() === undefined && remaining.length === 0) await remove(root);
   return remaining;
+}
+
+async function removeIfEmpty(root: string): Promise<string[]> {
+  // A symbolic link, and the directory that it points to, were created by the user.
+  if (!existsSync(root) || (await lstat(root)).isSymbolicLink() || (await readdir(root)).length > 0) return [];
+  return rmdir(root).then(
+    () => [],
+    (error: unknown) => [explain(error, root)],
+  );
+}
+
+/** Rethrows errors that the user cannot fix. */
+function explain(error: unknown, path: string): string {
+  const { code = '', path: failed = path } = error as NodeJS.ErrnoException;
+  const reason = reasons[code];
+  if (reason === undefined) throw error;
+  return `${failed} (${reason})`;
+}
+
+/** @throws UserError if there are any */
+export function reportRemaining(remaining: readonly string[]): void {
+  if (remaining.length > 0) throw new UserError(`everything is removed except ${remaining.join(', ')}`);
 }
 
 /** @throws UserError if there are any */
@@ -75,18 +108,25 @@ export async function removeFromHost(
     cluster,
     clusterCidr,
     ipv6ClusterCidr,
-    dataDir,
+    dataDirs,
   }: {
     readonly cluster: string;
     readonly clusterCidr: string;
     readonly ipv6ClusterCidr?: string | undefined;
-    readonly dataDir: string;
+    readonly dataDirs: readonly string[];
   },
   progress: (activity: string) => void,
 ): Promise<readonly Leftover[]> {
   progress('removing containers and networks');
   const leftovers = await removeContainers(cluster);
-  await purgeNative({ directory: join(dataDir, 'native'), cluster, clock: systemClock });
+  for (const dataDir of dataDirs) {
+    const directory = join(dataDir, 'native');
+    const { own } = await inspectDirectory(dataDir);
+    // Containers are removed also if the user has moved their folder to another disk and left a link.
+    if (own.includes('native') || existsSync(join(directory, 'setup', 'sandboxes'))) {
+      await purgeNative({ directory, cluster, clock: systemClock });
+    }
+  }
   progress('removing packet filter rules');
   const network = { cluster, clusterCidr, ipv6ClusterCidr, logger: createLogger('purge', { level: 'warn' }) };
   await removeServiceRules(network);

@@ -3,9 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '#machinery';
 import { ask } from '../control-socket';
 import { dataDirectory, type DataDirectory } from '../data-directory';
+import { type DirectoryContents, inspectDirectory, someOf } from '../directory-contents';
 import { holderOf } from '../directory-holder';
 import { isSameProcess, type ProcessIdentity } from '../process-identity';
-import { namespaceOf, ownNamespace } from '../rootless';
+import { namespaceFolder, ownNamespace } from '../rootless';
 import { UserError } from '../user-error';
 
 const POLL_MS = 25;
@@ -16,29 +17,44 @@ const POLL_MS = 25;
  */
 export async function down(options: { dataDir: string; purge: boolean; timeout: number }): Promise<void> {
   const directory = dataDirectory(options.dataDir);
-  if (ownNamespace() !== undefined) return removeAll(directory);
+  const contents = options.purge ? await contentsToPurge(directory) : undefined;
+  if (contents !== undefined && ownNamespace() !== undefined) return removeAll(directory, contents);
   const stopped = await stopHolder(directory, options);
   await endDatabase(directory);
   console.log(stopped ? 'Stopped.' : `No cluster is running on ${directory.root}.`);
-  if (options.purge) {
-    if (existsSync(namespaceOf(directory))) await (await import('../user-namespace.js')).purgeNamespace(directory);
-    await removeAll(directory);
-    console.log(`Removed everything in ${directory.root}.`);
+  if (contents !== undefined) {
+    // A cluster creates files until it has stopped.
+    const last = await inspectDirectory(directory.root);
+    if (last.own.includes(namespaceFolder)) await (await import('../user-namespace.js')).purgeNamespace(directory);
+    await removeAll(directory, last);
+    const kept = last.foreign.length === 0 ? '' : ` that Nestor created. Kept: ${someOf(last.foreign)}`;
+    console.log(`Removed everything in ${directory.root}${kept}.`);
   } else if (stopped) {
     console.log('Containers keep running; nestor down --purge removes them and all data.');
   }
 }
 
+async function contentsToPurge({ root }: DataDirectory): Promise<DirectoryContents> {
+  const contents = await inspectDirectory(root).catch((error: NodeJS.ErrnoException) => {
+    throw new UserError(`cannot read the data directory ${root} (${error.code})`, { cause: error });
+  });
+  if (contents.isDataDirectory) return contents;
+  throw new UserError(
+    `${root} is not a data directory of Nestor: it has no cluster, and other files (${someOf(contents.foreign)}). Nothing was deleted.`,
+  );
+}
+
 /** The server outlives a cluster that was killed. */
-async function endDatabase({ postgres }: DataDirectory): Promise<void> {
-  if (!existsSync(postgres)) return;
+async function endDatabase({ postgres, clusterFile }: DataDirectory): Promise<void> {
+  // Without a cluster, a server in this folder is somebody else's.
+  if (!existsSync(postgres) || !existsSync(clusterFile)) return;
   const { endLocalServer } = await import('#postgres');
   await endLocalServer(postgres, systemClock);
 }
 
-async function removeAll(directory: DataDirectory): Promise<void> {
+async function removeAll(directory: DataDirectory, contents: DirectoryContents): Promise<void> {
   const { purge } = await import('../purge.js');
-  await purge(directory, (activity) => console.log(`  ${activity}`));
+  await purge(directory, contents, (activity) => console.log(`  ${activity}`));
 }
 
 async function stopHolder(

@@ -1,5 +1,6 @@
-import { createReadStream } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
 import { access } from 'node:fs/promises';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Readable } from 'node:stream';
 import { systemClock } from '#machinery';
@@ -14,7 +15,8 @@ import {
 } from '#runtime';
 import { createLogger } from '#telemetry';
 import { alignColumns } from '../columns';
-import { dataDirectory, ensureDataDirectory } from '../data-directory';
+import { createDataDirectory, dataDirectory } from '../data-directory';
+import { inspectDirectory } from '../directory-contents';
 import { ProgressLine } from '../progress-line';
 import { UserError } from '../user-error';
 
@@ -96,7 +98,14 @@ async function withStore(
   work: (store: ImageStore, progress: ImageProgress) => Promise<void>,
 ): Promise<void> {
   const directory = dataDirectory(dataDir);
-  await ensureDataDirectory(directory);
+  await createDataDirectory(directory);
+  // The image store deletes what it does not know in its folder. A link to a folder on another disk is followed.
+  if (
+    (await inspectDirectory(directory.root)).foreign.includes('images') &&
+    !existsSync(join(directory.images, 'blobs'))
+  ) {
+    throw new UserError(`${directory.images} has files that Nestor did not create; choose another --data-dir`);
+  }
   const line = new ProgressLine(systemClock, process.stderr);
   let store: ImageStore | undefined;
   const stop = (): void => void store?.close();

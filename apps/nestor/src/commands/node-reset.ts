@@ -1,7 +1,12 @@
-import { readdir, rm } from 'node:fs/promises';
+import { existsSync, lstatSync } from 'node:fs';
+import { rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { unmountBelow } from '../mounts';
-import { removeFromHost, reportLeftovers } from '../purge';
+import { inspectDirectory, someOf } from '../directory-contents';
+import { removeEntries, removeFromHost, reportLeftovers, reportRemaining } from '../purge';
+import { UserError } from '../user-error';
+
+/** What a node agent creates in its `DATA_DIR`. */
+const agentFolders = ['identity', 'images', 'native', 'nodes'];
 
 export interface ResetOptions {
   readonly dataDir: string;
@@ -11,15 +16,42 @@ export interface ResetOptions {
 
 /**
  * Removes the containers, networks, rules and files of a cluster's node agents from this machine, like `kubeadm reset`. Stop the
- * agents first. Keeps the Node objects, and the directory itself, which may be a mount point.
+ * agents first. Keeps the Node objects, files that no agent created, and the directory itself, which may be a mount point.
  */
 export async function resetNode({ dataDir, clusterName: cluster, clusterCidr: ranges }: ResetOptions): Promise<void> {
   const progress = (activity: string): void => console.log(activity);
-  const directory = resolve(dataDir);
+  const root = resolve(dataDir);
+  if (!existsSync(root)) throw new UserError(`${root} does not exist`);
+  const agents = await findAgents(root);
   const [clusterCidr = '', ipv6ClusterCidr] = ranges.split(',');
-  const leftovers = await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDir: directory }, progress);
-  progress(`emptying ${directory}`);
-  await unmountBelow(directory);
-  for (const name of await readdir(directory)) await rm(join(directory, name), { recursive: true, force: true });
+  const dataDirs = agents.map(({ directory }) => directory);
+  const leftovers = await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDirs }, progress);
+  const remaining: string[] = [];
+  for (const { directory, folders } of agents) {
+    progress(`removing the agent's files in ${directory}`);
+    remaining.push(...(await removeEntries(directory, folders)));
+    const { own, foreign } = await inspectDirectory(directory);
+    if (directory !== root && own.length + foreign.length === 0) await rmdir(directory);
+  }
+  const { own, foreign } = await inspectDirectory(root);
+  if (own.length + foreign.length > 0) progress(`kept in ${root}: ${someOf([...own, ...foreign])}`);
   reportLeftovers(leftovers);
+  reportRemaining(remaining);
+}
+
+/** The directories of agents: `root` itself, and those directly in it. The data directory of `nestor up` is none. */
+async function findAgents(root: string): Promise<{ directory: string; folders: string[] }[]> {
+  const { foreign } = await inspectDirectory(root);
+  const below = foreign.map((name) => join(root, name)).filter((path) => lstatSync(path).isDirectory());
+  const agents = [];
+  for (const directory of [root, ...below]) {
+    const { own } = await inspectDirectory(directory);
+    if (own.includes('cluster.json')) {
+      if (directory === root)
+        throw new UserError(`${root} has a cluster of nestor up; remove it with nestor down --purge`);
+    } else if (own.includes('nodes') || own.includes('identity') || own.includes('native')) {
+      agents.push({ directory, folders: own.filter((name) => agentFolders.includes(name)) });
+    }
+  }
+  return agents;
 }
