@@ -31,3 +31,5 @@ export { ensureNodeNetwork } from './src/native/rootless/node-network';
 export { NamespaceError, NodeNamespace } from './src/native/rootless/node-namespace';
 export { Relay, RelayedPorts } from './src/native/rootless/relay';
 export { purgeNative } from './src/native/purge-native';
+export { type DirectorySize, measureDirectory, removeDirectory } from './src/directory-trees';
+export { exists, ignoreMissing } from './src/files';

@@ -1,5 +1,5 @@
 import { lstat } from 'node:fs/promises';
-import { type PodStats } from '#runtime';
+import { type DirectorySize, type PodStats, rotatedLogs } from '#runtime';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';
 
@@ -18,7 +18,7 @@ export async function containerFiles(
 ): Promise<ReadonlyMap<string, ContainerFiles>> {
   const measure = async (
     place: string | undefined,
-    sizeOf: (place: string) => Promise<Pick<FileSystemUsage, 'usedBytes' | 'inodesUsed'> | undefined>,
+    sizeOf: (place: string) => Promise<DirectorySize | undefined>,
   ): Promise<FileSystemUsage | undefined> => {
     if (place === undefined || place === '') return undefined;
     const [fileSystem, size] = await Promise.all([fileSystems.usageOf(place), sizeOf(place)]);
@@ -28,14 +28,17 @@ export async function containerFiles(
   const found = containers.map(async ({ id, files }) => {
     const [rootfs, logs] = await Promise.all([
       measure(files?.writable, (directory) => directories.sizeOf(directory)),
-      measure(files?.log, fileSize),
+      measure(files?.log, logSize),
     ]);
     return [id, { ...(rootfs === undefined ? {} : { rootfs }), ...(logs === undefined ? {} : { logs }) }] as const;
   });
   return new Map(await Promise.all(found));
 }
 
-async function fileSize(file: string): Promise<{ usedBytes: number; inodesUsed: number } | undefined> {
-  const stats = await lstat(file).catch(() => undefined);
-  return stats === undefined ? undefined : { usedBytes: stats.blocks * 512, inodesUsed: 1 };
+/** The size of a log with its rotated files. */
+async function logSize(file: string): Promise<DirectorySize | undefined> {
+  const all = await Promise.all([file, ...rotatedLogs(file)].map((name) => lstat(name).catch(() => undefined)));
+  const found = all.filter((stats) => stats !== undefined);
+  if (found.length === 0) return undefined;
+  return { usedBytes: found.reduce((sum, { blocks }) => sum + blocks * 512, 0), inodesUsed: found.length };
 }

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { removeDirectory } from '#runtime';
 
 const run = promisify(execFile);
 
@@ -61,7 +62,9 @@ async function withoutLinks(directory: string): Promise<string> {
  * deleted.
  */
 export async function removeTree(directory: string): Promise<void> {
-  for (const point of await mountsBelow(directory)) await unmount(point);
-  if ((await mountsBelow(directory)).length > 0) throw new Error(`still mounted below ${directory}`);
-  await fs.rm(directory, { recursive: true, force: true });
+  const points = await mountsBelow(directory);
+  for (const point of points) await unmount(point);
+  if (points.length > 0 && (await mountsBelow(directory)).length > 0)
+    throw new Error(`still mounted below ${directory}`);
+  await removeDirectory(directory);
 }

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { readdir, rm } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { Turns } from '#machinery';
 import { cgroupOf } from '../cgroups/parent';
 import { RuntimeError } from '../container-runtime';
+import { removeDirectory } from '../directory-trees';
 import { Containers } from './containers';
 import { hostFacts } from './host-facts';
 import { ImageStore } from './images/image-store';
@@ -112,7 +113,7 @@ async function removeLeftovers({ layout, records, runtime, steward }: Parts, san
       if (known.has(id)) continue;
       if (await runtime.knows(id)) await runtime.delete(id);
       for (const mount of [layout.rootfs(id), layout.shm(id)]) await unmount(steward, mount);
-      await rm(path.join(parent, id), { recursive: true, force: true });
+      await removeDirectory(path.join(parent, id));
     }
   }
 }

@@ -1,8 +1,9 @@
-import { readdir, rm, rmdir } from 'node:fs/promises';
+import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
+import { removeDirectory } from '../directory-trees';
 import { type PodNetworkConfig } from '../docker/network';
 import { exists } from '../files';
 import { Layout } from './layout';
@@ -48,7 +49,7 @@ export async function purgeNative({ directory, clock, cniPlugins, ...network }: 
     await steward.close();
   }
   for (const group of await cgroupTree(cgroupOf(network.cluster))) await rmdir(group);
-  await rm(directory, { recursive: true, force: true });
+  await removeDirectory(directory);
   if (failures.length > 0)
     throw new AggregateError(failures, `cannot release the network of pods: ${String(failures[0])}`);
 }

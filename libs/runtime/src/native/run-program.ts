@@ -1,6 +1,9 @@
 import { spawn } from 'node:child_process';
 import { RuntimeError } from '../container-runtime';
 
+/** A program may report an error for each of a million files. */
+const maxErrorLength = 16 * 1024;
+
 export interface ProgramResult {
   readonly code: number;
   readonly stdout: string;
@@ -28,7 +31,7 @@ export function tryProgram(
     let stdout = '';
     let stderr = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(0, maxErrorLength)));
     child.once('error', (error) => reject(new RuntimeError('unavailable', `cannot run ${program}: ${error.message}`)));
     child.once('close', (code) => resolve({ code: code ?? 1, stdout, stderr }));
     // EPIPE: the program exited without reading its input. Its exit code says why.

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { removeDirectory } from '../../../directory-trees';
 import { decompress } from '../layers/decompress';
 import { type ImageLimits } from '../options';
 import { ContentError } from '../registry/registry-error';
@@ -82,7 +83,7 @@ export class Spool {
   }
 
   async remove(): Promise<void> {
-    await fs.rm(this.directory, { recursive: true, force: true });
+    await removeDirectory(this.directory);
   }
 }
 

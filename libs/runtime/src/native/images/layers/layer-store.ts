@@ -5,6 +5,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { Turns } from '#machinery';
 import { type Logger } from '#telemetry';
+import { removeDirectory } from '../../../directory-trees';
 import { ignoreMissing } from '../../../files';
 import { isOwned, ownerSuffix } from '../content/owner';
 import { type ImageLimits } from '../options';
@@ -254,17 +255,4 @@ function isDamage(error: unknown): boolean {
 async function readRecord(file: string): Promise<LayerRecord | undefined> {
   const text = await fs.readFile(file, 'utf8').catch(ignoreMissing);
   return text === undefined ? undefined : (JSON.parse(text) as LayerRecord);
-}
-
-/**
- * Removes a directory without following links. Without root, directories of images may first need permissions for their owner.
- */
-async function removeDirectory(directory: string): Promise<void> {
-  try {
-    await fs.rm(directory, { recursive: true, force: true });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EACCES') throw error;
-    await run('chmod', ['--recursive', 'u+rwX', '--', directory]);
-    await fs.rm(directory, { recursive: true, force: true });
-  }
 }
