@@ -24,7 +24,7 @@ export {
   type RenewedCertificate,
 } from './src/identity/node-identity';
 export * from './src/service-proxy';
-export { sysctlSettings } from './src/worker/sysctls';
+export { nodeConfigOf, nodeSettings } from './src/node-settings';
 
 /**
  * Starts the agent of one node. Resolves after the first attempt to register the node; if that fails, the agent keeps

@@ -23,7 +23,7 @@ import { announceDns, createDns } from '../../dns';
 import { createGateway, type RunningGateway } from '../../gateway';
 import { component as ingress } from '../../ingress/component';
 import { component as logs } from '../../logs/component';
-import { createNodeAgent, podNetworkOptions, hostNetworkError, sysctlSettings } from '../../node-agent';
+import { createNodeAgent, podNetworkOptions, hostNetworkError, nodeConfigOf, nodeSettings } from '../../node-agent';
 import { type ClusterIdentity, type ClusterPki } from './cluster-state';
 import { DatabaseOnDemand } from './database-on-demand';
 import { type ClusterOptions } from './composition/cluster-options';
@@ -97,7 +97,8 @@ export async function startCluster(options: ClusterOptions): Promise<RunningClus
 export function settingsFromEnvironment(env: NodeJS.ProcessEnv): Readonly<Record<string, unknown>> {
   const settings = components.flatMap((component) => Object.entries<Setting>(component.settings));
   const isKnown = (name: string): boolean =>
-    /^(?:ADMISSION|ALLOWED|AUTHENTICATION|PROMETHEUS|DATABASE|FEDERATION|INGRESS|LOAD_BALANCER|LOGS|OIDC|AUDIT|ENCRYPTION)_/.test(
+    Object.hasOwn(nodeSettings, name) ||
+    /^(?:ADMISSION|AUTHENTICATION|PROMETHEUS|DATABASE|FEDERATION|INGRESS|LOAD_BALANCER|LOGS|OIDC|AUDIT|ENCRYPTION)_/.test(
       name,
     );
   return readSettings(Object.fromEntries(settings.filter(([name]) => isKnown(name))), env);
@@ -384,7 +385,7 @@ class Composition {
     hooks: NetworkHooks,
   ): Promise<void> {
     const { node } = pki.certificates;
-    const { ALLOWED_UNSAFE_SYSCTLS: allowedUnsafeSysctls } = settingsWith(sysctlSettings, this.options.settings ?? {});
+    const configured = nodeConfigOf(settingsWith(nodeSettings, this.options.settings ?? {}));
     const start = async (nodeName: string): Promise<RunningComponent> => {
       const agent = await createNodeAgent(
         {
@@ -396,7 +397,7 @@ class Composition {
             : { hasIpv6: true, nodeIpv6: hostIpv6Address(this.hostIp, [plan.ipv6.clusterCidr]) }),
           clusterDns: plan.dnsService,
           clusterDomain: plan.clusterDomain,
-          allowedUnsafeSysctls,
+          ...configured,
           usesHostFilesystem: choice.hasRealPods,
           reachesPods: choice.hasRealPods,
           server: {

@@ -11,13 +11,13 @@ import { ObjectReader } from './containers/object-reader';
 import { PodFilesystem } from './containers/pod-filesystem';
 import { createCsi } from './csi/create-csi';
 import { type NodeAgentDependencies } from './dependencies';
+import { createEviction, type Eviction } from './eviction/create-eviction';
 import { ImageCollector } from './images/image-collector';
 import { ImageManager } from './images/image-manager';
 import { measureHost } from './node/node-info';
 import { LogShipper } from './log-shipping/log-shipper';
 import { PodLogs } from './logs/pod-logs';
 import { KubeletMetrics } from './metrics/kubelet-metrics';
-import { StorageEvictor } from './eviction/storage-evictor';
 import { measuredRuntime } from './metrics/measured-runtime';
 import { NodeMetrics } from './metrics/node-metrics';
 import { measureTraffic } from './metrics/traffic';
@@ -29,7 +29,7 @@ import { type PodObject, podText, uidOf } from './pods/pod-containers';
 import { addressesOf } from './pods/pod-status';
 import { ProbeManager } from './probes/probe-manager';
 import { type AgentServer, startServer } from './server/server';
-import { DeletedVolumes, localVolumesDirectory } from './volumes/local-volumes';
+import { DeletedVolumes } from './volumes/local-volumes';
 import { MemoryBacking } from './volumes/memory-backing';
 import { VolumeManager } from './volumes/volume-manager';
 import { admitPod } from './worker/admission';
@@ -141,7 +141,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
         node: node() ?? { metadata: { name: config.nodeName, labels: nodeLabels(config) } },
         pods: others,
       };
-      return refusePrivileged(pod, config) ?? checkSysctls(pod) ?? admitPod(pod, room);
+      return refusePrivileged(pod, config) ?? eviction?.pressure.admit(pod) ?? checkSysctls(pod) ?? admitPod(pod, room);
     },
     resourcesReleased: () => manager.wakeWaiting(),
     areHostPortsFree: (pod) => manager.areHostPortsFree(pod),
@@ -204,23 +204,6 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
     ...(filesystem === undefined ? {} : { volumes: filesystem.volumes }),
     lastReport: () => usage.last,
   });
-  const evictor =
-    filesystem === undefined
-      ? undefined
-      : new StorageEvictor({
-          runtime,
-          clock,
-          logger,
-          pods: () => manager.pods(),
-          mountedFor: (uid) => filesystem.volumes.mountedFor(uid),
-          fileSystems: metrics.fileSystems,
-          directories: metrics.directories,
-          metrics: measured,
-          end: async (pod, verdict, graceSeconds) => {
-            recorder.event(pod, 'Warning', verdict.reason, verdict.message);
-            await manager.worker(uidOf(pod))?.end(verdict, graceSeconds);
-          },
-        });
   const server: AgentServer | undefined =
     config.server === undefined
       ? undefined
@@ -248,6 +231,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
     host,
     port,
     latest: (than) => newest(than, nodes.lister.get('', config.nodeName)) ?? than,
+    pressure: () => eviction?.pressure.conditions ?? [],
     event: nodeEvent,
   });
   const deletedVolumes = new DeletedVolumes({
@@ -255,7 +239,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
     client,
     clock,
     logger,
-    directory: usesHost ? localVolumesDirectory(config.dataDir, config.nodeName) : undefined,
+    nodeDirectory: usesHost ? root : undefined,
   });
   let attached = '[]';
   const removeHandler = followNode(nodes, config.nodeName, (current) => {
@@ -275,11 +259,28 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
   });
   const policy = { ...defaultGarbagePolicy, ...config.imageGarbage };
   const collector = new ImageCollector({ runtime, policy, clock, logger, event: nodeEvent });
+  const eviction: Eviction | undefined =
+    filesystem &&
+    createEviction({
+      policy: config.eviction,
+      nodeDirectory: root,
+      minimumImageAgeMs: policy.minimumAgeMs,
+      runtime,
+      manager,
+      volumes: filesystem.volumes,
+      reporter,
+      disks: metrics,
+      metrics: measured,
+      recorder,
+      nodeEvent,
+      clock,
+      logger,
+    });
   await reporter.start();
   // Not awaited: pods with volumes of a driver wait until it has registered.
   void csi?.drivers.start();
   collector.start();
-  evictor?.start();
+  eviction?.start();
   manager.start();
   usage.start();
   await shipper.start();
@@ -296,8 +297,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
     await deletedVolumes.stop();
     await server?.stop();
     statuses.endRetries();
-    await evictor?.stop();
-    await Promise.all([manager.stop(), csi?.drivers.stop()]);
+    await Promise.all([eviction?.stop(), manager.stop(), csi?.drivers.stop()]);
     await Promise.all([collector.stop(), usage.stop(), shipper.stop()]);
     await reporter.stop();
     probes.stop();

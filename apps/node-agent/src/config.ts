@@ -1,4 +1,5 @@
 import { type GarbagePolicy } from '#runtime';
+import { type EvictionPolicy } from './eviction/thresholds';
 
 /** Configuration of one node agent. */
 export interface NodeAgentConfig {
@@ -88,6 +89,8 @@ export interface NodeAgentConfig {
    * usage, stops at 80 %.
    */
   readonly imageGarbage?: Partial<GarbagePolicy>;
+  /** Thresholds of node-pressure eviction. Absent, and for simulated pods: there is none. */
+  readonly eviction?: EvictionPolicy;
   /** Space for rotated logs that the log service has not stored yet. Default 1 GiB. */
   readonly logBufferBytes?: number;
   /** Parent cgroup of all pods, in the cgroup driver's notation. Default: the runtime's. */

@@ -10,13 +10,7 @@ import {
   users,
   withHostMutex,
 } from '#process';
-import {
-  type ContainerRuntime,
-  createDockerRuntime,
-  createFakeRuntime,
-  createNativeRuntime,
-  type GarbagePolicy,
-} from '#runtime';
+import { type ContainerRuntime, createDockerRuntime, createFakeRuntime, createNativeRuntime } from '#runtime';
 import { type RunningNodeAgent } from './agent';
 import { type NodeAgentConfig } from './config';
 import { type NodeAgentDependencies } from './dependencies';
@@ -29,6 +23,7 @@ import { podNetworkOptions } from './overlay/pod-network';
 import { createHostNetwork, createServiceProxy, type ServiceProxy, hostNetworkError } from './service-proxy';
 import { type JoinedCluster } from './join-cluster';
 import { endPodsWithMachine } from './machine-shutdown';
+import { nodeConfigOf } from './node-settings';
 import { machineName, type settings } from './settings';
 import { type ShutdownPeriods } from './worker/node-shutdown';
 
@@ -57,7 +52,7 @@ export async function runAgents(
       'LISTEN_ADDRESS must have port 0 where NODES is more than 1: each node has a port of its own.',
     ]);
   }
-  const imageGarbage = garbagePolicyOf(settings);
+  const shared = nodeConfigOf(settings);
   const shutdown = shutdownPeriodsOf(settings);
   const nodeIp = settings.NODE_IP ?? hostAddresses()[0] ?? '127.0.0.1';
   // The network starts first and stops last, so that the service proxy still works while pods stop.
@@ -74,8 +69,7 @@ export async function runAgents(
       clusterDomain: settings.CLUSTER_DOMAIN,
       usesHostFilesystem: hasRealPods,
       reachesPods: hasRealPods,
-      imageGarbage,
-      allowedUnsafeSysctls: settings.ALLOWED_UNSAFE_SYSCTLS,
+      ...shared,
       hostRoot: settings.HOST_ROOT,
       logBufferBytes: settings.LOGS_BUFFER * 2 ** 20,
       server: { ...server, host: listen.host, port: listen.port },
@@ -105,19 +99,6 @@ function shutdownPeriodsOf({
   ];
   if (problems.length > 0) throw new SettingsError(problems);
   return { totalMs, criticalPodsMs };
-}
-
-function garbagePolicyOf({
-  IMAGE_GC_HIGH_THRESHOLD: highThresholdPercent,
-  IMAGE_GC_LOW_THRESHOLD: lowThresholdPercent,
-  MINIMUM_IMAGE_TTL_DURATION: minimumAgeMs,
-}: Process['settings']): GarbagePolicy {
-  if (lowThresholdPercent < 0 || highThresholdPercent > 100 || lowThresholdPercent >= highThresholdPercent) {
-    throw new SettingsError([
-      'IMAGE_GC_HIGH_THRESHOLD must be at most 100, and IMAGE_GC_LOW_THRESHOLD less than it, and not less than 0.',
-    ]);
-  }
-  return { highThresholdPercent, lowThresholdPercent, minimumAgeMs };
 }
 
 function nodeNames(first: string, count: number): string[] {

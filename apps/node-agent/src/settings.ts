@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { nodeNameOf } from '#machinery';
 import { busSettings, type SettingsTable } from '#process';
-import { sysctlSettings } from './worker/sysctls';
+import { nodeSettings } from './node-settings';
 
 /** Settings of the process, from its environment. */
 export const settings = {
@@ -76,18 +76,7 @@ export const settings = {
     default: 'true',
     help: 'whether Services are reachable from this machine and its pods, and NetworkPolicies apply to them. One agent of a machine does this',
   },
-  IMAGE_GC_HIGH_THRESHOLD: {
-    kind: 'integer',
-    default: '85',
-    help: 'disk usage in percent that starts the removal of unused images (RUNTIME native); 100: never',
-  },
-  IMAGE_GC_LOW_THRESHOLD: { kind: 'integer', default: '80', help: 'disk usage in percent at which the removal stops' },
-  MINIMUM_IMAGE_TTL_DURATION: {
-    kind: 'duration',
-    default: '2m',
-    help: 'minimum age of an unused image before it is removed',
-  },
-  ...sysctlSettings,
+  ...nodeSettings,
   LOGS_BUFFER: {
     kind: 'integer',
     default: '1024',

@@ -272,6 +272,8 @@ export interface RuntimeInfo {
   readonly operatingSystem: string;
   readonly kernelVersion: string;
   readonly architecture: string;
+  /** A directory of the runtime's host, on the file system with images and containers. Absent if they are simulated. */
+  readonly imageDirectory?: string;
   /** The handlers that RuntimeClasses may name. Absent: pods are simulated, and any handler is accepted. */
   readonly handlers?: readonly string[];
   /** Whether `ignoresImageGroups` always works, and statuses have `user` (KEP-3619). */

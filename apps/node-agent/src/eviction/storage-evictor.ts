@@ -10,13 +10,12 @@ import { localUsages } from '../metrics/volume-usage';
 import { type PodObject, podText, uidOf } from '../pods/pod-containers';
 import { type Verdict } from '../pods/pod-status';
 import { type MountedVolume } from '../volumes/volume';
-import { criticalPriority } from '../worker/node-shutdown';
+import { isCriticalPod } from '../worker/node-shutdown';
+import { immediateGraceSeconds } from './pressure-evictor';
 import { type ExceededLimit, exceededLimit, limitsContainers, limitsVolumes, type StorageUse } from './storage-limits';
 
 /** As the kubelet. Files are counted once a minute. */
 const periodMs = 10_000;
-/** The kubelet's `immediateEvictionGracePeriodSeconds`. */
-const graceSeconds = 1;
 
 export interface StorageEvictorOptions {
   readonly runtime: Pick<ContainerRuntime, 'podStats'>;
@@ -27,7 +26,7 @@ export interface StorageEvictorOptions {
   readonly fileSystems: Pick<FileSystems, 'usageOf'>;
   readonly directories: Pick<DirectorySizes, 'sizeOf'>;
   readonly metrics: Pick<KubeletMetrics, 'podEvicted'>;
-  /** Ends a pod. Resolves when its containers have ended. */
+  /** Ends a pod. Resolves when its containers and volumes are removed. */
   readonly end: (pod: PodObject, verdict: Verdict, graceSeconds: number) => Promise<void>;
 }
 
@@ -61,7 +60,7 @@ export class StorageEvictor {
     const limited = this.options
       .pods()
       .filter((pod) => limitsVolumes(pod) || limitsContainers(pod))
-      .filter((pod) => !isPodTerminal(pod) && !this.ending.has(uidOf(pod)) && !isCritical(pod));
+      .filter((pod) => !isPodTerminal(pod) && !this.ending.has(uidOf(pod)) && !isCriticalPod(pod));
     if (limited.length === 0) return;
     const uses = await this.measure(limited);
     for (const pod of limited) {
@@ -98,13 +97,8 @@ export class StorageEvictor {
     this.ending.add(uid);
     this.options.metrics.podEvicted(signal);
     this.options
-      .end(pod, { reason: 'Evicted', message }, graceSeconds)
+      .end(pod, { reason: 'Evicted', message }, immediateGraceSeconds)
       .catch((error: unknown) => this.options.logger.warn({ err: error, pod: podText(pod) }, 'cannot evict a pod'))
       .finally(() => this.ending.delete(uid));
   }
-}
-
-/** The kubelet never evicts critical pods. */
-function isCritical({ spec }: PodObject): boolean {
-  return (spec?.priority ?? 0) >= criticalPriority;
 }

@@ -18,8 +18,8 @@ export function limitsVolumes({ spec }: PodObject): boolean {
 }
 
 /** Whether the containers' files are limited. */
-export function limitsContainers({ spec }: PodObject): boolean {
-  return (spec?.containers ?? []).some(({ resources }) => resources?.limits?.[resource] !== undefined);
+export function limitsContainers(pod: PodObject): boolean {
+  return podLimits(pod).has(resource);
 }
 
 export interface ExceededLimit {

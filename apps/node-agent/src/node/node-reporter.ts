@@ -5,11 +5,12 @@ import { type ImageStatus, type RuntimeInfo } from '#runtime';
 import { localPath } from '#volumes';
 import { type NodeAgentConfig } from '../config';
 import { type NodeAgentDependencies } from '../dependencies';
+import { type PressureCondition } from '../eviction/thresholds';
 import { NodeLease } from './lease';
 import { type HostInfo } from './node-info';
 import { localVolumesDirectory } from '../volumes/local-volumes';
 import { isUsablePodCidr } from '../worker/pod-addresses';
-import { computeNodeStatus, nodeLabels, notReadyMessage, type NodeHealth } from './node-status';
+import { computeNodeStatus, nodeLabels, notReadyMessage, type NodeHealth, pressureTexts } from './node-status';
 
 type Dependencies = Pick<NodeAgentDependencies, 'client' | 'clock' | 'random' | 'logger' | 'runtime'>;
 
@@ -20,6 +21,8 @@ interface NodeReporterOptions {
   readonly port: number;
   /** The newest known version of the Node, which others change too. */
   readonly latest: (than: DeepReadonly<Node>) => DeepReadonly<Node>;
+  /** The pressure conditions that are true. */
+  readonly pressure: () => readonly PressureCondition[];
   readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
 }
 
@@ -35,6 +38,7 @@ export class NodeReporter {
   private node: DeepReadonly<Node> | undefined;
   private reportedAt = -Infinity;
   private isReady: boolean | undefined;
+  private pressure: readonly PressureCondition[] = [];
   private beating: Promise<void> | undefined;
   private isStopped = false;
   private isShuttingDown = false;
@@ -112,12 +116,12 @@ export class NodeReporter {
   }
 
   private async health(): Promise<NodeHealth> {
-    const { isShuttingDown } = this;
+    const state = { isShuttingDown: this.isShuttingDown, pressure: this.options.pressure() };
     try {
       this.lastInfo = await this.options.dependencies.runtime.info();
-      return { info: this.lastInfo, isShuttingDown };
+      return { info: this.lastInfo, ...state };
     } catch (error) {
-      return { error: error instanceof Error ? error.message : String(error), isShuttingDown };
+      return { error: error instanceof Error ? error.message : String(error), ...state };
     }
   }
 
@@ -153,6 +157,7 @@ export class NodeReporter {
     const { config, dependencies } = this.options;
     const { clock, client } = dependencies;
     this.announce(notReadyMessage(health, isUsablePodCidr(node.spec?.podCIDR)) === undefined);
+    this.announcePressure(health.pressure ?? []);
     const isDue = clock.monotonic() - this.reportedAt >= (config.statusReportMs ?? 300_000);
     if (!isDue && this.confirmed?.node === node && jsonEquals(this.confirmed.health, health)) return;
     // A change of the image list alone is not worth a write.
@@ -183,7 +188,19 @@ export class NodeReporter {
     this.isReady = isReady;
     // As upstream, there is no event for a new node that is not ready yet.
     if (!isNews) return;
-    const state = isReady ? 'NodeReady' : 'NodeNotReady';
+    this.announceState(isReady ? 'NodeReady' : 'NodeNotReady');
+  }
+
+  private announcePressure(current: readonly PressureCondition[]): void {
+    for (const condition of new Set([...this.pressure, ...current])) {
+      if (this.pressure.includes(condition) === current.includes(condition)) continue;
+      const { reason } = pressureTexts[condition][current.includes(condition) ? 'True' : 'False'];
+      this.announceState(reason.replace('Kubelet', 'Node'));
+    }
+    this.pressure = current;
+  }
+
+  private announceState(state: string): void {
     this.options.event('Normal', state, `Node ${this.options.config.nodeName} status is now: ${state}`);
   }
 

@@ -2,6 +2,7 @@ import { type ContainerImage, type Node, type NodeCondition, type NodeStatus } f
 import { type DeepReadonly, formatTime, parseQuantity, subtractQuantities, formatQuantity } from '#machinery';
 import { type ImageStatus, type RuntimeInfo } from '#runtime';
 import { type NodeAgentConfig } from '../config';
+import { type PressureCondition } from '../eviction/thresholds';
 import { isUsablePodCidr } from '../worker/pod-addresses';
 import { goArchitecture, type HostInfo } from './node-info';
 
@@ -24,7 +25,25 @@ export interface NodeHealth {
   /** Why the runtime cannot be used. */
   readonly error?: string;
   readonly isShuttingDown?: boolean;
+  /** The pressure conditions that are true. */
+  readonly pressure?: readonly PressureCondition[];
 }
+
+/** The kubelet's reason and message for each status of a pressure condition. */
+export const pressureTexts = {
+  MemoryPressure: {
+    True: { reason: 'KubeletHasInsufficientMemory', message: 'kubelet has insufficient memory available' },
+    False: { reason: 'KubeletHasSufficientMemory', message: 'kubelet has sufficient memory available' },
+  },
+  DiskPressure: {
+    True: { reason: 'KubeletHasDiskPressure', message: 'kubelet has disk pressure' },
+    False: { reason: 'KubeletHasNoDiskPressure', message: 'kubelet has no disk pressure' },
+  },
+  PIDPressure: {
+    True: { reason: 'KubeletHasInsufficientPID', message: 'kubelet has insufficient PID available' },
+    False: { reason: 'KubeletHasSufficientPID', message: 'kubelet has sufficient PID available' },
+  },
+} as const satisfies Record<PressureCondition, object>;
 
 /** Message while the node has no podCIDR: that of a kubelet whose network plugin is not initialized. */
 export const networkNotReady =
@@ -183,17 +202,12 @@ export function nodeConditions(
       ? { status: 'True', reason: 'KubeletReady', message: 'kubelet is posting ready status' }
       : { status: 'False', reason: 'KubeletNotReady', message: problem };
   const verdicts = {
-    MemoryPressure: {
-      status: 'False',
-      reason: 'KubeletHasSufficientMemory',
-      message: 'kubelet has sufficient memory available',
-    },
-    DiskPressure: { status: 'False', reason: 'KubeletHasNoDiskPressure', message: 'kubelet has no disk pressure' },
-    PIDPressure: {
-      status: 'False',
-      reason: 'KubeletHasSufficientPID',
-      message: 'kubelet has sufficient PID available',
-    },
+    ...Object.fromEntries(
+      Object.entries(pressureTexts).map(([type, texts]) => {
+        const status = health.pressure?.some((condition) => condition === type) === true ? 'True' : 'False';
+        return [type, { status, ...texts[status] }];
+      }),
+    ),
     ...Object.fromEntries(
       (health.info?.limits ?? []).map(({ type, isTrue, reason, message }) => [
         type,

@@ -2,6 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { parseQuantity, wholeValue } from '#machinery';
 import { podLimits } from '#pods';
+import { exists } from '#runtime';
 import { containersOf, type PodObject } from '../pods/pod-containers';
 import { volumeDirectory } from './content-volumes';
 import { applyFsGroup, openToAll } from './fs-group';
@@ -64,14 +65,4 @@ export function memoryVolumeSize(
 
 export function directoryVolumes(services: VolumeServices): readonly VolumePlugin[] {
   return [emptyDir(services), hostPath(services), nfs(services), persistentVolumeClaim(services)];
-}
-
-async function exists(file: string): Promise<boolean> {
-  return fs.access(file).then(
-    () => true,
-    (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return false;
-      throw error;
-    },
-  );
 }

@@ -1,6 +1,6 @@
 import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
-import path from 'node:path';
+import { ignoreMissing } from '#runtime';
 import { type PodObject } from '../pods/pod-containers';
 import { giveTo } from './owner';
 
@@ -25,20 +25,27 @@ export async function applyFsGroup(
   if (gid === undefined || process.getuid?.() !== 0) return;
   const added = isReadOnly ? readOnly : readWrite;
   if (changePolicy === 'OnRootMismatch' && isOwned(await fs.stat(volume), gid, added.directory)) return;
-  await giveTree(volume, gid, added);
+  // Only the volume's own path may be a link that is followed.
+  await giveTree(await fs.realpath(volume, 'buffer'), gid, added);
 }
 
 function isOwned(stat: Stats, gid: number, mode: number): boolean {
   return stat.gid === gid && stat.isDirectory() && (stat.mode & mode) === mode;
 }
 
-async function giveTree(file: string, gid: number, added: typeof readWrite): Promise<void> {
+/** Paths are bytes, because names need not be UTF-8. One operation at a time leaves the thread pool to others. */
+async function giveTree(file: Buffer, gid: number, added: typeof readWrite): Promise<void> {
   const stat = await fs.lstat(file);
-  await giveTo(file, stat.uid, gid);
+  const mode = stat.isDirectory() ? added.directory : added.file;
+  if (stat.gid !== gid) await giveTo(file, stat.uid, gid);
   if (stat.isSymbolicLink()) return;
-  await fs.chmod(file, (stat.mode & 0o7777) | (stat.isDirectory() ? added.directory : added.file));
+  // chown(2) clears the set-user-ID and set-group-ID bits.
+  if (stat.gid !== gid || (stat.mode & mode) !== mode) await fs.chmod(file, (stat.mode & 0o7777) | mode);
   if (!stat.isDirectory()) return;
-  for (const name of await fs.readdir(file)) await giveTree(path.join(file, name), gid, added);
+  for await (const { name } of await fs.opendir(file, { encoding: 'latin1' })) {
+    // Another pod may remove files meanwhile.
+    await giveTree(Buffer.concat([file, Buffer.from(`/${name}`, 'latin1')]), gid, added).catch(ignoreMissing);
+  }
 }
 
 /**

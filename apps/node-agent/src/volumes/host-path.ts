@@ -32,7 +32,7 @@ export async function checkHostPath(
   if (hostPath.split('/').includes('..')) throw new Error("must not contain '..'");
   const created = type === 'DirectoryOrCreate' || type === 'FileOrCreate';
   const kind = created ? type.replace('OrCreate', '') : type;
-  const visible = hostRoot === undefined ? hostPath : await resolveBelow(hostRoot, hostPath);
+  const visible = await visiblePath(hostPath, hostRoot);
   const stat = await fs.stat(visible).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
@@ -51,6 +51,11 @@ export async function checkHostPath(
     throw new Error(`hostPath type check failed: ${hostPath} is not ${check?.text ?? 'there'}`);
   }
   return { hostPath, isReadOnly: false };
+}
+
+/** Where this process sees a path of the host. */
+export async function visiblePath(hostPath: string, hostRoot: string | undefined): Promise<string> {
+  return hostRoot === undefined ? hostPath : resolveBelow(hostRoot, hostPath);
 }
 
 /** The kernel's limit for one path (path_resolution(7)). */

@@ -14,17 +14,19 @@ const removal = 'remove.local-path.nestor.dev/';
 describe('volumes of the class local-path', () => {
   let root: string;
   let directory: string;
+  let host: string;
   let cluster: FakeCluster;
   beforeEach(async () => {
     root = await fs.realpath(await fs.mkdtemp(path.join(os.tmpdir(), 'volumes-')));
     directory = path.join(root, 'local-volumes');
+    host = path.join(directory, 'pvc-1');
     cluster = new FakeCluster();
   });
   afterEach(() => fs.rm(root, { recursive: true }));
 
-  it('creates the directory for the first pod, writable for all users, and keeps it for the next', async () => {
+  /** Sets up the pod `uid` with the volume `pvc-1`, whose path is in `directory`, on a node whose files are in `nodeDirectory`. */
+  function startAgent(nodeDirectory = root) {
     const { client, clock } = cluster;
-    const host = path.join(directory, 'pvc-1');
     cluster.add(
       {
         apiVersion: 'v1',
@@ -40,7 +42,7 @@ describe('volumes of the class local-path', () => {
         status: { phase: 'Bound' },
       } as never,
     );
-    const volumes = new VolumeManager(path.join(root, 'pods'), {
+    const volumes = new VolumeManager(path.join(nodeDirectory, 'pods'), {
       client,
       clock,
       objects: new ObjectReader(client, clock, 1000),
@@ -48,20 +50,50 @@ describe('volumes of the class local-path', () => {
       podLogs: root,
       runtime: new ScriptedRuntime(clock),
     });
-    const user = pod('a')
-      .uid('a')
-      .with(({ spec }) => (spec!.volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]))
-      .build();
-    const setUp = () => volumes.setUp(user, { hostIp: '192.0.2.1' }, () => undefined);
-    expect((await setUp()).get('v')).toEqual({ hostPath: host, isReadOnly: false });
+    return async (uid: string): Promise<string | undefined> => {
+      const user = pod(uid)
+        .uid(uid)
+        .with(({ spec }) => (spec!.volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]))
+        .build();
+      return (await volumes.setUp(user, { hostIp: '192.0.2.1' }, () => undefined)).get('v')?.hostPath;
+    };
+  }
+
+  it('creates the directory for the first pod, writable for all users, and keeps it for the next', async () => {
+    const setUp = startAgent();
+    expect(await setUp('a')).toBe(host);
     expect((await fs.stat(host)).mode & 0o777).toBe(0o777);
     expect((await fs.stat(directory)).mode & 0o007).toBe(0);
     await fs.writeFile(path.join(host, 'row'), '1');
     await fs.chmod(host, 0o700);
-    await volumes.tearDown('a');
-    await setUp();
+    await setUp('b');
     expect(await fs.readFile(path.join(host, 'row'), 'utf8')).toBe('1');
     expect((await fs.stat(host)).mode & 0o777).toBe(0o700);
+  });
+
+  it('starts no container, of a new or a running pod, while the directory of a used volume is missing', async () => {
+    const setUp = startAgent();
+    await setUp('a');
+    await fs.rename(directory, `${directory}.away`);
+    await expect(setUp('a')).rejects.toThrow(`${host} is not a directory`);
+    await expect(startAgent()('b')).rejects.toThrow(`the directory ${host} of volume pvc-1 is missing`);
+    await fs.rename(`${directory}.away`, directory);
+    expect(await setUp('b')).toBe(host);
+  });
+
+  it.each([
+    ['moved', true],
+    ['copied', false],
+  ])('follows a data directory that was %s', async (_, isMoved) => {
+    await startAgent()('a');
+    const names = await fs.readdir(root);
+    for (const name of names) await fs.cp(path.join(root, name), path.join(root, 'new', name), { recursive: true });
+    if (isMoved) await fs.rm(directory, { recursive: true });
+    expect(await startAgent(path.join(root, 'new'))('b')).toBe(path.join(root, 'new/local-volumes/pvc-1'));
+  });
+
+  it('does not create a volume of another data directory', async () => {
+    await expect(startAgent(path.join(root, 'new'))('a')).rejects.toThrow('of volume pvc-1 is missing');
   });
 
   it('removes the directories of deleted volumes and reports it, and no other directories', async () => {
@@ -69,7 +101,7 @@ describe('volumes of the class local-path', () => {
     const { client, clock } = cluster;
     const annotations = { [`${removal}pvc-1`]: 'requested', [`${removal}..`]: 'requested', other: 'requested' };
     cluster.add(node('n1').with(({ metadata }) => (metadata!.annotations = annotations)));
-    const deleted = new DeletedVolumes({ nodeName: 'n1', client, clock, logger: silentLogger(), directory });
+    const deleted = new DeletedVolumes({ nodeName: 'n1', client, clock, logger: silentLogger(), nodeDirectory: root });
     cluster.failNext('patch', resources.nodes, apiError(500, 'InternalError'));
     deleted.follow(cluster.get(resources.nodes, 'n1')!);
     while (clock.pending === 0) await settle();

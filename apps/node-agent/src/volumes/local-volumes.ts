@@ -3,6 +3,8 @@ import path from 'node:path';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, hasReason, type Timer } from '#machinery';
+import { readPrivateFile, writeFileAtomically } from '#pki';
+import { exists } from '#runtime';
 import { type Logger } from '#telemetry';
 import { localPath, type RemovalState } from '#volumes';
 import { openToAll } from './fs-group';
@@ -13,23 +15,64 @@ interface LocalVolumesOptions {
   readonly client: ObjectClient;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** See `localVolumesDirectory`. Undefined for simulated pods, which have no files. */
-  readonly directory: string | undefined;
+  /** `<dataDir>/nodes/<node>`. Undefined for simulated pods, which have no files. */
+  readonly nodeDirectory: string | undefined;
 }
 
 const retryMs = 10_000;
 
-/** Where a node has its volumes of the StorageClass `local-path`. */
-export function localVolumesDirectory(dataDir: string, nodeName: string): string {
-  return path.join(path.resolve(dataDir), 'nodes', nodeName, 'local-volumes');
+const volumesFolder = 'local-volumes';
+/** Has a `UsedVolume` for each volume that a pod has had. Not in `volumesFolder`, which may be a disk that is not mounted. */
+const recordsFolder = 'used-local-volumes';
+
+interface UsedVolume {
+  /** The path in the PersistentVolume. */
+  readonly path: string;
+  /** Where the data is. Relative to the node's directory if it is inside, so that it may move with the data directory. */
+  readonly location: string;
 }
 
-/** Creates the directory of a volume. An empty one has not been used yet, so containers may run as any user. */
-export async function ensureLocalVolume(directory: string): Promise<void> {
-  // Keeps other users of the host out.
-  await fs.mkdir(path.dirname(directory), { recursive: true, mode: 0o750 });
-  await fs.mkdir(directory, { recursive: true });
-  if ((await fs.readdir(directory)).length === 0) await openToAll(directory);
+/** Where a node has its volumes of the StorageClass `local-path`. */
+export function localVolumesDirectory(dataDir: string, nodeName: string): string {
+  return path.join(path.resolve(dataDir), 'nodes', nodeName, volumesFolder);
+}
+
+/**
+ * The directory of a volume of the class `local-path`, which is created at its first use. The path in a PersistentVolume cannot
+ * change, so it is outdated after the data directory has moved. Rejects if the volume may have had data and its directory is missing.
+ */
+export async function locateLocalVolume(
+  nodeDirectory: string,
+  volume: { readonly name: string; readonly path: string; readonly isInUse: boolean },
+): Promise<string> {
+  const own = path.resolve(nodeDirectory, volumesFolder, volume.name);
+  const recordFile = path.join(nodeDirectory, recordsFolder, volume.name);
+  const record = JSON.parse((await readPrivateFile(recordFile)) ?? '{}') as Partial<UsedVolume>;
+  const recorded = record.path === volume.path ? record.location : undefined;
+  const directory = path.resolve(nodeDirectory, recorded ?? ((await exists(volume.path)) ? volume.path : own));
+  if (!(await exists(directory))) {
+    if (recorded !== undefined || volume.isInUse || volume.path !== own) {
+      throw new Error(
+        `the directory ${directory} of volume ${volume.name} is missing: restore it, or create it to start with an empty volume`,
+      );
+    }
+    // Keeps other users of the host out.
+    await fs.mkdir(path.dirname(directory), { recursive: true, mode: 0o750 });
+    await fs.mkdir(directory, { recursive: true });
+  }
+  // Containers may run as any user.
+  if (await isEmpty(directory)) await openToAll(directory);
+  if (recorded === undefined) {
+    const location = directory === own ? path.join(volumesFolder, volume.name) : directory;
+    await fs.mkdir(path.dirname(recordFile), { recursive: true, mode: 0o750 });
+    await writeFileAtomically(recordFile, JSON.stringify({ path: volume.path, location } satisfies UsedVolume));
+  }
+  return directory;
+}
+
+async function isEmpty(directory: string): Promise<boolean> {
+  for await (const _ of await fs.opendir(directory)) return false;
+  return true;
 }
 
 /** Removes the directories of deleted volumes, as the volume controller requests by annotations of the Node. */
@@ -56,9 +99,14 @@ export class DeletedVolumes {
 
   private async remove(node: DeepReadonly<Node>, names: readonly string[]): Promise<void> {
     if (this.isStopped) return;
-    const { nodeName, client, clock, logger, directory } = this.options;
+    const { nodeName, client, clock, logger, nodeDirectory } = this.options;
     try {
-      for (const name of names) if (directory !== undefined) await removeTree(path.join(directory, name));
+      if (nodeDirectory !== undefined) {
+        for (const name of names) {
+          await removeTree(path.join(nodeDirectory, volumesFolder, name));
+          await fs.rm(path.join(nodeDirectory, recordsFolder, name), { force: true });
+        }
+      }
       const done: RemovalState = 'done';
       const annotations = Object.fromEntries(names.map((name) => [`${localPath.removal}${name}`, done]));
       await client.patch(resources.nodes, { namespace: '', name: nodeName }, 'merge', { metadata: { annotations } });

@@ -4,7 +4,7 @@ import fs from 'node:fs/promises';
  * Sets the owner and group of a file, without following links. If the IDs are not mapped in the user namespace of a
  * rootless node, the error says what to install.
  */
-export async function giveTo(file: string, uid: number, gid: number): Promise<void> {
+export async function giveTo(file: string | Buffer, uid: number, gid: number): Promise<void> {
   try {
     await fs.lchown(file, uid, gid);
   } catch (error) {

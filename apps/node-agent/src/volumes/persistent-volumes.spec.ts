@@ -65,6 +65,26 @@ describe('volumes of claims', () => {
     expect(await setUp('b')).toEqual({ hostPath: root, isReadOnly: false });
   });
 
+  it('removes the emptyDir of a pod that has ended', async () => {
+    const { hostPath = '' } = (await setUp('a', { emptyDir: {} })) ?? {};
+    await fs.writeFile(path.join(hostPath, 'file'), '');
+    await volumes.release('a');
+    await expect(fs.stat(hostPath)).rejects.toThrow('ENOENT');
+  });
+
+  (process.getuid?.() === 0 ? it : it.skip)('applies fsGroup to a local volume whose path is a link', async () => {
+    const [inside, outside] = [Buffer.from(`${root}/disk/\xff`, 'latin1'), path.join(root, 'outside')];
+    await fs.mkdir(path.join(root, 'disk'));
+    for (const file of [inside, outside]) await fs.writeFile(file, '', { mode: 0o600 });
+    await fs.symlink(outside, path.join(root, 'disk/out'));
+    await fs.symlink(path.join(root, 'disk'), path.join(root, 'link'));
+    addVolume({ local: { path: path.join(root, 'link') } });
+    const member = pod('a').with(({ spec }) => (spec!.securityContext = { fsGroup: 2000 }));
+    await setUp('a', undefined, member);
+    expect(await fs.stat(inside)).toMatchObject({ gid: 2000, mode: 0o100660 });
+    expect(await fs.stat(outside)).toMatchObject({ gid: 0, mode: 0o100600 });
+  });
+
   it('mounts a directory of an NFS server', async () => {
     const nfs = { server: '2001:db8::1', path: '/exports', readOnly: true };
     addVolume({ nfs, mountOptions: ['nfsvers=4.2'] });

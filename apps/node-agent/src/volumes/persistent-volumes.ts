@@ -1,3 +1,4 @@
+import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type DeepReadonly, hasReason } from '#machinery';
 import { isClaimOf, localPath, volumeAnnotations } from '#volumes';
@@ -5,8 +6,8 @@ import { persistentCsiVolume } from '../csi/volume-request';
 import { containersOf, type PodObject } from '../pods/pod-containers';
 import { reserveVolume } from './exclusive-use';
 import { applyFsGroup } from './fs-group';
-import { checkHostPath } from './host-path';
-import { ensureLocalVolume } from './local-volumes';
+import { checkHostPath, visiblePath } from './host-path';
+import { locateLocalVolume } from './local-volumes';
 import { mountNfs } from './nfs';
 import { type MountedVolume, type VolumeContext, type VolumePlugin, type VolumeServices } from './volume';
 
@@ -96,12 +97,19 @@ async function mountVolume(
   if (nfs !== undefined) return mountNfs(services, context.podDirectory, name, nfs, mountOptions);
   if (local === undefined)
     throw new Error(`the volume type of persistent volume ${name} is not supported by this node`);
-  if (metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner)
-    await ensureLocalVolume(local.path);
-  const mounted = await checkHostPath({ path: local.path, type: 'Directory' }, services.hostRoot);
+  const isProvisioned = metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner;
+  const nodeDirectory = path.join(context.podDirectory, '../..');
+  const directory = isProvisioned
+    ? await locateLocalVolume(nodeDirectory, { name, path: local.path, isInUse: hasStarted(context.pod) })
+    : local.path;
+  const check = (): Promise<MountedVolume> => checkHostPath({ path: directory, type: 'Directory' }, services.hostRoot);
+  const mounted = await check();
   // As the kubelet: fsGroup does not apply to the other types.
-  if (!isReadOnly(context)) await giveToGroup(mounted.hostPath, context.pod);
-  return mounted;
+  if (!isReadOnly(context)) {
+    const changePolicy = context.pod.spec?.securityContext?.fsGroupChangePolicy;
+    await applyFsGroup(await visiblePath(directory, services.hostRoot), context.pod, { changePolicy });
+  }
+  return { ...mounted, verify: check };
 }
 
 /** Completes the expansion that an external controller has begun. */
@@ -117,9 +125,4 @@ async function reportExpansion(
   await client.update(resources.persistentVolumeClaims, next, { subresource: 'status' });
   const text = `MountVolume.NodeExpandVolume succeeded for volume "${metadata?.name}" ${pod.spec?.nodeName}`;
   for (const about of [pod, claim]) recorder?.event(about, 'Normal', 'FileSystemResizeSuccessful', text);
-}
-
-function giveToGroup(directory: string, pod: PodObject): Promise<void> {
-  const changePolicy = pod.spec?.securityContext?.fsGroupChangePolicy;
-  return applyFsGroup(directory, pod, { changePolicy });
 }

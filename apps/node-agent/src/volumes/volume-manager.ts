@@ -54,12 +54,13 @@ export class VolumeManager {
     return this.turns.run(uidOf(pod), () => this.setUpAll(pod, addresses, onStale));
   }
 
-  /** Whether the pod has volumes that are updated while it runs. */
+  /** Whether the pod has volumes that are updated while it runs, or an emptyDir that a restarted agent has to find to measure it. */
   hasLiveVolumes(pod: PodObject): boolean {
     const mounted = this.mounted.get(uidOf(pod));
     return (pod.spec?.volumes ?? []).some(
       (volume) =>
         mounted?.get(volume.name)?.refreshAt !== undefined ||
+        (volume.emptyDir !== undefined && mounted?.has(volume.name) !== true) ||
         this.plugins.some((plugin) => plugin.isLive && plugin.handles(volume)),
     );
   }
@@ -86,7 +87,10 @@ export class VolumeManager {
     return this.mounted.get(uid) ?? new Map<string, MountedVolume>();
   }
 
-  /** Lets other pods and nodes use the volumes of a pod whose containers have ended. Idempotent. */
+  /**
+   * Unmounts and removes the volumes of a pod whose containers have ended, and lets other pods and nodes use its claims. Its termination
+   * logs stay. Idempotent.
+   */
   release(uid: string): Promise<void> {
     return this.turns.run(uid, () => this.releaseAll(uid));
   }
@@ -94,9 +98,7 @@ export class VolumeManager {
   /** Removes the pod's directory and mounts. Host paths stay. */
   tearDown(uid: string): Promise<void> {
     return this.turns.run(uid, async () => {
-      this.mounted.delete(uid);
       await this.releaseAll(uid);
-      await tearDownImageVolumes(this.services.runtime, this.podDirectory(uid));
       await removeTree(this.podDirectory(uid));
     });
   }
@@ -125,7 +127,12 @@ export class VolumeManager {
       if (plugin === undefined) throw new VolumeError(volume.name, 'no volume plugin matched');
       const previous = mounted.get(volume.name);
       const isDue = plugin.isLive || this.services.clock.now() >= (previous?.refreshAt ?? Infinity);
-      if (previous !== undefined && !isDue) continue;
+      if (previous !== undefined && !isDue) {
+        await previous.verify?.().catch((error: unknown) => {
+          throw asVolumeError(error, volume.name);
+        });
+        continue;
+      }
       try {
         const context = { pod, volume, podDirectory, addresses, previous };
         mounted.set(volume.name, await this.measure(plugin, () => plugin.setUp(context)));
@@ -155,8 +162,13 @@ export class VolumeManager {
   }
 
   private async releaseAll(uid: string): Promise<void> {
-    await this.services.csi?.unmount(this.podDirectory(uid));
-    await releaseVolumes(this.podDirectory(uid));
+    const directory = this.podDirectory(uid);
+    this.mounted.delete(uid);
+    await removeTree(path.join(directory, 'volume-subpaths'));
+    await this.services.csi?.unmount(directory);
+    await releaseVolumes(directory);
+    await tearDownImageVolumes(this.services.runtime, directory);
+    await removeTree(path.join(directory, 'volumes'));
   }
 }
 

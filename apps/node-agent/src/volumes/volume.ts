@@ -27,12 +27,14 @@ export interface MountedVolume {
    * something. Volumes of live plugins are also set up earlier.
    */
   readonly refreshAt?: number;
+  /** Rejects if the volume's data has gone. A runtime would create a missing directory anew, empty. */
+  readonly verify?: () => Promise<unknown>;
 }
 
 export interface VolumeContext {
   readonly pod: PodObject;
   readonly volume: VolumeSpec;
-  /** `<pods>/<uid>`. The directory exists. */
+  /** `<dataDir>/nodes/<node>/pods/<uid>`. The directory exists. */
   readonly podDirectory: string;
   readonly addresses: PodAddresses;
   /** Result of the last `setUp`; undefined the first time. */

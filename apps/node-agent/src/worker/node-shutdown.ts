@@ -1,4 +1,5 @@
 import { type Clock, delay } from '#machinery';
+import { type PodObject } from '../pods/pod-containers';
 import { type Verdict } from '../pods/pod-status';
 import { type PodWorker } from './pod-worker';
 
@@ -11,7 +12,12 @@ export interface ShutdownPeriods {
 }
 
 /** The priority from which pods are critical: that of the class `system-cluster-critical`. */
-export const criticalPriority = 2_000_000_000;
+const criticalPriority = 2_000_000_000;
+
+/** Critical pods end last at a shutdown, and are never evicted. */
+export function isCriticalPod({ spec }: PodObject): boolean {
+  return (spec?.priority ?? 0) >= criticalPriority;
+}
 
 const shutdownVerdict: Verdict = {
   reason: 'Terminated',
@@ -33,7 +39,7 @@ export async function endPods(
   { totalMs, criticalPodsMs }: ShutdownPeriods,
   clock: Clock,
 ): Promise<void> {
-  const isCritical = ({ current }: PodWorker): boolean => (current.spec?.priority ?? 0) >= criticalPriority;
+  const isCritical = ({ current }: PodWorker): boolean => isCriticalPod(current);
   const groups = [
     { members: workers.filter((worker) => !isCritical(worker)), periodMs: totalMs - criticalPodsMs },
     { members: workers.filter(isCritical), periodMs: criticalPodsMs },

@@ -94,6 +94,11 @@ export class PodManager {
     for (const worker of this.workers.values()) if (worker.isWaitingForOthers) worker.wake();
   }
 
+  /** Removes the containers of pods that have ended, with their logs. */
+  async discardEndedContainers(): Promise<void> {
+    await Promise.all([...this.workers.values()].map((worker) => worker.discardContainers()));
+  }
+
   /** Ends all pods before the machine shuts down. No other pod may be admitted meanwhile. */
   endPods(periods: ShutdownPeriods): Promise<void> {
     return endPods([...this.workers.values()], periods, this.options.context.clock);

@@ -54,6 +54,7 @@ export class PodWorker implements LivePod {
   private isDrained = false;
   private isStopped = false;
   private isRejectionReported = false;
+  private discardsContainers = false;
   /** Upper limit for the grace period, if the node ends the pod. */
   private graceLimitSeconds = Infinity;
   private readonly finishListeners: (() => void)[] = [];
@@ -136,14 +137,24 @@ export class PodWorker implements LivePod {
    * @param graceLimitSeconds upper limit for the pod's own grace period
    */
   async end(verdict: Verdict, graceLimitSeconds: number): Promise<void> {
-    if (this.state === 'cleaned') return;
-    if (this.termination === undefined) this.verdict ??= verdict;
-    this.graceLimitSeconds = graceLimitSeconds;
-    this.ending.abort(new Error(verdict.message));
-    const finished = new Promise<void>((resolve) => this.finishListeners.push(resolve));
-    this.wake();
-    await finished;
+    await this.terminate(verdict, graceLimitSeconds);
     await this.context.statuses.flushed(uidOf(this.pod));
+  }
+
+  /**
+   * Ends the pod, and resolves when its containers and volumes are removed. It does not wait for the status, which a store on a full
+   * disk cannot take before that.
+   */
+  evict(verdict: Verdict, graceLimitSeconds: number): Promise<void> {
+    this.discardsContainers = true;
+    return this.terminate(verdict, graceLimitSeconds);
+  }
+
+  /** If the pod has ended, removes the containers that are only kept for their logs. */
+  async discardContainers(): Promise<void> {
+    if (this.state !== 'finished' || this.discardsContainers) return;
+    this.discardsContainers = true;
+    await this.untilFinished();
   }
 
   /** Starts a pass, or another one if a pass is running. */
@@ -180,6 +191,21 @@ export class PodWorker implements LivePod {
     this.ending.abort(new Error('the agent stops'));
     this.timer?.cancel();
     await this.pass;
+    for (const listener of this.finishListeners.splice(0)) listener();
+  }
+
+  private async terminate(verdict: Verdict, graceLimitSeconds: number): Promise<void> {
+    if (this.state === 'cleaned') return;
+    if (this.termination === undefined) this.verdict ??= verdict;
+    this.graceLimitSeconds = graceLimitSeconds;
+    this.ending.abort(new Error(verdict.message));
+    await this.untilFinished();
+  }
+
+  private untilFinished(): Promise<void> {
+    const finished = new Promise<void>((resolve) => this.finishListeners.push(resolve));
+    this.wake();
+    return finished;
   }
 
   private async run(): Promise<void> {
@@ -217,6 +243,13 @@ export class PodWorker implements LivePod {
     this.fingerprint = fingerprintOf(observation.containers);
     if (this.state === 'new' && !(await this.admit(observation))) return;
     if (this.state === 'rejected') return this.finish();
+    // The pod's last status stays although its containers are removed. Without them it would be unknown, or the pod would start again.
+    if (this.state === 'finished' && this.discardsContainers) return this.finish();
+    if (observation.containers.length === 0 && observation.sandboxes.length === 0 && hasFinalStatus(this.pod)) {
+      this.state = 'finished';
+      this.context.resourcesReleased();
+      return this.finish();
+    }
     if (this.termination === undefined) await this.resizer.resize(this.pod, observation.containers);
     const view = this.viewOf(observation);
     const decision = decide(view);
@@ -405,12 +438,17 @@ export class PodWorker implements LivePod {
 
   /** No container is left: deletes the pod from the API, or cleans up if it is already deleted there. */
   private async finish(): Promise<void> {
-    for (const listener of this.finishListeners.splice(0)) listener();
     const { statuses, client, addresses, filesystem } = this.context;
     const { namespace = '', name = '', uid, deletionTimestamp } = this.pod.metadata ?? {};
-    if (this.isGone) return this.cleanUp();
-    addresses.release(uidOf(this.pod));
-    await filesystem?.volumes.release(uidOf(this.pod));
+    try {
+      if (this.isGone) return await this.cleanUp();
+      addresses.release(uidOf(this.pod));
+      // Volumes first: on a full disk the runtime may need some space for its records.
+      await filesystem?.volumes.release(uidOf(this.pod));
+      if (this.discardsContainers) await this.removeContainers();
+    } finally {
+      for (const listener of this.finishListeners.splice(0)) listener();
+    }
     if (deletionTimestamp === undefined || this.isDeleting) return;
     // Otherwise the next agent writes the status and deletes the pod.
     if (!(await statuses.flushed(uidOf(this.pod)))) return;
@@ -424,16 +462,21 @@ export class PodWorker implements LivePod {
     }
   }
 
-  private async cleanUp(): Promise<void> {
-    const { runtime, filesystem, addresses, statuses, images, restarts, probes } = this.context;
-    const uid = uidOf(this.pod);
-    statuses.forget(uid);
+  private async removeContainers(): Promise<void> {
+    const { runtime, probes } = this.context;
     const { sandboxes, containers } = await this.observer.observe(this.pod);
     for (const { id } of containers) {
       probes.untrack(id);
       await runtime.removeContainer(id);
     }
     for (const { id } of sandboxes) await runtime.removeSandbox(id);
+  }
+
+  private async cleanUp(): Promise<void> {
+    const { runtime, filesystem, addresses, statuses, images, restarts, probes } = this.context;
+    const uid = uidOf(this.pod);
+    statuses.forget(uid);
+    await this.removeContainers();
     await filesystem?.volumes.tearDown(uid);
     addresses.release(uid);
     images.forget(uid);
@@ -464,6 +507,13 @@ export class PodWorker implements LivePod {
     if (this.isStopped) return;
     this.timer = this.context.clock.setTimer(ms, () => this.wake());
   }
+}
+
+/** Whether the status in the API says how the pod and its containers have ended. */
+function hasFinalStatus(pod: PodObject): boolean {
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const all = [...initContainerStatuses, ...containerStatuses];
+  return isPodTerminal(pod) && all.length > 0 && all.every(({ state }) => state?.running === undefined);
 }
 
 /** The IDs and states of containers as one string, to detect changes. */

@@ -116,6 +116,7 @@ export class DockerRuntime implements ContainerRuntime {
       operatingSystem: info['OperatingSystem'] ?? '',
       kernelVersion,
       architecture: info['Architecture'] ?? '',
+      imageDirectory: info['DockerRootDir'],
       // Names with dots are those of containerd's shims, and not valid in a RuntimeClass.
       handlers: Object.keys(info.Runtimes ?? {}).filter((name) => !name.includes('.')),
       hasRecursiveReadOnlyMounts: engineSupportsRecursiveReadOnly(

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { delay } from '#machinery';
 import { removeCgroup } from '../cgroups/directories';
 import { type ContainerConfig, type ContainerStatus, RuntimeError, type SandboxConfig } from '../container-runtime';
+import { removeDirectory } from '../directory-trees';
 import { exists } from '../files';
 import { containerStatusOf } from './container-state';
 import { devicesOf } from './devices';
@@ -120,6 +121,8 @@ export class Containers {
     if (await runtime.knows(record.id)) await runtime.delete(record.id);
     await removeCgroup(path.join(record.sandbox.cgroupParent ?? cgroupParent, record.id));
     await unmount(steward, layout.rootfs(record.id));
+    // First what the container has written: on a full disk there is no room for the changed list of images.
+    await removeDirectory(layout.writable(record.id));
     await images.release(user(record.id));
     await records.dropContainer(record.id);
   }

@@ -101,7 +101,9 @@ export class NativeRuntime implements ContainerRuntime {
 
   async info(): Promise<RuntimeInfo> {
     const { runtime, host } = await this.parts();
-    return runtimeInfo({ name: runtime.name, version: await runtime.version() }, host, this.options.rootless?.problem);
+    const program = { name: runtime.name, version: await runtime.version() };
+    const { rootless, images } = this.options;
+    return { ...(await runtimeInfo(program, host, rootless?.problem)), imageDirectory: images.directory };
   }
 
   /** Name and version of the OCI runtime. */

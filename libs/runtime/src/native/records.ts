@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type ContainerConfig, type ContainerUser, type PodIdentity, type SandboxConfig } from '../container-runtime';
+import { removeDirectory } from '../directory-trees';
 import { type ImageConfig } from './images/image-config';
 import { type Layout } from './layout';
 import { type CniAttachment } from './network/cni/cni-network';
@@ -69,6 +70,14 @@ export class Records {
     this.sandboxes.set(record.id, record);
   }
 
+  /** Succeeds on a full disk, where a pod must end to free space. The old file only makes a later agent stop the sandbox again. */
+  async putStoppedSandbox(record: SandboxRecord): Promise<void> {
+    await replace(this.layout.sandbox(record.id), record).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error;
+    });
+    this.sandboxes.set(record.id, record);
+  }
+
   async putContainer(record: ContainerRecord): Promise<void> {
     await replace(this.layout.container(record.id), record);
     this.containers.set(record.id, record);
@@ -81,7 +90,7 @@ export class Records {
   }
 
   async dropContainer(id: string): Promise<void> {
-    await rm(this.layout.container(id), { recursive: true, force: true });
+    await removeDirectory(this.layout.container(id));
     await rm(this.layout.exit(id), { force: true });
     this.containers.delete(id);
   }

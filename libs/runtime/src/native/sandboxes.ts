@@ -82,7 +82,7 @@ export class Sandboxes {
     }
     if (await runtime.knows(record.id)) await runtime.delete(record.id);
     if (!record.config.hostNetwork && cni === undefined) await network.disconnect(record.id);
-    if (records.sandboxes.has(record.id)) await records.putSandbox(record);
+    if (records.sandboxes.has(record.id)) await records.putStoppedSandbox(record);
     if (record.config.portMappings.length > 0) await this.applyFilter();
   }
 

@@ -40,6 +40,7 @@ test('collects the least recently used images first', () => {
     image('d', { isPinned: true }),
     image('e', { users: ['container'] }),
     image('f', { createdAt: 95 }),
+    image('0', { tags: ['example.test/loaded:1'] }),
   ];
   expect(collectable(images, 10, 100).map(({ id }) => id[7])).toEqual(['c', 'b', 'a']);
 });

@@ -11,11 +11,12 @@ export function bytesToFree({ capacityBytes, availableBytes }: DiskUsage, policy
 
 /**
  * The images that garbage collection may remove, in the kubelet's order: least recently used first, then oldest first. Excludes
- * images that are pinned, in use, or younger than the minimum age.
+ * images that are pinned, in use, or younger than the minimum age, and named images that were loaded, which no pull brings back.
  */
 export function collectable(images: readonly ImageRecord[], minimumAgeMs: number, now: number): ImageRecord[] {
   return images
     .filter(({ isPinned, users, createdAt }) => !isPinned && users.length === 0 && now - createdAt >= minimumAgeMs)
+    .filter(({ tags, digests }) => digests.length > 0 || tags.length === 0)
     .sort((one, other) => one.lastUsedAt - other.lastUsedAt || one.createdAt - other.createdAt);
 }
 

@@ -1,0 +1,48 @@
+import { type Settings, SettingsError, type SettingsTable } from '#process';
+import { type GarbagePolicy } from '#runtime';
+import { type NodeAgentConfig } from './config';
+import { evictionPolicyOf, evictionSettings } from './eviction/thresholds';
+import { sysctlSettings } from './worker/sysctls';
+
+/** The settings that a separate agent and the agents in `nestor up` have in common. */
+export const nodeSettings = {
+  IMAGE_GC_HIGH_THRESHOLD: {
+    kind: 'integer',
+    default: '85',
+    help: 'disk usage in percent that starts the removal of unused images (RUNTIME native); 100: never',
+  },
+  IMAGE_GC_LOW_THRESHOLD: { kind: 'integer', default: '80', help: 'disk usage in percent at which the removal stops' },
+  MINIMUM_IMAGE_TTL_DURATION: {
+    kind: 'duration',
+    default: '2m',
+    help: 'minimum age of an unused image before it is removed',
+  },
+  ...evictionSettings,
+  ...sysctlSettings,
+} as const satisfies SettingsTable;
+
+type NodeSettings = Settings<typeof nodeSettings>;
+
+/** @throws SettingsError if the settings contradict each other */
+export function nodeConfigOf(
+  settings: NodeSettings,
+): Pick<NodeAgentConfig, 'imageGarbage' | 'eviction' | 'allowedUnsafeSysctls'> {
+  return {
+    imageGarbage: garbagePolicyOf(settings),
+    eviction: evictionPolicyOf(settings),
+    allowedUnsafeSysctls: settings.ALLOWED_UNSAFE_SYSCTLS,
+  };
+}
+
+function garbagePolicyOf({
+  IMAGE_GC_HIGH_THRESHOLD: highThresholdPercent,
+  IMAGE_GC_LOW_THRESHOLD: lowThresholdPercent,
+  MINIMUM_IMAGE_TTL_DURATION: minimumAgeMs,
+}: NodeSettings): GarbagePolicy {
+  if (lowThresholdPercent < 0 || highThresholdPercent > 100 || lowThresholdPercent >= highThresholdPercent) {
+    throw new SettingsError([
+      'IMAGE_GC_HIGH_THRESHOLD must be at most 100, and IMAGE_GC_LOW_THRESHOLD less than it, and not less than 0.',
+    ]);
+  }
+  return { highThresholdPercent, lowThresholdPercent, minimumAgeMs };
+}
