@@ -23,7 +23,7 @@ const retryMs = 10_000;
 
 const volumesFolder = 'local-volumes';
 /** Has a `UsedVolume` for each volume that a pod has had. Not in `volumesFolder`, which may be a disk that is not mounted. */
-const recordsFolder = 'used-local-volumes';
+const recordsFolder = 'volume-records';
 
 interface UsedVolume {
   /** The path in the PersistentVolume. */
