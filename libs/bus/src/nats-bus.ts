@@ -12,6 +12,7 @@ import { decodeFrozenJson, encodeJson } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
 import { type Bus, BusError, type BusErrorCode, type Payload, type RequestOptions } from './bus';
 import { type BusIdentity, inboxPrefix, isReplyToSender } from './identity';
+import type * as client from './nats-transport';
 import { SubscriptionQueue } from './subscription-queue';
 
 /** PEM texts. The CA must have signed the broker's certificate. With a client certificate and key, TLS is mutual. */
@@ -53,8 +54,7 @@ const untilEmptyMessage = 'sentinelMsg' satisfies `${RequestStrategy}` as Reques
  * reconnects when its credentials are renewed, and keeps trying if the broker refuses them.
  */
 export async function createNatsBus(options: NatsBusOptions): Promise<Bus> {
-  // Loaded on demand: `nestor up` needs no NATS client.
-  const { connect, headers, jwtAuthenticator } = await import('nats');
+  const { connect, headers, jwtAuthenticator } = loadClient();
   const wait = options.reconnectWaitMs ?? 250;
   const { identity, tls } = options;
   const connection = await connect({
@@ -65,6 +65,8 @@ export async function createNatsBus(options: NatsBusOptions): Promise<Bus> {
     reconnectTimeWait: wait,
     reconnectJitter: wait / 2,
     reconnectJitterTLS: wait / 2,
+    // For one attempt to connect. TCP's own retries grow further apart, and would notice late that the network is back.
+    timeout: 10_000,
     pingInterval: 10_000,
     maxPingOut: 2,
     // Otherwise the client records two stack traces for each request.
@@ -83,6 +85,13 @@ export async function createNatsBus(options: NatsBusOptions): Promise<Bus> {
         }),
   });
   return new NatsBus(connection, headers, identity, options.logger ?? silentLogger());
+}
+
+/** Loaded on demand: `nestor up` needs no NATS client. */
+function loadClient(): typeof client {
+  // Not `import()`: the tools disagree about the file extension that it needs for TypeScript sources.
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  return require('./nats-transport') as typeof client;
 }
 
 /** Getters, since the NATS client reads the properties for each connection. */
