@@ -1,5 +1,5 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -58,6 +58,11 @@ export class NestorCluster {
     return join(this.home, 'kubeconfig');
   }
 
+  /** For kubectl's cache, which a purge would keep in the data directory. */
+  private get userHome(): string {
+    return `${this.home}-user`;
+  }
+
   get pid(): number {
     return Number(readFileSync(join(this.home, 'nestor.pid'), 'utf8'));
   }
@@ -89,6 +94,7 @@ export class NestorCluster {
 
   /** Removes everything that `up` created. */
   async purge(): Promise<void> {
+    rmSync(this.userHome, { recursive: true, force: true });
     await this.nestor('down', '--purge');
   }
 
@@ -129,7 +135,7 @@ export class NestorCluster {
   }
 
   private environment(): NodeJS.ProcessEnv {
-    return { ...process.env, KUBECONFIG: this.kubeconfig, HOME: this.options.env?.['HOME'] ?? this.home };
+    return { ...process.env, KUBECONFIG: this.kubeconfig, HOME: this.options.env?.['HOME'] ?? this.userHome };
   }
 }
 

@@ -34,7 +34,7 @@ const files =
 /** Created only after `cluster.json`. Without that file they belong to somebody else, such as kubeadm or `nestor pki init`. */
 const afterIdentity: ReadonlySet<string> = new Set(['kubeconfig', 'pki', 'postgres', 'store']);
 /** Not Nestor's, but no sign that the directory has another purpose. Users put their seccomp profiles here. */
-const expected: ReadonlySet<string> = new Set(['seccomp', 'lost+found', '.DS_Store']);
+const expected: ReadonlySet<string> = new Set(['seccomp', '.kube', 'lost+found', '.DS_Store']);
 
 /** Only reads. A missing directory counts as empty. Symbolic links are foreign, since Nestor creates none here. */
 export async function inspectDirectory(root: string): Promise<DirectoryContents> {
