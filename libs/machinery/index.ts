@@ -61,14 +61,8 @@ export { type IntOrString, scaledValue } from './src/int-or-string';
 export { applyJsonPatch, type JsonPatchResult } from './src/json-patch';
 export { copyJson, isObject, jsonEquals, type JsonObject, setOwn } from './src/json-tree';
 export { JsonSyntaxError } from './src/json-reader';
-export {
-  decodeFrozenJson,
-  decodeJson,
-  encodeJson,
-  type FrozenJsonOptions,
-  type ParsedText,
-  parseJson,
-} from './src/json-text';
+export { decodeFrozenJson, decodeJson, encodeJson, type FrozenJsonOptions, type ParsedText } from './src/json-text';
+export { parseJson } from './src/parse-json';
 export { freezeShared } from './src/frozen-json';
 export {
   formatGroupKind,
@@ -171,3 +165,4 @@ export { nodesOf, strictErrorsOf } from './src/strict-errors';
 export { parseYaml, parseYamlDocuments, YamlSyntaxError } from './src/yaml-text';
 export { KeyedTurns, Turns } from './src/turns';
 export { type BackoffLimits, backoffMs } from './src/backoff';
+export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';

@@ -13,6 +13,7 @@ export interface RawAnswer {
 export interface RawRequest {
   readonly body?: string | Buffer;
   readonly type?: string;
+  readonly accept?: string;
   /** Uses chunked transfer encoding, without a Content-Length header. */
   readonly chunked?: boolean;
 }
@@ -57,10 +58,11 @@ export class RawApi {
   request(
     method: string,
     path: string,
-    { body, type = 'application/json', chunked }: RawRequest = {},
+    { body, type = 'application/json', accept, chunked }: RawRequest = {},
   ): Promise<RawAnswer> {
     return new Promise((resolve, reject) => {
       const headers: Record<string, string | number> = { 'user-agent': 'raw' };
+      if (accept !== undefined) headers['accept'] = accept;
       if (body !== undefined) headers['content-type'] = type;
       if (chunked === true) headers['transfer-encoding'] = 'chunked';
       else if (body !== undefined) headers['content-length'] = Buffer.byteLength(body);

@@ -3,7 +3,8 @@ import { badRequest } from './errors';
 import { goJsonKind } from './go-types';
 import { goQuote } from './go-text';
 import { JsonSyntaxError, readJsonNodes } from './json-reader';
-import { parseJson, type ParsedText } from './json-text';
+import { type ParsedText } from './json-text';
+import { parseJson } from './parse-json';
 import { type GroupVersionKind, kindOf } from './kinds';
 import { type JsonValue, type KubernetesObject } from './objects';
 import { DecodeError } from './scalars';
@@ -37,12 +38,19 @@ export interface DecodedBody {
 const typeMetaText =
   'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }';
 
-/** Decodes the body of a create, an update or a delete. Throws a 400 with upstream's text. */
-export function decodeBody(text: string, options: BodyOptions): DecodedBody {
+/**
+ * Decodes the body of a create, an update or a delete. Throws a 400 with upstream's text.
+ * @param parse returns or throws what `parseText` does, for callers that have parsed the text elsewhere
+ */
+export function decodeBody(
+  text: string,
+  options: BodyOptions,
+  parse = (): ParsedText => parseText(text, options.format),
+): DecodedBody {
   const { expected, fieldValidation } = options;
   let kind: GroupVersionKind | undefined;
   try {
-    const parsed = parseText(text, options.format);
+    const parsed = parse();
     kind = interpretKind(parsed.value, options, text);
     const schema = options.schemaOf(kind);
     if (schema === undefined) throw new DecodeError(unregistered(kind));

@@ -1,5 +1,5 @@
 import { type FieldError } from './field-errors';
-import { goNumber, goQuote } from './go-text';
+import { goNumber, goQuote, shorten } from './go-text';
 import { goJsonKind, goTypeName } from './go-types';
 import { setOwn } from './json-tree';
 import { type JsonValue } from './objects';
@@ -199,10 +199,10 @@ class Decoder {
   }
 
   private formatPath(): string {
-    return this.path
-      .map((step) => (typeof step === 'number' ? `[${step}]` : `.${step.replace(/^\0/, '')}`))
-      .join('')
-      .replace(/^\./, '');
+    const steps = this.path.map((step) =>
+      typeof step === 'number' ? `[${step}]` : `.${shorten(step).replace(/^\0/, '')}`,
+    );
+    return shorten(steps.join('').replace(/^\./, ''));
   }
 }
 

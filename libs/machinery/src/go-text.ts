@@ -20,6 +20,13 @@ export function goQuote(text: string): string {
   return `"${text.replace(unprintable, escapeCharacter)}"`;
 }
 
+const longestShown = 1024;
+
+/** Cuts a client's text that a message repeats, so that many messages cannot multiply the size of a request. */
+export function shorten(text: string): string {
+  return text.length <= longestShown ? text : `${text.slice(0, longestShown)}...`;
+}
+
 function escapeCharacter(character: string): string {
   const short = shortEscapes[character];
   if (short !== undefined) return short;

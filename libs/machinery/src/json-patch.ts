@@ -1,3 +1,4 @@
+import { maximumValues, sizeOf, tooManyValues } from './body-limits';
 import { badRequest, genericServerResponse, requestEntityTooLarge } from './errors';
 import { goJsonKind } from './go-types';
 import { encodeJson, type ParsedText } from './json-text';
@@ -52,7 +53,7 @@ export function applyJsonPatch(document: JsonValue, patch: ParsedText): JsonPatc
   const strictErrors =
     nodes === undefined ? [] : strictErrorsOf(nodes, patchSchema).map((text) => `json patch ${text}`);
   const value = copyJson(document);
-  const budget = { copied: 0 };
+  const budget = { copied: 0, values: 0 };
   for (const operation of operations) {
     if (!apply(value, operation, budget)) throw genericServerResponse(422);
   }
@@ -77,6 +78,12 @@ function decodeOperations(patch: JsonValue): Operation[] {
   });
 }
 
+/** Characters and values that `copy` operations have added so far. */
+interface CopyBudget {
+  copied: number;
+  values: number;
+}
+
 type Container = JsonObject | JsonValue[];
 
 interface Location {
@@ -99,6 +106,7 @@ function locate(root: JsonValue, pointer: string | undefined): Location | undefi
 }
 
 function unescape(step: string): string {
+  if (!step.includes('~')) return step;
   return step.replace(/~1/g, '/').replace(/~0/g, '~');
 }
 
@@ -116,7 +124,7 @@ function indexOf(key: string, length: number): number | undefined {
 }
 
 /** Applies one operation in place. Returns false if that is impossible. */
-function apply(root: JsonValue, { op, path, from, value = null }: Operation, budget: { copied: number }): boolean {
+function apply(root: JsonValue, { op, path, from, value = null }: Operation, budget: CopyBudget): boolean {
   const target = locate(root, path);
   if (target === undefined) return false;
   switch (op) {
@@ -138,6 +146,7 @@ function apply(root: JsonValue, { op, path, from, value = null }: Operation, bud
     case 'copy': {
       const source = locate(root, from);
       if (source === undefined || (Array.isArray(source.parent) && read(source) === undefined)) return false;
+      if ((budget.values += sizeOf(read(source)).values) > maximumValues) throw tooManyValues();
       const copied = copyJson(read(source) ?? null);
       budget.copied += encodeJson(copied).length;
       return budget.copied <= maximumCopiedLength && insert(target, copied);

@@ -1,4 +1,4 @@
-import { goQuote } from './go-text';
+import { goQuote, shorten } from './go-text';
 import { setOwn } from './json-tree';
 import { type JsonValue } from './objects';
 
@@ -39,6 +39,10 @@ export function valueOfNode(node: JsonNode): JsonValue {
 /** An integer that a double holds exactly stays a number; a larger one becomes a bigint. */
 export function numberOf(digits: string): number | bigint {
   const value = Number(digits);
+  // JavaScript would write it as null.
+  if (!Number.isFinite(value)) {
+    throw new JsonSyntaxError(`json: cannot unmarshal number ${shorten(digits)} into Go value of type float64`);
+  }
   return Number.isSafeInteger(value) || !/^-?\d+$/.test(digits) ? value : BigInt(digits);
 }
 
@@ -81,7 +85,7 @@ class JsonReader {
     if (first === 't') return this.literal('true', true);
     if (first === 'f') return this.literal('false', false);
     if (first === 'n') return this.literal('null', null);
-    if (/[-0-9]/.test(first)) return this.number();
+    if (first === '-' || (first >= '0' && first <= '9')) return this.number();
     this.fail('looking for beginning of value');
   }
 
@@ -169,9 +173,13 @@ class JsonReader {
 
   private digits(): boolean {
     const start = this.position;
-    while (/[0-9]/.test(this.text[this.position] ?? '')) this.position++;
+    while (isDigit(this.text.charCodeAt(this.position))) this.position++;
     return this.position > start;
   }
+}
+
+function isDigit(code: number): boolean {
+  return code >= 48 && code <= 57;
 }
 
 /** Whether a character code is one of JSON's four white space characters. */

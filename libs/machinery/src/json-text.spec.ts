@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { duplicatesIn } from './body';
 import { JsonSyntaxError } from './json-reader';
-import { decodeFrozenJson, decodeJson, encodeJson, parseJson } from './json-text';
+import { decodeFrozenJson, decodeJson, encodeJson } from './json-text';
+import { parseJson } from './parse-json';
 
 describe('parseJson', () => {
   it.each([

@@ -1,4 +1,4 @@
-import { isSpace, type JsonNode, JsonSyntaxError, maximumDepth, readJsonNodes, valueOfNode } from './json-reader';
+import { type JsonNode, JsonSyntaxError, readJsonNodes, valueOfNode } from './json-reader';
 import { type DeepReadonly, type JsonValue } from './objects';
 
 /**
@@ -13,23 +13,6 @@ export interface ParsedText {
   readonly nodes?: JsonNode;
   /** Messages for the duplicate keys of a YAML text: `line 4: key "a" already set in map`. */
   readonly yamlDuplicates?: readonly string[];
-}
-
-/** Parses a request body and detects duplicate keys. Throws `JsonSyntaxError` with Go's message. */
-export function parseJson(text: string): ParsedText {
-  let value: JsonValue;
-  try {
-    value = JSON.parse(text) as JsonValue;
-  } catch (cause) {
-    readJsonNodes(text);
-    // Reached only if the two parsers disagree.
-    throw new JsonSyntaxError(cause instanceof Error ? cause.message : String(cause));
-  }
-  const { keys, isExact } = inspect(value, maximumDepth);
-  const hasDuplicates = countKeysInText(text) !== keys;
-  if (isExact && !hasDuplicates) return { value };
-  const nodes = readJsonNodes(text);
-  return { value: valueOfNode(nodes), ...(hasDuplicates ? { nodes } : {}) };
 }
 
 /** Parses JSON. Throws `SyntaxError`. Use `parseJson` for request bodies. */
@@ -79,7 +62,7 @@ export function isRounded(value: number): boolean {
 }
 
 /** Counts the keys of a value, and looks for integers that `JSON.parse` may have rounded. Throws `JsonSyntaxError`. */
-function inspect(root: JsonValue, depthLimit: number): { readonly keys: number; readonly isExact: boolean } {
+export function inspect(root: JsonValue, depthLimit: number): { readonly keys: number; readonly isExact: boolean } {
   let keys = 0;
   let isExact = true;
   const visit = (value: JsonValue, depth: number): void => {
@@ -100,27 +83,6 @@ function inspect(root: JsonValue, depthLimit: number): { readonly keys: number; 
   };
   visit(root, 0);
   return { keys, isExact };
-}
-
-/** Counts the keys in a text. If the parsed value has fewer, the text has duplicate keys. */
-function countKeysInText(text: string): number {
-  let count = 0;
-  let index = text.indexOf('"');
-  while (index >= 0) {
-    let end = text.indexOf('"', index + 1);
-    while (end > 0 && isEscaped(text, end)) end = text.indexOf('"', end + 1);
-    let next = end + 1;
-    while (isSpace(text.charCodeAt(next))) next++;
-    if (text.charCodeAt(next) === 58 /* : */) count++;
-    index = text.indexOf('"', next);
-  }
-  return count;
-}
-
-function isEscaped(text: string, quote: number): boolean {
-  let backslashes = 0;
-  while (text.charCodeAt(quote - 1 - backslashes) === 92) backslashes++;
-  return backslashes % 2 === 1;
 }
 
 /** `JSON.stringify` for values that may have bigints. Integers outside int64 are written as doubles, as Go does. */

@@ -61,10 +61,10 @@ export function requirementMatches({ key, operator, values }: LabelRequirement, 
     case 'in':
     case '=':
     case '==':
-      return value !== undefined && values.includes(value);
+      return value !== undefined && includesSorted(values, value);
     case 'notin':
     case '!=':
-      return value === undefined || !values.includes(value);
+      return value === undefined || !includesSorted(values, value);
     case 'exists':
       return value !== undefined;
     case '!':
@@ -76,6 +76,17 @@ export function requirementMatches({ key, operator, values }: LabelRequirement, 
       return operator === 'gt' ? actual > bound : actual < bound;
     }
   }
+}
+
+/** A binary search: a selector with thousands of values is matched against every object of a list. */
+function includesSorted(values: readonly string[], value: string): boolean {
+  let [low, high] = [0, values.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((values[middle] ?? '') < value) low = middle + 1;
+    else high = middle;
+  }
+  return values[low] === value;
 }
 
 /** The requirement in the syntax of a `labelSelector` parameter. */

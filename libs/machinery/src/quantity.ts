@@ -70,7 +70,11 @@ export function parseQuantity(input: string | number | bigint): Quantity {
   return quantity;
 }
 
+/** Arithmetic on a million digits takes seconds. */
+const maximumLength = 1024;
+
 function parseText(text: string): Quantity {
+  if (text.length > maximumLength) throw new QuantityError(`quantities must have at most ${maximumLength} characters`);
   if (text === '0') return { nanos: 0n, format: 'DecimalSI', text };
   const match = /^([+-]?)0*(\d*)(?:(\.)(\d*))?([eEinumkKMGTP]*[-+]?\d*)$/.exec(text);
   if (text === '' || match === null) throw new QuantityError(errorTexts.format);

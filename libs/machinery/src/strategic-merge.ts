@@ -1,16 +1,16 @@
-import { badRequest, genericServerResponse, unknownError } from './errors';
+import { badRequest, genericServerResponse, requestEntityTooLarge, unknownError } from './errors';
 import { goValue } from './go-text';
-import { encodeJson } from './json-text';
-import { copyJson, isObject, jsonEquals, type JsonObject, setOwn } from './json-tree';
+import { copyJson, isObject, type JsonObject, setOwn } from './json-tree';
 import { patchObject } from './merge-patch';
 import { type JsonValue } from './objects';
 import { type FieldSchema, type Schema } from './schema';
-import { followsOrder, mergeOrder } from './strategic-order';
+import { followsOrder, mergeOrder, positions, tokenOf } from './strategic-order';
 
 const directive = '$patch';
 const retainKeys = '$retainKeys';
 const orderPrefix = '$setElementOrder/';
 const deletePrefix = '$deleteFromPrimitiveList/';
+const maximumRepeats = 16;
 
 /**
  * Applies a strategic merge patch. Like a merge patch, but it also merges lists whose schema has a merge key, and the patch may
@@ -62,9 +62,9 @@ function mergeValue(
     return isReplaced(field) ? value : mergeObject(current, value, field?.schema);
   }
   if (Array.isArray(current) && Array.isArray(value)) {
-    return deletion
-      ? current.filter((item) => !value.some((gone) => jsonEquals(gone, item)))
-      : mergeLists(current, value, field);
+    if (!deletion) return mergeLists(current, value, field);
+    const gone = new Set(value.map(tokenOf));
+    return current.filter((item) => !gone.has(tokenOf(item)));
   }
   return value;
 }
@@ -84,7 +84,7 @@ function mergeLists(original: JsonValue[], patch: JsonValue[], field: FieldSchem
   const all = [...original, ...patch];
   if (all.some(Array.isArray)) throw genericServerResponse(422);
   if (!all.every(isObject)) {
-    const distinct = [...new Map(all.map((item) => [encodeJson(item), item])).values()];
+    const distinct = [...new Map(all.map((item) => [tokenOf(item), item])).values()];
     return mergeOrder(distinct, patch, original, undefined);
   }
   const { patchMergeKey, schema } = field;
@@ -92,13 +92,27 @@ function mergeLists(original: JsonValue[], patch: JsonValue[], field: FieldSchem
   const { kept, additions } = obeyElementDirectives(original as JsonObject[], patch as JsonObject[], patchMergeKey);
   const items = schema.type === 'list' ? schema.items : undefined;
   const merged = [...kept];
+  const indices = positions(merged, patchMergeKey);
+  const merges = new Map<string, number>();
   for (const addition of additions) {
-    const index = merged.findIndex((item) => jsonEquals(item[patchMergeKey], keyValue(addition, patchMergeKey)));
+    // Like upstream, require the merge key only if there is something to compare it with.
+    const key = tokenOf(merged.length === 0 ? (addition[patchMergeKey] ?? null) : keyValue(addition, patchMergeKey));
+    const index = indices.get(key) ?? merged.length;
     const found = merged[index];
-    if (found === undefined) merged.push(withoutDirectives(addition) as JsonObject);
-    else merged[index] = mergeObject(found, { ...addition }, items);
+    indices.set(key, index);
+    if (found !== undefined) countMerge(merges, key);
+    merged[index] =
+      found === undefined ? (withoutDirectives(addition) as JsonObject) : mergeObject(found, { ...addition }, items);
   }
   return mergeOrder(merged, additions, kept, patchMergeKey);
+}
+
+/** Each merge copies the element, so a patch that repeats one key would take quadratic time. */
+function countMerge(merges: Map<string, number>, key: string): void {
+  const count = (merges.get(key) ?? 0) + 1;
+  merges.set(key, count);
+  if (count <= maximumRepeats) return;
+  throw requestEntityTooLarge(`limit is ${maximumRepeats} elements with the same merge key in a list of a patch`);
 }
 
 function nameOf(schema: Schema): string {
@@ -119,19 +133,19 @@ function obeyElementDirectives(
   mergeKey: string,
 ): { kept: JsonObject[]; additions: readonly JsonObject[] } {
   const additions = patch.filter((item) => !Object.hasOwn(item, directive));
-  let kept = [...original];
+  const gone = new Set<string>();
   let replaced = false;
   for (const item of patch) {
     const marker = item[directive];
     if (marker === undefined) continue;
-    if (marker === 'delete') {
-      const gone = keyValue(item, mergeKey);
-      kept = kept.filter((candidate) => !jsonEquals(candidate[mergeKey], gone));
-    } else if (marker === 'replace') replaced = true;
+    if (marker === 'delete') gone.add(tokenOf(keyValue(item, mergeKey)));
+    else if (marker === 'replace') replaced = true;
     else if (marker === 'merge') throw unknownError('merging lists cannot yet be specified in the patch');
     else throw badDirective(marker, item);
   }
-  return replaced ? { kept: [...additions], additions: [] } : { kept, additions };
+  if (replaced) return { kept: [...additions], additions: [] };
+  const isGone = (key: JsonValue | undefined): boolean => key !== undefined && gone.has(tokenOf(key));
+  return { kept: original.filter((item) => !isGone(item[mergeKey])), additions };
 }
 
 function badDirective(marker: JsonValue, patch: JsonObject): Error {

@@ -7,13 +7,20 @@ function identity(item: JsonValue, mergeKey: string | undefined): JsonValue {
   return mergeKey !== undefined && isObject(item) ? (item[mergeKey] ?? null) : item;
 }
 
+/** A value as a map key. Merge keys and the elements of primitive lists are scalars. */
+export function tokenOf(value: JsonValue): string {
+  if (typeof value === 'string') return `"${value}`;
+  if (typeof value !== 'object' || value === null) return String(value);
+  return encodeJson(value);
+}
+
 /** The identity as a map key. */
 function token(item: JsonValue, mergeKey: string | undefined): string {
-  return encodeJson(identity(item, mergeKey));
+  return tokenOf(identity(item, mergeKey));
 }
 
 /** The position of each element. For duplicates the first one counts. */
-function positions(order: readonly JsonValue[], mergeKey: string | undefined): ReadonlyMap<string, number> {
+export function positions(order: readonly JsonValue[], mergeKey: string | undefined): Map<string, number> {
   const found = new Map<string, number>();
   order.forEach((item, index) => {
     const key = token(item, mergeKey);
@@ -35,29 +42,27 @@ export function mergeOrder(
 ): JsonValue[] {
   const inPatch = positions(patchOrder, mergeKey);
   const onServer = positions(serverOrder, mergeKey);
-  const rank = (ranks: ReadonlyMap<string, number>, item: JsonValue): number =>
-    ranks.get(token(item, mergeKey)) ?? Infinity;
-  const byRank = (ranks: ReadonlyMap<string, number>) => (a: JsonValue, b: JsonValue) => {
-    const [left, right] = [rank(ranks, a), rank(ranks, b)];
-    return left === right ? 0 : left - right;
-  };
-
-  const patched = merged.filter((item) => inPatch.has(token(item, mergeKey))).sort(byRank(inPatch));
-  const serverOnly = merged.filter((item) => !inPatch.has(token(item, mergeKey))).sort(byRank(onServer));
+  const ranked = merged.map((item) => {
+    const key = token(item, mergeKey);
+    return { item, patchRank: inPatch.get(key) ?? Infinity, serverRank: onServer.get(key) ?? Infinity };
+  });
+  const compare = (a: number, b: number): number => (a === b ? 0 : a - b);
+  const patched = ranked
+    .filter(({ patchRank }) => patchRank < Infinity)
+    .sort((a, b) => compare(a.patchRank, b.patchRank));
+  const serverOnly = ranked
+    .filter(({ patchRank }) => patchRank === Infinity)
+    .sort((a, b) => compare(a.serverRank, b.serverRank));
   const result: JsonValue[] = [];
-  let [left, right] = [0, 0];
-  while (left < serverOnly.length && right < patched.length) {
-    const [mine, theirs] = [serverOnly[left] as JsonValue, patched[right] as JsonValue];
-    const [a, b] = [rank(onServer, mine), rank(onServer, theirs)];
-    if (Number.isFinite(a) && Number.isFinite(b) && a < b) {
-      result.push(mine);
-      left++;
-    } else {
-      result.push(theirs);
-      right++;
+  let next = 0;
+  for (const { item, serverRank } of patched) {
+    for (let kept = serverOnly[next]; kept !== undefined; kept = serverOnly[++next]) {
+      if (serverRank === Infinity || kept.serverRank >= serverRank) break;
+      result.push(kept.item);
     }
+    result.push(item);
   }
-  return [...result, ...serverOnly.slice(left), ...patched.slice(right)];
+  return result.concat(serverOnly.slice(next).map(({ item }) => item));
 }
 
 /** Whether the elements of the patch have the same relative order as in `order`. Ignores deletions. */

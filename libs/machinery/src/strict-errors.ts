@@ -1,4 +1,4 @@
-import { goQuote } from './go-text';
+import { goQuote, shorten } from './go-text';
 import { JsonMembers, type JsonNode } from './json-reader';
 import { isObject } from './json-tree';
 import { type JsonValue } from './objects';
@@ -22,7 +22,7 @@ export function strictErrorsOf(root: JsonNode, schema?: Schema): string[] {
     if (node instanceof JsonMembers) {
       const seen = new Set<string>();
       for (const [key, child] of node.entries) {
-        const childPath = path === '' ? key : `${path}.${key}`;
+        const childPath = shorten(path === '' ? key : `${path}.${key}`);
         if (type?.type === 'struct' && !Object.hasOwn(type.fields, key) && type.others === undefined) {
           report('unknown', childPath);
           continue;

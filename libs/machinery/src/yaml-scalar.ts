@@ -33,7 +33,8 @@ export function resolvePlain(text: string): YamlScalar {
 /** Undefined if the text is not an integer of at most 64 bits. Longer decimal integers are decoded as floats. */
 function integerOf(text: string): number | bigint | undefined {
   const [, sign = '', digits = ''] = integer.exec(text) ?? [];
-  if (digits === '') return undefined;
+  // Converting a long text takes long, and leading zeros aside, 64 bits have at most 64 digits.
+  if (digits === '' || digits.replace(/^0[xXoObB]?0*/, '').length > 64) return undefined;
   // JavaScript has no octal numbers with a bare leading zero.
   const magnitude = BigInt(digits.replace(/^0(?=[0-7])/, '0o'));
   const value = sign === '-' ? -magnitude : magnitude;

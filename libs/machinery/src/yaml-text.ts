@@ -14,6 +14,9 @@ import {
   type YAMLError,
   type YAMLMap,
 } from 'yaml';
+import { maximumValues, requireWithinLimits, tooManyValues } from './body-limits';
+import { requestEntityTooLarge } from './errors';
+import { shorten } from './go-text';
 import { type ParsedText } from './json-text';
 import { setOwn } from './json-tree';
 import { type JsonValue } from './objects';
@@ -30,6 +33,12 @@ export class YamlSyntaxError extends Error {
  */
 const depthLimit = 500;
 
+/** The parser keeps an object for each token, also for white space and comments. A value has up to seven. */
+const maximumTokens = 8 * maximumValues;
+/** Characters that aliases may add to a document. */
+const maximumAliasedLength = 3 * 1024 * 1024;
+const maximumDuplicates = 100;
+
 /** libyaml's messages for the corresponding error codes of the parser. */
 const errorTexts: Readonly<Partial<Record<YAMLError['code'], string>>> = {
   BAD_ALIAS: 'did not find expected alphabetic or numeric character',
@@ -44,7 +53,7 @@ const errorTexts: Readonly<Partial<Record<YAMLError['code'], string>>> = {
 
 /**
  * Parses the first document of a YAML text as sigs.k8s.io/yaml does. JSON is YAML too. Throws `YamlSyntaxError`, also for aliases
- * that expand without bound.
+ * that expand without bound, and a 413 for too many values.
  */
 export function parseYaml(text: string): ParsedText {
   const lines = new LineCounter();
@@ -68,15 +77,34 @@ function compose(text: string, lines: LineCounter): Iterable<Document.Parsed> {
     strict: true,
     logLevel: 'error',
   });
+  keepFirstErrorOnly(composer);
   return composer.compose(boundedTokens(text, lines), true, text.length);
 }
 
-/** The parser's tokens. Throws if they are nested too deeply for recursive functions. */
+/** Each error and warning costs a stack trace, and a text can have one for each character. The package has no option for this. */
+function keepFirstErrorOnly(composer: Composer): void {
+  const hooks = composer as unknown as { onError: (...problem: [unknown, string, string, boolean?]) => void };
+  const record = hooks.onError;
+  let hasError = false;
+  hooks.onError = (source, code, message, isWarning = false) => {
+    if (isWarning || hasError) return;
+    hasError = true;
+    record(source, code, message);
+  };
+}
+
+/** The parser's tokens, up to the first error. Throws if they are too many, or nested too deeply for recursive functions. */
 function* boundedTokens(text: string, lines: LineCounter): ReturnType<Parser['parse']> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
+  let count = 0;
   for (const lexeme of new Lexer().lex(text)) {
-    yield* parser.next(lexeme);
+    if (++count > maximumTokens) throw requestEntityTooLarge(`limit is ${maximumTokens} tokens in a YAML document`);
+    for (const token of parser.next(lexeme)) {
+      yield token;
+      if (token.type === 'error') return;
+      if (token.type === 'document') count = 0;
+    }
     if (parser.stack.length > depthLimit) {
       throw new YamlSyntaxError(`yaml: line ${lines.lineStarts.length}: exceeded max depth of ${depthLimit}`);
     }
@@ -97,6 +125,7 @@ function convert(document: Document.Parsed, text: string, lines: LineCounter): P
   if (error !== undefined) throw syntaxError(text, lines.linePos(error.pos[0]).line, error);
   const converter = new Converter(resolveAliases(document.contents), lines);
   const value = converter.value(document.contents);
+  requireWithinLimits(value);
   return converter.duplicates.length === 0 ? { value } : { value, yamlDuplicates: converter.duplicates };
 }
 
@@ -143,6 +172,8 @@ class Converter {
   private steps = 0;
   private aliasSteps = 0;
   private depth = 0;
+  private values = 0;
+  private aliasedLength = 0;
 
   constructor(
     private readonly targets: ReadonlyMap<Alias, Node>,
@@ -152,6 +183,8 @@ class Converter {
   value(node: unknown): JsonValue {
     this.count();
     if (isAlias(node)) return this.expand(node, (target) => this.value(target));
+    // Ends the expansion of aliases early. The exact limit is checked afterwards.
+    if (++this.values > 2 * maximumValues) throw tooManyValues();
     if (isMap(node)) {
       const object: Record<string, JsonValue> = {};
       this.nested(() => this.fill(object, new Set(), node));
@@ -179,7 +212,9 @@ class Converter {
       const { name, source } = this.key(key, value);
       const child = this.value(value);
       const shown = shownKey(name);
-      if (seen.has(shown)) this.duplicates.push(`line ${this.lineOf(value ?? key)}: key ${shown} already set in map`);
+      if (seen.has(shown) && this.duplicates.length < maximumDuplicates) {
+        this.duplicates.push(`line ${this.lineOf(value ?? key)}: key ${shorten(shown)} already set in map`);
+      }
       seen.add(shown);
       setOwn(object, keyText(name, source) ?? '', child);
     }
@@ -199,7 +234,7 @@ class Converter {
 
   private key(node: unknown, value: unknown): { name: YamlScalar; source: string } {
     this.count();
-    if (isAlias(node)) return this.key(this.targets.get(node), value);
+    if (isAlias(node)) return this.expand(node, (target) => this.key(target, value));
     if (isMap(node) || isSeq(node)) throw new YamlSyntaxError('yaml: invalid map key');
     const name = isScalar(node) ? this.scalar(node) : null;
     if (isScalar(node) && name !== null) return { name, source: node.source ?? '' };
@@ -209,6 +244,7 @@ class Converter {
 
   private scalar(node: Scalar): YamlScalar {
     const text = node.source ?? '';
+    if (this.open.size > 0 && (this.aliasedLength += text.length) > maximumAliasedLength) throw excessiveAliasing();
     try {
       if (node.tag !== undefined && node.tag !== '!') return resolveTagged(text, node.tag);
     } catch (error) {
@@ -237,7 +273,7 @@ class Converter {
     this.steps++;
     if (this.open.size > 0) this.aliasSteps++;
     if (this.aliasSteps > 100 && this.steps > 1000 && this.aliasSteps / this.steps > allowedAliasRatio(this.steps)) {
-      throw new YamlSyntaxError('yaml: document contains excessive aliasing');
+      throw excessiveAliasing();
     }
   }
 
@@ -245,6 +281,10 @@ class Converter {
     const [start = 0] = (node as Partial<Node>).range ?? [];
     return this.lines.linePos(start).line;
   }
+}
+
+function excessiveAliasing(): YamlSyntaxError {
+  return new YamlSyntaxError('yaml: document contains excessive aliasing');
 }
 
 function isMergeKey(key: unknown): boolean {

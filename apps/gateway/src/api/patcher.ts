@@ -30,19 +30,21 @@ import {
   kindOf,
   notFound,
   parseJson,
-  parseYaml,
+  requireBoundedGrowth,
   nodesOf,
   strictErrorsOf,
   strictText,
   unsupportedMediaType,
 } from '#machinery';
 import { type Expected, decodeObject } from '../codec/decode-body';
+import { parseYamlBody } from '../codec/parse-text';
 import { ConvertedObjects } from '../resources/converted-objects';
 import { ownershipContext, recordUpdate } from '../registry/ownership';
 import { type ServedResource } from '../resources/served-resource';
 import { type WriteContext } from '../request/write-context';
 import { type UpdateSource } from '../registry/writer';
 import { type ApiRequest } from '../request/api-request';
+import { nextStep } from '../request/pacing';
 import { checkName, checkNamespace, expectedOf } from '../codec/request-checks';
 
 const strategicMediaType = 'application/strategic-merge-patch+json';
@@ -80,6 +82,7 @@ export function applyPatch(
   const apply = forms.get(mediaType);
   if (apply === undefined) throw unsupportedPatch();
   const result = apply(document, patch, expected.schema);
+  requireBoundedGrowth(result.value, document);
   return decodePatched(result, patch, mediaType, expected, context);
 }
 
@@ -118,13 +121,10 @@ export class Patcher {
         if (old === undefined) throw notFound(resource.groupResource, context.name);
         // Parsed only now, since a missing object is reported before a malformed patch.
         const patch = await readPatch(request);
-        const document = old as unknown as JsonObject;
-        return this.finish(
-          resource,
-          applyPatch(mediaType, document, patch, expectedOf(resource), context),
-          old,
-          context,
-        );
+        if (request.body.isLarge === true) await nextStep();
+        const patched = applyPatch(mediaType, old as unknown as JsonObject, patch, expectedOf(resource), context);
+        if (request.body.isLarge === true) await nextStep();
+        return this.finish(resource, patched, old, context);
       },
     };
   }
@@ -149,6 +149,7 @@ export class Patcher {
         if (old === undefined && subresource !== '') throw notFound(resource.groupResource, context.name);
         const config = first ?? (await read());
         if (old === undefined) requireCreatable(resource, config, context);
+        if (request.body.isLarge === true) await nextStep();
         const now = this.now();
         const applied = await ConvertedObjects.compute((converted) =>
           applyConfiguration(old, config, {
@@ -156,6 +157,7 @@ export class Patcher {
             manager: context.manager,
             force: context.options.force === true,
             normalize: (merged) => {
+              requireBoundedGrowth(merged, old);
               const object = decodeObject(merged, expectedOf(resource), 'Ignore', () => undefined);
               resource.strategy.setDefaults?.(object);
               return object;
@@ -332,13 +334,13 @@ function sortKeys<T extends JsonValue>(value: T): T {
 }
 
 /** kubectl sends JSON, which is valid YAML, and which is read much faster. Errors and duplicate keys are described as for YAML. */
-function parseConfiguration(text: string): ParsedText {
-  if (!text.startsWith('{')) return parseYaml(text);
+async function parseConfiguration(text: string): Promise<ParsedText> {
+  if (!text.startsWith('{')) return parseYamlBody(text);
   try {
     const parsed = parseJson(text);
-    return parsed.nodes === undefined ? parsed : parseYaml(text);
+    return parsed.nodes === undefined ? parsed : parseYamlBody(text);
   } catch (error) {
-    if (error instanceof JsonSyntaxError) return parseYaml(text);
+    if (error instanceof JsonSyntaxError) return parseYamlBody(text);
     throw error;
   }
 }
@@ -352,7 +354,7 @@ export async function readConfiguration(
   if (value === undefined) {
     const text = ((await request.body.bytes()) ?? Buffer.alloc(0)).toString('utf8');
     try {
-      const parsed = parseConfiguration(text);
+      const parsed = await parseConfiguration(text);
       const duplicates = duplicatesIn(parsed);
       if (context.options.fieldValidation === 'Strict' && duplicates.length > 0) {
         const cause = `yaml: unmarshal errors:\n  ${duplicates.join('\n  ')}`;

@@ -13,6 +13,7 @@ import {
 import { deleteAnswersObject, schemaFor } from '#api';
 import { type CacheFeed } from '../cache/cache-feed';
 import { decodeBody, decodeObject, decodeProtobufOptions, mediaTypeOf } from '../codec/decode-body';
+import { parseAhead } from '../codec/parse-text';
 import { type DeleteOptions, validateDeleteOptions } from '../registry/deletion';
 import { type Freshness } from '../registry/freshness';
 import { recordUpdate } from '../registry/ownership';
@@ -40,6 +41,8 @@ import { checkName, checkNamespace, expectedOf } from '../codec/request-checks';
 const minimumWatchSeconds = 1800;
 /** How many objects of a collection are deleted at once, so that the store writes several changes to the disk together. */
 const parallelDeletions = 128;
+/** More than fit into the headers of a response. */
+const maximumWarnings = 500;
 
 /** Services that the handlers use. */
 export interface HandlerDependencies {
@@ -201,8 +204,9 @@ export class ResourceHandlers {
       manager,
       fence: request.fence,
       audit: request.audit,
+      body: request.body,
       warn: (message) => {
-        if (!warnings.includes(message)) warnings.push(message);
+        if (warnings.length < maximumWarnings && !warnings.includes(message)) warnings.push(message);
       },
     };
     return { context, warnings };
@@ -249,7 +253,7 @@ async function decodeDeleteOptions(request: ApiRequest): Promise<DeleteOptions> 
   } else if (bytes !== undefined && bytes.length > 0 && mediaTypeOf(request) === protobufMediaType) {
     options = decodeProtobufOptions(bytes, 'DeleteOptions', schema) as DeleteOptions;
   } else if (bytes !== undefined && bytes.length > 0) {
-    options = decodeTextOptions(bytes.toString('utf8'), mediaTypeOf(request), schema);
+    options = await decodeTextOptions(bytes.toString('utf8'), mediaTypeOf(request), schema);
   } else {
     options = deleteOptionsFromQuery(request.query);
   }
@@ -262,15 +266,21 @@ async function decodeDeleteOptions(request: ApiRequest): Promise<DeleteOptions> 
 }
 
 /** @throws BadRequest with the decoder's error, without the prefix that it has for objects; UnsupportedMediaType */
-function decodeTextOptions(text: string, mediaType: string, schema: StructSchema): DeleteOptions {
+async function decodeTextOptions(text: string, mediaType: string, schema: StructSchema): Promise<DeleteOptions> {
   if (mediaType !== 'application/json' && mediaType !== 'application/yaml') throw unsupportedMediaType(knownMediaTypes);
+  const format = mediaType === 'application/yaml' ? 'yaml' : 'json';
+  const parse = await parseAhead(text, format);
   try {
-    return decodeText(text, {
-      format: mediaType === 'application/yaml' ? 'yaml' : 'json',
-      expected: { group: 'meta.k8s.io', version: 'v1', kind: 'DeleteOptions' },
-      schemaOf: ({ kind }) => (kind === 'DeleteOptions' ? schema : undefined),
-      fieldValidation: 'Ignore',
-    }).object as DeleteOptions;
+    return decodeText(
+      text,
+      {
+        format,
+        expected: { group: 'meta.k8s.io', version: 'v1', kind: 'DeleteOptions' },
+        schemaOf: ({ kind }) => (kind === 'DeleteOptions' ? schema : undefined),
+        fieldValidation: 'Ignore',
+      },
+      parse,
+    ).object as DeleteOptions;
   } catch (error) {
     const { message } = error as Error;
     const cause =

@@ -1,6 +1,7 @@
 import { ProtobufError, decodeProtobufMessage, formatGroupVersion, openProtobufEnvelope } from '#api';
 import {
   type ApiError,
+  type BodyOptions,
   DecodeError,
   type GroupVersionKind,
   type JsonValue,
@@ -17,8 +18,10 @@ import {
 } from '#machinery';
 import { type ApiRequest } from '../request/api-request';
 import { type FieldValidation } from '../request/options';
+import { nextStep } from '../request/pacing';
 import { knownMediaTypes, protobufMediaType } from '../request/media-types';
 import { otherCustom, otherKind, otherSchema } from './other-kinds';
+import { parseAhead } from './parse-text';
 
 /** The expected kind of a body. */
 export interface Expected {
@@ -55,6 +58,7 @@ export async function decodeBody(
   warn: (message: string) => void,
 ): Promise<KubernetesObject> {
   const object = await decode(request, expected, validation, warn);
+  if (request.body.isLarge === true) await nextStep();
   request.audit?.requested(object);
   return object;
 }
@@ -78,14 +82,16 @@ async function decode(
     throw unsupportedMediaType(expected.isCustom === true ? textMediaTypes : knownMediaTypes);
   }
   const text = ((await request.body.bytes()) ?? Buffer.alloc(0)).toString('utf8');
-  const { object, kind, warnings } = decodeText(text, {
-    format: mediaType === 'application/yaml' ? 'yaml' : 'json',
+  const format = mediaType === 'application/yaml' ? 'yaml' : 'json';
+  const options: BodyOptions = {
+    format,
     expected,
     schemaOf: (found) =>
       isExpected(found, expected) || expected.isCustom === true ? expected.schema : otherSchema(found, expected),
     fieldValidation: validation,
     requireKind: expected.isCustom === true,
-  });
+  };
+  const { object, kind, warnings } = decodeText(text, options, await parseAhead(text, format));
   if (!isExpected(kind, expected))
     throw expected.isCustom === true ? otherCustom(object, expected) : otherKind(kind, expected);
   warnings.forEach(warn);

@@ -2,12 +2,14 @@ import { once } from 'node:events';
 import { type IncomingMessage } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { FakeClock } from '#testing';
-import { httpBody, maximumBodyBytes, maximumBodyMs } from './body-reader';
+import { nextStep } from '../request/pacing';
+import { HttpBody, maximumBodyBytes, maximumBodyMs } from './body-reader';
+import { LargeBodies } from './large-bodies';
 
-function upload(headers: Record<string, string> = {}) {
+function upload(headers: Record<string, string> = {}, largeBodies = new LargeBodies()) {
   const clock = new FakeClock();
   const stream = Object.assign(new PassThrough(), { headers });
-  return { clock, stream, body: httpBody(stream as unknown as IncomingMessage, clock) };
+  return { clock, stream, body: new HttpBody(stream as unknown as IncomingMessage, clock, largeBodies) };
 }
 
 describe('a request body', () => {
@@ -28,6 +30,37 @@ describe('a request body', () => {
     const found = upload();
     found.stream.write(Buffer.alloc(maximumBodyBytes + 1));
     await expect(found.body.bytes()).rejects.toMatchObject({ code: 413 });
+  });
+
+  it('is rejected with 429 while large bodies fill their memory, unless it is small', async () => {
+    const largeBodies = new LargeBodies(1 << 20);
+    const send = (bytes: number): HttpBody => {
+      const { stream, body } = upload({}, largeBodies);
+      stream.end(Buffer.alloc(bytes));
+      return body;
+    };
+    const first = send(1 << 20);
+    await first.bytes();
+    await expect(send(100_000).bytes()).rejects.toMatchObject({ code: 429 });
+    expect(await send(1000).bytes()).toHaveLength(1000);
+    first.release();
+    expect(await send(100_000).bytes()).toHaveLength(100_000);
+  });
+
+  it('waits while six other large bodies are processed', async () => {
+    const largeBodies = new LargeBodies();
+    const order: (number | string)[] = [];
+    const bodies = Array.from({ length: 7 }, () => upload({}, largeBodies));
+    const reads = bodies.map(({ stream, body }, index) => {
+      stream.end(Buffer.alloc(100_000));
+      return body.bytes().then(() => order.push(index));
+    });
+    await Promise.all(reads.slice(0, 6));
+    await nextStep();
+    order.push('released');
+    bodies[0]?.body.release();
+    await reads[6];
+    expect(order).toEqual([0, 1, 2, 3, 4, 5, 'released', 6]);
   });
 
   it('times out', async () => {

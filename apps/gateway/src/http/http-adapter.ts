@@ -10,17 +10,19 @@ import { WarnedError } from '../api/warned-error';
 import { type Authenticator } from '../authn/authenticator';
 import { impersonate } from '../authn/impersonation';
 import { joinParts } from '../cache/encoded-parts';
-import { type ApiRequest } from '../request/api-request';
+import { type ApiRequest, noBody } from '../request/api-request';
 import { negotiate, offerOf, representation, watchRepresentation } from '../request/accept';
 import { type ApiResult } from '../request/api-result';
 import { decodePath } from '../request/decode-path';
 import { type FlowGate, type Ticket } from '../request/flow-gate';
+import { nextStep } from '../request/pacing';
 import { type Auditor, type AuditTrail } from '../request/request-audit';
 import { joinBatch } from '../request/request-batch';
 import { type RequestObserver } from '../request/request-metrics';
-import { maximumBodyMs } from './body-reader';
+import { HttpBody, maximumBodyMs } from './body-reader';
 import { ClientConnection } from './client-connection';
 import { type Connection, HttpRequest } from './http-request';
+import { LargeBodies } from './large-bodies';
 import { type Rendered, type RenderOptions, contentTypes, encodeItems, render } from './render';
 import { addWarnings, type Head, refuseBody, refuseForNow, send, sendPlain } from './send';
 import { streamWatch } from './watch-response';
@@ -31,6 +33,7 @@ const largeAnswer = 256 * 1024;
 /** Translates between HTTP and the API server: authenticates requests and encodes answers. */
 export class HttpAdapter {
   private readonly watches = new Set<{ end?: () => void }>();
+  private readonly largeBodies = new LargeBodies();
   private isClosing = false;
   /** Connections to close after their next answer. */
   private readonly closing = new WeakSet<Socket>();
@@ -63,12 +66,13 @@ export class HttpAdapter {
     const head: Head = { 'audit-id': auditIdOf(incoming), 'cache-control': 'no-cache, private' };
     if (this.isClosing || this.closing.has(incoming.socket)) head['connection'] = 'close';
     const audit = this.follow(incoming, url);
+    const body = new HttpBody(incoming, this.clock, this.largeBodies);
     let request: ApiRequest | undefined;
     let ticket: Ticket | undefined;
     try {
       const connection = new ClientConnection(response);
       await joinBatch();
-      request = await this.toRequest(incoming, url, connection, audit);
+      request = await this.toRequest(incoming, url, connection, audit, body);
       const admitted = this.flows.admit(request);
       ticket = admitted instanceof Promise ? await admitted : admitted;
       Object.assign(head, ticket?.headers);
@@ -78,6 +82,7 @@ export class HttpAdapter {
       audit?.fail(error);
       this.fail(error, request, response, head, incoming);
     } finally {
+      body.release();
       if (ticket !== undefined) this.release(ticket, response);
       finish(request, response.statusCode);
       audit?.end(response.statusCode);
@@ -101,6 +106,7 @@ export class HttpAdapter {
     originalUrl: string,
     connection: Connection,
     audit?: AuditTrail,
+    body = noBody,
   ): Promise<ApiRequest> {
     const question = originalUrl.indexOf('?');
     const path = decodePath(question < 0 ? originalUrl : originalUrl.slice(0, question));
@@ -112,7 +118,7 @@ export class HttpAdapter {
     const actual = impersonate(incoming.headers, user, this.api);
     if (actual !== user) audit?.impersonate(actual);
     const target = { path, query: question < 0 ? '' : originalUrl.slice(question + 1) };
-    return new HttpRequest(incoming, target, actual, fenceOf(incoming), connection, this.clock, audit);
+    return new HttpRequest(incoming, target, actual, fenceOf(incoming), connection, body, audit);
   }
 
   /** The encoding and form that the client requests. */
@@ -134,6 +140,7 @@ export class HttpAdapter {
   ): Promise<void> {
     const options = this.renderOptions(request);
     const result = await this.api.handle(request);
+    if (request.body.isLarge === true) await nextStep();
     addWarnings(head, result.warnings);
     request.audit?.answer(result, () => jsonOf(result, options));
     if (result.type === 'stream') {
@@ -215,7 +222,8 @@ export class HttpAdapter {
     Object.assign(head, rendered.headers);
     if (retry !== undefined) head['retry-after'] = String(retry);
     if (error instanceof WarnedError) addWarnings(head, error.warnings);
-    if (!incoming.complete && (code === 413 || code === 504)) refuseBody(incoming, response, code, head, content);
+    if (!incoming.complete && (code === 413 || code === 429 || code === 504))
+      refuseBody(incoming, response, code, head, content);
     else sendPlain(incoming, response, code, head, content);
   }
 }

@@ -1,11 +1,9 @@
 import { type IncomingMessage } from 'node:http';
 import { type Fence } from '#client';
 import { type UserInfo } from '#kinds';
-import { type Clock } from '#machinery';
 import { type ApiRequest, type RequestBody, type WireRequest } from '../request/api-request';
 import { type AuditTrail } from '../request/request-audit';
 import { type RequestInfo } from '../request/request-info';
-import { httpBody } from './body-reader';
 
 /** Aborts when the client disconnects. The signal is created when it is read, since most requests need none. */
 export interface Connection {
@@ -25,7 +23,6 @@ const noQuery = new URLSearchParams();
 export class HttpRequest implements ApiRequest {
   info?: RequestInfo;
   private parameters: URLSearchParams | undefined;
-  private content: RequestBody | undefined;
 
   constructor(
     private readonly incoming: IncomingMessage,
@@ -33,7 +30,7 @@ export class HttpRequest implements ApiRequest {
     readonly user: UserInfo,
     readonly fence: Fence | undefined,
     private readonly connection: Connection,
-    private readonly clock: Clock,
+    readonly body: RequestBody,
     public audit?: AuditTrail,
   ) {}
 
@@ -52,10 +49,6 @@ export class HttpRequest implements ApiRequest {
   header(name: string): string | undefined {
     const value = this.incoming.headers[name];
     return Array.isArray(value) ? value.join(', ') : value;
-  }
-
-  get body(): RequestBody {
-    return (this.content ??= httpBody(this.incoming, this.clock));
   }
 
   get signal(): AbortSignal {

@@ -39,6 +39,14 @@ export const contentTypes = {
   protobuf: protobufMediaType,
 } as const;
 
+/**
+ * Indented JSON and YAML are written in one step, which holds up other requests. Beyond this cost, in characters, the response is compact
+ * JSON instead, which is valid YAML too.
+ */
+const maximumLayoutCost = 4 * 1024 * 1024;
+/** The YAML writer needs as long for a value as for so many characters. */
+const yamlValueCost = 200;
+
 /** Encodes the items of a list that `render` will need in Protobuf. Undefined for other answers. */
 export function encodeItems(result: ApiResult, { accept }: RenderOptions): Promise<readonly Buffer[]> | undefined {
   if (result.type !== 'list' || negotiate(accept, offerOf(result.resource))?.encoding !== 'protobuf') return undefined;
@@ -61,8 +69,11 @@ export function render(
     ...(result.type === 'object' ? result.headers : {}),
     'content-type': contentTypes[form.encoding],
   };
-  const isPlain = form.as === '' && form.encoding === 'json' && !options.pretty;
-  if (isPlain) return { status, headers, body: plainBody(result) };
+  const wantsLayout = form.encoding === 'yaml' || (form.encoding === 'json' && options.pretty);
+  const isTooLong = wantsLayout && result.type === 'list' && storedBytes(result) > maximumLayoutCost;
+  if (form.as === '' && form.encoding !== 'protobuf' && (!wantsLayout || isTooLong)) {
+    return { status, headers, body: plainBody(result) };
+  }
   if (form.encoding === 'protobuf') {
     const parts = protobufBody(result, form, options, encodedItems);
     return { status, headers, body: result.type === 'list' ? groupParts(parts) : Buffer.concat(parts) };
@@ -210,8 +221,25 @@ function tableOptions(
 }
 
 function encode(value: object, form: Representation, { pretty }: RenderOptions): string {
-  if (form.encoding === 'yaml') return toYaml(value as unknown as JsonValue);
-  return `${encodeJson(value, pretty ? 2 : 0)}\n`;
+  if (form.encoding === 'yaml' && isWorthLayout(value, yamlValueCost)) return toYaml(value as unknown as JsonValue);
+  return `${encodeJson(value, pretty && isWorthLayout(value, 1) ? 2 : 0)}\n`;
+}
+
+function storedBytes({ items }: ListResult): number {
+  return items.reduce((sum, { value }) => sum + value.byteLength, 0);
+}
+
+/** Whether indenting a value stays within `maximumLayoutCost`. Deeply nested values consist mostly of indentation. */
+function isWorthLayout(root: unknown, valueCost: number): boolean {
+  let left = maximumLayoutCost;
+  const visit = (value: unknown, depth: number): boolean => {
+    left -= valueCost + 2 * depth + (typeof value === 'string' ? value.length : 0);
+    if (left < 0) return false;
+    return (
+      typeof value !== 'object' || value === null || Object.values(value).every((child) => visit(child, depth + 1))
+    );
+  };
+  return visit(root, 0);
 }
 
 /** YAML as Go's sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, a single dot without quotes. */

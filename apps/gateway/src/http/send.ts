@@ -1,5 +1,6 @@
 import { type IncomingMessage, type ServerResponse } from 'node:http';
-import { gzip } from 'node:zlib';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
 import { type EncodedParts, joinParts, partBytes } from '../cache/encoded-parts';
 
 /** Smaller answers are not compressed (upstream's threshold). */
@@ -8,6 +9,8 @@ const gzipThreshold = 128 * 1024;
 const separateThreshold = 128 * 1024;
 /** Time for which a client may continue to send a rejected body. */
 const lingerMs = 1000;
+const warningsLength = 4096;
+const cutWarningLength = 256;
 
 /**
  * The headers of an answer, with lower-case names. They are collected here and passed to `writeHead` at once: Node.js would validate and
@@ -17,12 +20,25 @@ export type Head = Record<string, string | number | string[]>;
 
 /** Adds `Warning` headers in UTF-8. Texts with control characters are left out, as by upstream. */
 export function addWarnings(head: Head, warnings: readonly string[] = []): void {
-  const valid = warnings.filter((warning) => !/\p{Cc}/u.test(warning));
+  const valid = fitWarnings(warnings.filter((warning) => !/\p{Cc}/u.test(warning)));
   if (valid.length === 0) return;
   const former = (head['warning'] ?? []) as string[];
   // Node.js writes one byte for each character of a header.
   const encoded = valid.map((warning) => Buffer.from(`299 - ${JSON.stringify(warning)}`).toString('latin1'));
   head['warning'] = [...former, ...encoded];
+}
+
+/** Clients limit the size of headers. As upstream, warnings that are too long together are each cut, and the last ones left out. */
+function fitWarnings(warnings: readonly string[]): readonly string[] {
+  if (warnings.reduce((sum, { length }) => sum + length, 0) <= warningsLength) return warnings;
+  const kept: string[] = [];
+  let length = 0;
+  for (const warning of warnings) {
+    if (length >= warningsLength) break;
+    kept.push(warning.slice(0, cutWarningLength));
+    length += Math.min(warning.length, cutWarningLength);
+  }
+  return kept;
 }
 
 /**
@@ -41,7 +57,8 @@ export async function send(
   if (isCompressed) {
     const vary = head['vary'] === undefined ? 'Accept-Encoding' : `${String(head['vary'])}, Accept-Encoding`;
     Object.assign(head, { 'content-encoding': 'gzip', vary });
-    sendPlain(incoming, response, status, head, await compress(joinParts(body)));
+    response.writeHead(status, head);
+    await sendCompressed(response, body);
   } else if (Buffer.isBuffer(body) || body.length <= partBytes || incoming.method === 'HEAD') {
     sendPlain(incoming, response, status, head, joinParts(body));
   } else {
@@ -75,9 +92,15 @@ export function sendPlain(
   response.end(method === 'HEAD' ? undefined : body);
 }
 
-function compress(body: Buffer): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    gzip(body, { level: 1 }, (error, result) => (error === null ? resolve(result) : reject(error)));
+/** Compresses a part at a time, so that a long list is never in memory as a whole. */
+async function sendCompressed(response: ServerResponse, body: Buffer | EncodedParts): Promise<void> {
+  function* copies(): Generator<Buffer> {
+    if (Buffer.isBuffer(body)) yield body;
+    else for (const part of body) yield Buffer.from(part);
+  }
+  // A disconnected client is not an error.
+  await pipeline(copies, createGzip({ level: 1, chunkSize: partBytes }), response).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
   });
 }
 

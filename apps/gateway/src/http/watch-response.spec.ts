@@ -58,18 +58,29 @@ test('sends the initial state and later events as lines', async () => {
   stop();
 });
 
-test('disconnects a client that does not read its events, but not because of a large initial state', async () => {
+test('disconnects a client that does not read its events', async () => {
   const results: boolean[] = [];
   const { ended, stop } = await watch((sink) => {
-    for (let count = 0; count < 30; count++) results.push(sink.send(event('initial', 1 << 20)));
     setImmediate(() => {
-      while (results.at(-1) === true && results.length < 200) results.push(sink.send(event('later', 1 << 20)));
+      do results.push(sink.send(event('later', 1 << 20)));
+      while (results.at(-1) === true && results.length < 200);
     });
   });
   await ended;
-  expect(results.slice(0, 35)).not.toContain(false);
-  expect(results.at(-1)).toBe(false);
-  expect(results.length).toBeLessThan(60);
+  expect(results).toEqual([...Array<boolean>(8).fill(true), false]);
+  stop();
+});
+
+test('sends a state of any size to a client that reads, if the sender waits for it', async () => {
+  const sendState = async (sink: WatchSink): Promise<void> => {
+    for (let count = 0; count < 20; count++) {
+      sink.send(event('initial', 1 << 20));
+      await sink.drained?.();
+    }
+    sink.end();
+  };
+  const { response, stop } = await watch((sink) => void sendState(sink));
+  expect((await text(response)).split('\n')).toHaveLength(21);
   stop();
 });
 

@@ -1,3 +1,4 @@
+import { ServerResponse } from 'node:http';
 import { type Writable } from 'node:stream';
 import { type Representation } from '../request/accept';
 import { type WatchResult, type WatchSink } from '../request/api-result';
@@ -6,6 +7,21 @@ import { writeEvent } from './write-event';
 
 /** Bytes buffered for a slow client. */
 const maximumBacklog = 8 * 1024 * 1024;
+/** A client with a larger backlog counts as slow, and gets no more of the initial state for now. */
+const slowBacklog = 512 * 1024;
+/** Bytes buffered for all slow clients together. */
+const maximumTotalBacklog = 256 * 1024 * 1024;
+/** The backlog of each slow client, as of its last event. */
+const backlogs = new Map<Writable, number>();
+let totalBacklog = 0;
+
+function recordBacklog(response: Writable, bytes: number): void {
+  if (bytes <= slowBacklog && backlogs.size === 0) return;
+  totalBacklog -= backlogs.get(response) ?? 0;
+  if (bytes <= slowBacklog) return void backlogs.delete(response);
+  backlogs.set(response, bytes);
+  totalBacklog += bytes;
+}
 
 /** The length before each Protobuf event. */
 export const frameHeaderBytes = 4;
@@ -32,12 +48,11 @@ export function streamWatch(
   const encoded = encodedEvents[form.encoding === 'protobuf' ? 'protobuf' : 'json'];
   let isFirst = true;
   let isOver = false;
-  /** Bytes of the initial state that may still be unsent. They do not count as backlog. Undefined while the initial state is written. */
-  let initialBacklog: number | undefined;
   let stop: () => void = () => undefined;
   const over = (): void => {
     if (isOver) return;
     isOver = true;
+    recordBacklog(response, 0);
     stop();
     onEnd();
   };
@@ -53,16 +68,18 @@ export function streamWatch(
         }
       }
       isFirst = false;
-      if (initialBacklog !== undefined) initialBacklog = Math.min(initialBacklog, response.writableLength);
-      writeEvent(response, line);
-      // If a webhook converts the initial state, it is written after the start.
-      if (event.isInitial === true && initialBacklog !== undefined) initialBacklog = response.writableLength;
-      if (initialBacklog === undefined || response.writableLength <= initialBacklog + maximumBacklog) return true;
+      const backlog = response.writableLength;
+      recordBacklog(response, backlog);
+      if (backlog <= slowBacklog || (backlog <= maximumBacklog && totalBacklog <= maximumTotalBacklog)) {
+        writeEvent(response, line);
+        return true;
+      }
       // The client is too slow. It has to reconnect, instead of filling this process's memory.
       response.destroy();
       over();
       return false;
     },
+    drained: () => (response.writableLength <= slowBacklog ? undefined : drained(response)),
     end: () => {
       response.end();
       over();
@@ -71,10 +88,21 @@ export function streamWatch(
   response.on('close', over);
   response.on('error', over);
   stop = result.start(sink);
-  initialBacklog = response.writableLength;
   if (isOver) stop();
   return () => {
     response.end();
     over();
   };
+}
+
+/** Events are written to the socket directly, so the response does not always report `drain`. */
+function drained(response: Writable): Promise<void> {
+  const output = (response instanceof ServerResponse && response.socket) || response;
+  return new Promise((resolve) => {
+    const done = (): void => {
+      output.off('drain', done).off('close', done);
+      resolve();
+    };
+    output.on('drain', done).on('close', done);
+  });
 }

@@ -14,6 +14,9 @@ import {
 import { type ServedResource } from '../resources/served-resource';
 
 const noLabels = {};
+/** Each requirement is checked for each object of a list, and for each event of a watch. */
+const maximumRequirements = 100;
+const maximumSelectorLength = 128 * 1024;
 
 /** The objects that a list, watch or deletion selects. */
 export interface Selection {
@@ -30,6 +33,8 @@ export function parseSelection(
   fieldSelector: string,
   name = '',
 ): Selection {
+  checkSize('labelSelector', labelSelector);
+  checkSize('fieldSelector', fieldSelector);
   try {
     const labels = labelSelector === '' ? matchEverything : parseLabelSelector(labelSelector);
     const fields = [
@@ -50,6 +55,18 @@ export function parseSelection(
   } catch (error) {
     if (error instanceof SelectorError) throw badRequest(error.message);
     throw error;
+  }
+}
+
+function checkSize(parameter: string, selector: string): void {
+  if (selector.length <= maximumRequirements) return;
+  if (selector.length > maximumSelectorLength) {
+    throw badRequest(`${parameter} is too long: limit is ${maximumSelectorLength} characters`);
+  }
+  // Commas in parentheses separate values. Field selectors have no such lists.
+  const requirements = parameter === 'labelSelector' ? selector.replace(/\([^()]*\)/g, '') : selector;
+  if (requirements.split(',').length > maximumRequirements) {
+    throw badRequest(`${parameter} has too many requirements: limit is ${maximumRequirements}`);
   }
 }
 

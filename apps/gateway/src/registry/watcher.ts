@@ -18,6 +18,11 @@ const bookmarkEveryMs = 60_000;
 /** Time between the last bookmark and the end of the watch. */
 const bookmarkBeforeEndMs = 2000;
 
+const noObjects: readonly VersionedObject[] = [];
+
+/** Work that yields a promise when it has to wait. */
+type Steps = Generator<Promise<unknown> | undefined, void>;
+
 export interface WatchPlan {
   readonly resource: ServedResource;
   readonly keyPrefix: string;
@@ -53,37 +58,81 @@ export class Watcher implements CacheSubscriber {
   ) {}
 
   start(): () => void {
-    const { resource, after, withInitialState } = this.plan;
-    const { cache } = resource;
-    if (withInitialState) {
-      this.sendState();
-    } else {
-      const missed = cache.eventsAfter(after);
-      if (missed === undefined) {
-        this.fail(expiredStatus(`too old resource version: ${after} (${cache.oldestRevision})`));
-        return () => undefined;
-      }
-      this.position = after;
-      this.onEvents(missed);
-    }
-    if (this.ended) return () => undefined;
-    this.unsubscribe = cache.subscribe(this);
-    this.schedule();
+    this.advance(this.catchUp());
+    if (!this.ended) this.schedule();
     return () => this.close();
   }
 
   onEvents(events: readonly CacheEvent[]): void {
-    const { resource, keyPrefix, selection } = this.plan;
-    if (resource.strategy.conversion?.webhook === undefined) {
-      this.contain(() => this.deliver(events));
-      return;
+    this.afterConversion(this.objectsToConvert(events), () => this.deliver(events));
+  }
+
+  /** Runs the steps, synchronously until one has to wait. */
+  private advance(steps: Steps): void {
+    this.contain(() => {
+      while (!this.ended) {
+        const { done, value: pending } = steps.next();
+        if (done === true) return;
+        if (pending === undefined) continue;
+        return void pending.then(
+          () => this.advance(steps),
+          (error: unknown) => this.fail(statusOf(error)),
+        );
+      }
+    });
+  }
+
+  /**
+   * Sends the initial state and past events no faster than the client receives them, and then subscribes. Nothing is queued meanwhile:
+   * new events are read from the cache's history.
+   */
+  private *catchUp(): Steps {
+    const { resource, after, withInitialState } = this.plan;
+    const { cache } = resource;
+    this.position = withInitialState ? this.revision() : after;
+    if (withInitialState) yield* this.sendState();
+    for (;;) {
+      const missed = cache.eventsAfter(this.position);
+      if (missed === undefined) {
+        return this.fail(expiredStatus(`too old resource version: ${this.position} (${cache.oldestRevision})`));
+      }
+      const last = missed.at(-1);
+      if (last === undefined) break;
+      yield resource.prepare(this.objectsToConvert(missed));
+      for (const event of missed) {
+        this.deliver([event]);
+        yield this.sink.drained?.();
+      }
+      this.position = last.revision;
     }
-    const objects = events
+    this.unsubscribe = cache.subscribe(this);
+  }
+
+  private *sendState(): Steps {
+    const { resource, keyPrefix, selection, withInitialEventsEnd } = this.plan;
+    const objects = resource.cache.range(keyPrefix);
+    yield resource.prepare(objects);
+    for (const stored of objects) {
+      const served = resource.serve(stored);
+      if (!selection.matches(served.object)) continue;
+      this.send({ type: 'ADDED', object: served });
+      yield this.sink.drained?.();
+    }
+    if (!withInitialEventsEnd) return;
+    const object = bookmarkObject(resource, this.position, { 'k8s.io/initial-events-end': 'true' });
+    this.send({ type: 'BOOKMARK', object });
+    // Sending may have ended the watch.
+    yield undefined;
+  }
+
+  private objectsToConvert(events: readonly CacheEvent[]): readonly VersionedObject[] {
+    const { resource, keyPrefix, selection } = this.plan;
+    if (resource.strategy.conversion?.webhook === undefined) return noObjects;
+    return events
       .filter(({ revision, object }) => revision > this.position && object.key.startsWith(keyPrefix))
       .flatMap(({ object, previous }) =>
         previous === undefined || selection.isEverything ? [object] : [object, previous],
       );
-    this.afterConversion(objects, () => this.deliver(events));
   }
 
   private deliver(events: readonly CacheEvent[]): void {
@@ -125,20 +174,6 @@ export class Watcher implements CacheSubscriber {
     this.end();
   }
 
-  private sendState(): void {
-    const { resource, keyPrefix, selection } = this.plan;
-    this.position = this.revision();
-    const objects = resource.cache.range(keyPrefix);
-    this.afterConversion(objects, () => {
-      for (const stored of objects) {
-        const served = resource.serve(stored);
-        if (selection.matches(served.object)) this.send({ type: 'ADDED', object: served, isInitial: true });
-        if (this.ended) return;
-      }
-    });
-    if (this.plan.withInitialEventsEnd) this.bookmark({ 'k8s.io/initial-events-end': 'true' });
-  }
-
   private translate(event: CacheEvent): WatchEvent | undefined {
     const { resource, selection } = this.plan;
     const object = resource.serve(event.object);
@@ -159,8 +194,10 @@ export class Watcher implements CacheSubscriber {
     if (!this.sink.send(event)) this.end();
   }
 
-  private bookmark(annotations?: Record<string, string>): void {
-    const object = bookmarkObject(this.plan.resource, this.revision(), annotations);
+  private bookmark(): void {
+    // A watch that is catching up has not reached the current revision.
+    if (this.unsubscribe === undefined) return;
+    const object = bookmarkObject(this.plan.resource, this.revision());
     this.afterConversion([], () => this.send({ type: 'BOOKMARK', object }));
   }
 

@@ -29,6 +29,7 @@ import { generateName } from './names';
 import { recordUpdate } from './ownership';
 import { matchNamespace, prepareChanged, prepareNew } from './prepare';
 import { type ServedResource } from '../resources/served-resource';
+import { largeBytes, nextStep } from '../request/pacing';
 import { type WriteContext, strategyContext } from '../request/write-context';
 
 /** Attempts to find a free name for `generateName`. */
@@ -109,6 +110,7 @@ export class Writer {
   async insert(resource: ServedResource, object: KubernetesObject, context: WriteContext): Promise<VersionedObject> {
     const proposal = context.options.isNameGenerated === true ? withdrawName(object) : undefined;
     const request = admissionRequest('CREATE', resource, context, object, undefined);
+    if (isLarge(context)) await nextStep();
     await this.admission.mutate(request);
     const meta = (object.metadata ??= {});
     const generated = (meta.name ?? '') === '' && (meta.generateName ?? '') !== '';
@@ -117,6 +119,7 @@ export class Writer {
       if (attempt === 1 && !context.options.dryRun) this.reservationsOf(resource)?.begin?.(object);
       if (attempt === 1) await this.admitNew(resource, object, context, request);
       const key = resource.key(meta.namespace ?? '', meta.name ?? '');
+      if (isLarge(context)) await nextStep();
       try {
         return await this.write(resource, key, object, context, request);
       } catch (error) {
@@ -149,7 +152,9 @@ export class Writer {
         if (old === undefined && strategy.allowCreateOnUpdate !== true && source.createIfMissing !== true) {
           throw notFound(resource.groupResource, name);
         }
+        if (isLarge(context, stored)) await nextStep();
         const object = await source.next(old);
+        if (isLarge(context, stored)) await nextStep();
         const meta = (object.metadata ??= {});
         const operation = old === undefined ? 'CREATE' : 'UPDATE';
         const { view } = source;
@@ -169,6 +174,7 @@ export class Writer {
             return { type: 'delete', part: reservations?.release(old) };
           }
         }
+        if (isLarge(context, stored)) await nextStep();
         const part = context.subresource === '' ? reservations?.reserve(object, old) : undefined;
         if (context.options.dryRun) {
           result = versioned(key, object, stored?.revision ?? 0);
@@ -365,6 +371,11 @@ export class Writer {
       throw conflict(resource.groupResource, name);
     }
   }
+}
+
+/** Whether the steps of a write may take long. A small patch is as much work as the object that it changes. */
+function isLarge({ body }: WriteContext, stored?: VersionedObject): boolean {
+  return body?.isLarge === true || (stored?.value.byteLength ?? 0) > largeBytes;
 }
 
 /** Removes and returns the name that the client has generated, so that the object has no name during admission. */

@@ -31,6 +31,8 @@ interface Clause {
 const json: Representation = { encoding: 'json', as: '', version: 'v1' };
 const cache = new Map<string, readonly Clause[]>();
 const cacheLimit = 500;
+/** Sorting takes quadratic time, so further clauses are not considered. */
+const maximumClauses = 100;
 /** Longer headers are not remembered. A client could otherwise fill the memory with them. */
 const maximumRememberedLength = 1024;
 
@@ -44,7 +46,7 @@ export function acceptClauses(header: string): readonly Clause[] {
   if (clauses === undefined) {
     clauses = sortClauses(
       header
-        .split(',')
+        .split(',', maximumClauses)
         .map(parseClause)
         .filter((clause) => clause.type !== ''),
     );
@@ -74,7 +76,7 @@ function precedes(a: Clause, b: Clause): boolean {
 }
 
 function parseClause(text: string): Clause {
-  const [type = '', ...rest] = text.split(';').map((part) => part.trim());
+  const [type = '', ...rest] = text.split(';', maximumClauses).map((part) => part.trim());
   const parameters = new Map<string, string>();
   for (const part of rest) {
     const equals = part.indexOf('=');

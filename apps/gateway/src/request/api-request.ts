@@ -43,6 +43,8 @@ export interface WireRequest {
 export interface RequestBody {
   /** @returns undefined if the body is empty. Rejects with RequestEntityTooLarge past 3 MiB. */
   bytes(): Promise<Buffer | undefined>;
+  /** True once a body of more than `largeBytes` has been read. Work on it must be divided with `nextStep`. */
+  readonly isLarge?: boolean;
   /** The body as an object, for callers in the same process and on the bus. */
   readonly value?: object;
 }

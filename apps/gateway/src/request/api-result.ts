@@ -44,13 +44,16 @@ export interface WatchEvent {
   readonly object: VersionedObject | DeepReadonly<KubernetesObject>;
   /** Shared by all watchers that receive the same event, so that it is encoded once. */
   readonly shared?: object;
-  /** Whether the event belongs to the watch's initial state, which does not count as the backlog of a slow client. */
-  readonly isInitial?: boolean;
 }
 
 export interface WatchSink {
   /** Must not throw. Returns false if the watcher is too slow and must be closed. */
   send(event: WatchEvent): boolean;
+  /**
+   * Undefined if more events are welcome. Otherwise resolves when the client has received earlier ones, or has disconnected. Only
+   * the initial state and past events wait for this.
+   */
+  drained?(): Promise<void> | undefined;
   /** Called at the regular end of the watch. */
   end(): void;
 }

@@ -1,6 +1,7 @@
 import { type Fence } from '#client';
 import { type FeatureGate, type StrategyContext, type UserInfo } from '#kinds';
 import { type Clock, formatTime } from '#machinery';
+import { type RequestBody } from './api-request';
 import { type RequestAudit } from './request-audit';
 import { type WriteOptions } from './options';
 
@@ -17,6 +18,8 @@ export interface WriteContext {
   /** For writes by a leader: the term in which they must happen. */
   readonly fence?: Fence;
   readonly audit?: RequestAudit;
+  /** Tells whether the request is large. */
+  readonly body?: Pick<RequestBody, 'isLarge'>;
   warn(message: string): void;
 }
 

@@ -1,7 +1,18 @@
-import { decodeJson, formatTime, type JsonValue, type Schema, type StructSchema } from '#machinery';
+import {
+  ApiError,
+  formatTime,
+  type JsonValue,
+  maximumValues,
+  parseJson,
+  requireWithinLimits,
+  type Schema,
+  setOwn,
+  type StructSchema,
+  tooManyValues,
+} from '#machinery';
 import { goFieldsOf } from '../go-fields';
 import { decodeUnion, type Union, unionOf } from './json-schema-unions';
-import { ProtobufError, readFields, readPackedIntegers, type WireValue } from './wire-reader';
+import { ProtobufError, readFields, readPackedIntegers, type WireField, type WireValue } from './wire-reader';
 
 type JsonObject = Record<string, JsonValue>;
 
@@ -18,29 +29,61 @@ type Target =
   | { readonly field: string; readonly union: Union };
 
 const MAX_DEPTH = 100;
+/** An entry of a map has three fields, and Go also sends fields that are not set. */
+const MAX_FIELDS = 3 * maximumValues;
 const targetsBySchema = new WeakMap<StructSchema, ReadonlyMap<number, Target>>();
+
+/** The place of a message in a body. Stops the decoding of bodies that are nested too deeply, or have too many fields. */
+class Scope {
+  constructor(
+    private readonly depth = 0,
+    private readonly total = { fields: 0 },
+  ) {
+    if (depth > MAX_DEPTH) throw new ProtobufError('proto: nested too deeply');
+  }
+
+  nested(): Scope {
+    return new Scope(this.depth + 1, this.total);
+  }
+
+  count(fields: number): void {
+    if ((this.total.fields += fields) > MAX_FIELDS) throw tooManyValues();
+  }
+
+  *fields(message: Buffer): Generator<WireField> {
+    for (const field of readFields(message)) {
+      this.count(1);
+      yield field;
+    }
+  }
+}
 
 /**
  * Turns a Protobuf message into the equivalent JSON value. Unknown fields are dropped, as upstream does. Throws `ProtobufError`
- * on malformed input.
+ * on malformed input, and a 413 beyond the limits of a request body.
  */
-export function decodeProtobufMessage(message: Buffer, schema: StructSchema, depth = 0): JsonObject {
-  const result: JsonObject = {};
-  decodeInto(result, message, targetsOf(schema), depth);
+export function decodeProtobufMessage(message: Buffer, schema: StructSchema): JsonObject {
+  const result = decodeMessage(message, schema, new Scope());
+  requireWithinLimits(result);
   return result;
 }
 
-function decodeInto(result: JsonObject, message: Buffer, targets: ReadonlyMap<number, Target>, depth: number): void {
-  if (depth > MAX_DEPTH) throw new ProtobufError('proto: nested too deeply');
-  for (const { number, value } of readFields(message)) {
+function decodeMessage(message: Buffer, schema: StructSchema, scope: Scope): JsonObject {
+  const result: JsonObject = {};
+  decodeInto(result, message, targetsOf(schema), scope);
+  return result;
+}
+
+function decodeInto(result: JsonObject, message: Buffer, targets: ReadonlyMap<number, Target>, scope: Scope): void {
+  for (const { number, value } of scope.fields(message)) {
     const target = targets.get(number);
     if (target === undefined) continue;
-    if ('inline' in target) decodeInto(result, bytesOf(value), target.inline, depth + 1);
+    if ('inline' in target) decodeInto(result, bytesOf(value), target.inline, scope.nested());
     else if ('union' in target) {
       decodeUnion(result, target.field, target.union, bytesOf(value), (bytes, schema) =>
-        decodeProtobufMessage(bytes, schema, depth + 1),
+        decodeMessage(bytes, schema, scope.nested()),
       );
-    } else decodeField(result, target, value, depth);
+    } else decodeField(result, target, value, scope);
   }
 }
 
@@ -48,21 +91,25 @@ function decodeField(
   result: JsonObject,
   { field, schema, isPointer }: Extract<Target, { schema: Schema }>,
   value: WireValue,
-  depth: number,
+  scope: Scope,
 ): void {
   if (schema.type === 'list') {
     const list = (result[field] ??= []) as JsonValue[];
-    if (schema.items.type === 'integer' && value.type === 'bytes') list.push(...readPackedIntegers(value.value));
-    else list.push(decodeValueOf(schema.items, value, depth));
+    if (schema.items.type === 'integer' && value.type === 'bytes') {
+      for (const integer of readPackedIntegers(value.value)) {
+        scope.count(1);
+        list.push(integer);
+      }
+    } else list.push(decodeValueOf(schema.items, value, scope));
   } else if (schema.type === 'map') {
     const map = (result[field] ??= {}) as JsonObject;
-    const [key, entry] = decodeEntry(schema.values, bytesOf(value), depth);
-    Object.defineProperty(map, key, { value: entry, enumerable: true, writable: true, configurable: true });
+    const [key, entry] = decodeEntry(schema.values, bytesOf(value), scope);
+    setOwn(map, key, entry);
   } else if (schema.type === 'struct') {
     // If a message occurs several times, its occurrences are merged.
-    decodeInto((result[field] ??= {}) as JsonObject, bytesOf(value), targetsOf(schema), depth + 1);
+    decodeInto((result[field] ??= {}) as JsonObject, bytesOf(value), targetsOf(schema), scope.nested());
   } else {
-    const decoded = decodeValueOf(schema, value, depth);
+    const decoded = decodeValueOf(schema, value, scope);
     // Go always writes fields that it holds by value. A zero value means that the field is not set.
     if (isPointer || !isZero(decoded, schema)) result[field] = decoded;
   }
@@ -74,23 +121,25 @@ function isZero(value: JsonValue, { type }: Schema): boolean {
 }
 
 /** Decodes a map entry, which is a message with the key as field 1 and the value as field 2. */
-function decodeEntry(schema: Schema, entry: Buffer, depth: number): [string, JsonValue] {
+function decodeEntry(schema: Schema, entry: Buffer, scope: Scope): [string, JsonValue] {
   let key = '';
   let decoded: JsonValue = schema.type === 'list' ? [] : '';
-  for (const { number, value } of readFields(entry)) {
+  for (const { number, value } of scope.fields(entry)) {
     if (number === 1) key = bytesOf(value).toString('utf8');
     // Protobuf has no maps of lists. The list is the only field of a message, for example `ExtraValue`.
     else if (number === 2 && schema.type === 'list')
-      decoded = [...readFields(bytesOf(value))].map((item) => decodeValueOf(schema.items, item.value, depth + 1));
-    else if (number === 2) decoded = decodeValueOf(schema, value, depth);
+      decoded = [...scope.fields(bytesOf(value))].map((item) =>
+        decodeValueOf(schema.items, item.value, scope.nested()),
+      );
+    else if (number === 2) decoded = decodeValueOf(schema, value, scope);
   }
   return [key, decoded];
 }
 
-function decodeValueOf(schema: Schema, value: WireValue, depth: number): JsonValue {
+function decodeValueOf(schema: Schema, value: WireValue, scope: Scope): JsonValue {
   switch (schema.type) {
     case 'struct':
-      return decodeProtobufMessage(bytesOf(value), schema, depth + 1);
+      return decodeMessage(bytesOf(value), schema, scope.nested());
     case 'quantity':
       return firstString(bytesOf(value));
     case 'int-or-string':
@@ -145,8 +194,9 @@ function decodeRaw(bytes: Buffer): JsonValue {
   const text = firstString(bytes);
   if (text === '') return null;
   try {
-    return decodeJson(text);
-  } catch {
+    return parseJson(text).value;
+  } catch (error) {
+    if (error instanceof ApiError) throw error;
     throw new ProtobufError('proto: raw field is not JSON');
   }
 }

@@ -1,4 +1,4 @@
-import { type JsonValue, type StructSchema } from '#machinery';
+import { type JsonValue, setOwn, type StructSchema } from '#machinery';
 import { readFields } from './wire-reader';
 
 /**
@@ -45,7 +45,7 @@ export function decodeUnion(
     const [key, value] = readFields(message);
     if (key?.value.type !== 'bytes' || value?.value.type !== 'bytes') return;
     const entries = (result[field] ??= {}) as Record<string, JsonValue>;
-    entries[key.value.value.toString('utf8')] = decodeAlternative(value.value.value, union, decode);
+    setOwn(entries, key.value.value.toString('utf8'), decodeAlternative(value.value.value, union, decode));
   } else result[field] = decodeAlternative(message, union, decode);
 }
 

@@ -41,11 +41,9 @@ export function* readFields(message: Buffer): Generator<WireField> {
 }
 
 /** The elements of a packed list: repeated integers may stand in one field without tags. */
-export function readPackedIntegers(bytes: Buffer): (number | bigint)[] {
+export function* readPackedIntegers(bytes: Buffer): Generator<number | bigint> {
   const reader = new WireReader(bytes);
-  const integers: (number | bigint)[] = [];
-  while (!reader.isAtEnd()) integers.push(reader.varint());
-  return integers;
+  while (!reader.isAtEnd()) yield reader.varint();
 }
 
 class WireReader {

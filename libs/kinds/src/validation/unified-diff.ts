@@ -14,6 +14,8 @@ export function unifiedDiff(before: unknown, after: unknown): string {
 }
 
 const CONTEXT = 3;
+/** The search takes up to cubic time. After so many steps, the remaining lines are shown as replaced. */
+const MAX_STEPS = 300_000;
 
 /** Replaces the lines `a[aFrom, aTo)` with `b[bFrom, bTo)`. */
 interface Operation {
@@ -46,8 +48,9 @@ function operations(a: readonly string[], b: readonly string[]): Operation[] {
 function matchingBlocks(a: readonly string[], b: readonly string[]): Block[] {
   const places = placesOf(b);
   const blocks: Block[] = [];
+  const budget = { steps: MAX_STEPS };
   const search = (aFrom: number, aTo: number, bFrom: number, bTo: number): void => {
-    const block = longestMatch(a, b, places, aFrom, aTo, bFrom, bTo);
+    const block = longestMatch(a, b, places, aFrom, aTo, bFrom, bTo, budget);
     if (block.size === 0) return;
     if (aFrom < block.a && bFrom < block.b) search(aFrom, block.a, bFrom, block.b);
     const last = blocks.at(-1);
@@ -87,12 +90,15 @@ function longestMatch(
   aTo: number,
   bFrom: number,
   bTo: number,
+  budget: { steps: number },
 ): Block {
   let best: Block = { a: aFrom, b: bFrom, size: 0 };
   let lengths = new Map<number, number>();
-  for (let i = aFrom; i < aTo; i++) {
+  for (let i = aFrom; i < aTo && budget.steps > 0; i++) {
     const next = new Map<number, number>();
-    for (const j of places.get(a[i] ?? '') ?? []) {
+    const candidates = places.get(a[i] ?? '') ?? [];
+    budget.steps -= 1 + candidates.length;
+    for (const j of candidates) {
       if (j < bFrom) continue;
       if (j >= bTo) break;
       const size = (lengths.get(j - 1) ?? 0) + 1;

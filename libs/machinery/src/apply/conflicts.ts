@@ -1,3 +1,4 @@
+import { shorten } from '../go-text';
 import { ApiError, type StatusCause } from '../status';
 import { type FieldSet, membersOf } from './field-set';
 import { type FieldManager, formatManager, managerId } from './managers';
@@ -9,10 +10,21 @@ export interface Conflict {
   readonly fields: FieldSet;
 }
 
+const maximumListed = 1000;
+
 /** 409: `Apply failed with 1 conflict: conflict with "m" using v1: .data.a`. */
 export function aggregateConflicts(conflicts: readonly Conflict[]): ApiError {
+  let left = maximumListed;
+  const pathsOf = (fields: FieldSet): string[] => {
+    const paths: string[] = [];
+    for (const member of membersOf(fields)) {
+      if (left-- <= 0) break;
+      paths.push(shorten(formatPath(member)));
+    }
+    return paths;
+  };
   const sorted = conflicts
-    .map(({ manager, fields }) => ({ manager, paths: [...membersOf(fields)].map(formatPath) }))
+    .map(({ manager, fields }) => ({ manager, paths: pathsOf(fields) }))
     .filter(({ paths }) => paths.length > 0)
     .sort((a, b) => (managerId(a.manager) < managerId(b.manager) ? -1 : 1));
   const causes = sorted.flatMap(({ manager, paths }) =>
@@ -26,7 +38,7 @@ export function aggregateConflicts(conflicts: readonly Conflict[]): ApiError {
   const message =
     causes.length === 1 && first !== undefined
       ? `Apply failed with 1 conflict: ${first.message}: ${first.field}`
-      : `Apply failed with ${causes.length} conflicts: ${sorted.map(describe).join('\n')}`;
+      : `Apply failed with ${left < 0 ? 'more than ' : ''}${causes.length} conflicts: ${sorted.map(describe).join('\n')}`;
   return new ApiError({
     kind: 'Status',
     apiVersion: 'v1',

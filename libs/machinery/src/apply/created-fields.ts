@@ -45,11 +45,12 @@ export function createdFields(
   return set;
 }
 
-/** Two objects with the same shape have the same `createdFields`: equal keys, list elements and zero values. */
+/** Two objects with the same shape have the same `createdFields`: equal keys, list elements and zero values. A shape beyond `maximumShapeLength` is incomplete. */
 function shapeOf(value: JsonValue, schema: Schema | undefined): string {
   if (schema !== undefined && isSharedObject(schema) && isObject(value)) {
     let shape = '{';
     for (const key in value) {
+      if (shape.length > maximumShapeLength) break;
       const child = value[key];
       // The length separates the key from what follows.
       if (child !== undefined) shape += `${key.length} ${key}${shapeOf(child, childSchema(schema, key))}`;
@@ -59,6 +60,7 @@ function shapeOf(value: JsonValue, schema: Schema | undefined): string {
   if (isSharedList(schema) && Array.isArray(value)) {
     let shape = '[';
     for (const item of value) {
+      if (shape.length > maximumShapeLength) break;
       const element = tryElementOf(item, schema) ?? '';
       shape += `${element.length} ${element}${shapeOf(item, schema.items)}`;
     }

@@ -2,6 +2,7 @@ import { type JsonObject } from '../json-tree';
 import { type DeepReadonly, type KubernetesObject, type ManagedFieldsEntry } from '../objects';
 import { type StructSchema } from '../schema';
 import { zeroStruct } from '../decode';
+import { requestEntityTooLarge } from '../errors';
 import { type Comparison, compareObjects, withoutFields } from './compare';
 import { createdFields } from './created-fields';
 import { difference, emptySet, type FieldSet, intersection, isEmptySet, union } from './field-set';
@@ -15,6 +16,9 @@ import {
   strip,
   writeManagers,
 } from './managers';
+
+/** The changes of a write are compared with the fields of each manager. */
+const maximumManagers = 200;
 
 /** An object whose managed fields are tracked. */
 export type Managed = KubernetesObject & Record<string, unknown>;
@@ -105,6 +109,9 @@ function managersToUpdate(
     const [first] = given;
     if (given.length === 0 || (given.length === 1 && first !== undefined && Object.keys(first).length === 0))
       return new Map();
+    if (given.length > Math.max(maximumManagers, live?.metadata?.managedFields?.length ?? 0)) {
+      throw requestEntityTooLarge(`limit is ${maximumManagers} entries in metadata.managedFields`);
+    }
     const managers = readManagers(given);
     if (managers !== undefined && managers.size > 0) return managers;
   }
