@@ -20,6 +20,7 @@ import { type DeepReadonly, keyOf, type KubernetesObject, type Timer } from '#ma
 import { serviceNameLabel } from '#network';
 import { createAuthority } from '#pki';
 import { type IngressConfig } from '../config';
+import { referencedObjects } from '../rules/annotations/context';
 import { type ClusterObjects, type Problem } from '../rules/cluster-objects';
 import { OwnClasses } from '../rules/ingress-classes';
 import { type GatewayRules, gatewayRules } from '../rules/gateway/gateway-rules';
@@ -204,7 +205,11 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     const { gateways, listenerSets, grants, backendTlsPolicies } = cluster;
     const secrets = [...wantedSecrets(ingresses), ...wantedGatewaySecrets(gateways, listenerSets, grants)];
     await this.secrets.follow(new Set(secrets));
-    const configMaps = [...policyConfigMaps(backendTlsPolicies), ...wantedGatewayConfigMaps(gateways, grants)];
+    const configMaps = [
+      ...ingresses.flatMap((ingress) => referencedObjects(ingress, 'configMaps')),
+      ...policyConfigMaps(backendTlsPolicies),
+      ...wantedGatewayConfigMaps(gateways, grants),
+    ];
     await this.configMaps.follow(new Set(configMaps));
     const rules = ingressRules(ingresses, this.objects, limits, this.config.usesExternalNames);
     const { failedPorts } = this;

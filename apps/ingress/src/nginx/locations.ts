@@ -26,8 +26,10 @@ const maximumMs = 2 ** 31 - 1;
 /** nginx's `location` blocks for a host. For each path, they select the same route as the built-in proxy's `Router`. */
 export function locationsOf({ routes }: VirtualHost, isTls: boolean): readonly Location[] {
   const other: Location = { type: 'prefix', path: '/' };
-  // Expressions come between exact paths and prefixes, so they affect all of them.
-  const isPlain = routes.every(({ path }) => path.type !== 'expression' && plainPath.test(path.value || '/'));
+  // Other kinds of paths come between exact paths and prefixes, so they affect all of them.
+  const isPlain = routes.every(
+    ({ path }) => (path.type === 'exact' || path.type === 'prefix') && plainPath.test(path.value || '/'),
+  );
   if (!isPlain) return [other];
   const exact = new Map<string, Location>();
   const prefixes = new Map<string, Location>();

@@ -42,6 +42,7 @@ export function canServe(port: number, { listeners }: RoutingTable): boolean {
   const [listener, ...others] = listeners.filter((one) => one.port === port);
   if (listener === undefined || others.length > 0 || listener.address !== undefined) return false;
   if (listener.streams !== undefined || listener.connections !== undefined) return false;
+  if (listener.hosts.some(({ clientCa }) => clientCa !== undefined)) return false;
   return listener.clientAuthentication === undefined && (listener.certificates ?? []).length <= maximumCertificates;
 }
 

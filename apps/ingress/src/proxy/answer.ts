@@ -7,12 +7,16 @@ export interface Answer {
   readonly fields?: Fields;
 }
 
+/** Makes HTTP/2 clients repeat the request on a new connection. */
+export const misdirected: Answer = { status: 421, message: 'this host needs a connection of its own' };
+
 export function sendAnswer(exchange: Exchange, { status, message, fields = [] }: Answer): void {
   if (message === undefined) {
     exchange.respond(status, fields, 0);
     return exchange.end();
   }
-  if (isGrpc(exchange)) {
+  // gRPC's errors have the status 200, which would admit the request that is being authenticated.
+  if (isGrpc(exchange) && exchange.request.isAuthRequest !== true) {
     exchange.respond(200, grpcError(status, message), 0);
     return exchange.end();
   }

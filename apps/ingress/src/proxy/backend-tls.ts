@@ -9,10 +9,12 @@ const contexts = new WeakMap<BackendTls, SecureContext>();
 /** What `node:tls` needs to connect to an endpoint and to check its certificate. */
 export function backendTlsOptions({ tls }: Endpoint): ConnectionOptions {
   if (tls === undefined) return { rejectUnauthorized: false };
+  const { identities } = tls;
   return {
     servername: tls.serverName,
     secureContext: contextOf(tls),
-    checkServerIdentity: (_host, { raw }) => identityError(new X509Certificate(raw), tls.identities),
+    rejectUnauthorized: identities !== undefined,
+    checkServerIdentity: (_host, { raw }) => identities && identityError(new X509Certificate(raw), identities),
   };
 }
 

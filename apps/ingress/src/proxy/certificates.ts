@@ -1,4 +1,4 @@
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { type Certificate } from '../table/routing-table';
 
 /** The certificates of a port, by the name that clients ask for. */
@@ -6,12 +6,12 @@ export class Certificates {
   private readonly byHost = new Map<string, SecureContext>();
 
   /**
-   * @param authoritiesPem of the certificates that clients present
+   * @param trust for the certificates that clients present
    * @param known contexts of the previous table by certificate and key, which are reused, since parsing keys is slow
    */
   constructor(
     certificates: readonly Certificate[],
-    private readonly authoritiesPem?: string,
+    private readonly trust: Pick<SecureContextOptions, 'ca' | 'crl'> = {},
     private readonly known: Map<string, SecureContext> = new Map(),
   ) {
     const used = new Set<string>();
@@ -24,7 +24,7 @@ export class Certificates {
           cert: certificatePem,
           key: keyPem,
           minVersion: 'TLSv1.2',
-          ...(authoritiesPem === undefined ? {} : { ca: authoritiesPem }),
+          ...trust,
         });
         known.set(id, context);
       }
@@ -34,7 +34,7 @@ export class Certificates {
   }
 
   next(certificates: readonly Certificate[]): Certificates {
-    return new Certificates(certificates, this.authoritiesPem, this.known);
+    return new Certificates(certificates, this.trust, this.known);
   }
 
   find(name: string): SecureContext | undefined {

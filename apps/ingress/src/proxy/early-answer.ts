@@ -1,38 +1,35 @@
 import { type Answer } from './answer';
-import { type CompiledRoute } from './compiled-route';
-import { fieldOf, type Request } from './exchange';
+import { fieldOf } from './exchange';
+import { certificateRefusal } from './policies/client-certificates';
 import { corsFields, preflightFields } from './policies/cors';
 import { redirectUrl } from './policies/redirects';
 import { authorityOn } from './request-path';
+import { type RoutedRequest } from './routed-request';
 
 /**
- * What the rules of a route answer without a backend, in the order of ingress-nginx: redirects, then CORS, then the client's address.
- * @param path of the request, as of `matchedPath`
+ * What the rules of a route answer before they check limits and credentials, in the order of ingress-nginx.
  * @param httpsPort where clients reach the ingress with TLS
  */
-export function earlyAnswer(
-  compiled: CompiledRoute,
-  request: Request,
-  path: string,
-  httpsPort: number,
-): Answer | undefined {
-  const { isDenied, redirectsToHttps, redirect, applicationRoot, cors } = compiled.route;
-  const { authority, target, origin, fields, method } = request;
+export function earlyAnswer(routed: RoutedRequest, httpsPort: number): Answer | undefined {
+  const { isDenied, redirectsToHttps, keepsTrailingSlash, redirect, applicationRoot, cors } = routed.route;
+  const { authority, target, origin, fields, method, isAuthRequest } = routed.request;
   if (isDenied === true) return { status: 503, message: 'the rule for this path is incomplete' };
-  if (redirectsToHttps === true && !origin.isTls) {
-    return { status: 308, fields: ['location', `https://${authorityOn(authority, httpsPort, 443)}${target}`] };
+  const needsRedirect = redirectsToHttps === true && !origin.isTls;
+  const refusal = needsRedirect ? undefined : certificateRefusal(routed);
+  if (refusal !== undefined) return refusal;
+  if (applicationRoot !== undefined && routed.path === '/') {
+    const location = `${origin.isTls ? 'https' : 'http'}://${authority}${routed.expand(applicationRoot)}`;
+    return { status: 302, fields: ['location', location] };
   }
-  if (redirect !== undefined)
-    return { status: redirect.status, fields: ['location', redirectUrl(redirect, compiled, request, path, httpsPort)] };
-  if (applicationRoot !== undefined && path === '/') {
-    return { status: 302, fields: ['location', `${origin.isTls ? 'https' : 'http'}://${authority}${applicationRoot}`] };
-  }
-  if (cors !== undefined && method === 'OPTIONS') {
-    const allowed = corsFields(cors, fields);
-    if (allowed !== undefined) return { status: 204, fields: [...allowed, ...preflightFields(cors, fields)] };
+  if (cors !== undefined && method === 'OPTIONS' && isAuthRequest !== true) {
+    if (corsFields(cors, fields) !== undefined) return { status: 204, fields: preflightFields(cors, fields) };
     // Without `Access-Control-Allow-Origin` in the answer, the browser does not send the actual request.
     if (fieldOf(fields, 'access-control-request-method') !== undefined) return { status: 204 };
   }
-  if (!compiled.accepts(origin.clientAddress)) return { status: 403, message: 'this address is not allowed' };
-  return undefined;
+  if (redirect !== undefined) {
+    return { status: redirect.status, fields: ['location', redirectUrl(redirect, routed, httpsPort)] };
+  }
+  if (!needsRedirect) return undefined;
+  const place = keepsTrailingSlash === true ? target : target.replace(/(?<=.)\/$/, '');
+  return { status: 308, fields: ['location', `https://${authorityOn(authority, httpsPort, 443)}${place}`] };
 }

@@ -9,6 +9,38 @@ export function fieldOf(fields: Fields, name: string): string | undefined {
   return undefined;
 }
 
+/** All values of a field. */
+export function valuesOf(fields: Fields, name: string): readonly string[] {
+  return fields.filter((_, index) => index % 2 === 1 && fields[index - 1] === name);
+}
+
+/** The cookies of a request as `name=value`. HTTP/2 clients send each in a field of its own. */
+export function cookiesOf(fields: Fields): readonly string[] {
+  return valuesOf(fields, 'cookie').flatMap((value) => value.split(';').map((pair) => pair.trim()));
+}
+
+export function cookieOf(fields: Fields, name: string): string | undefined {
+  return cookiesOf(fields)
+    .find((pair) => pair.startsWith(`${name}=`))
+    ?.slice(name.length + 1);
+}
+
+/** The result of asking a TLS client for its certificate. */
+export interface ClientVerification {
+  /** Of the `ClientCa` that was asked for. */
+  readonly caId: string;
+  /** Absent: the client has presented none. */
+  readonly certificate?: {
+    readonly pem: string;
+    /** Names in the form of RFC 2253. */
+    readonly subject: string;
+    readonly issuer: string;
+    readonly intermediates: number;
+    /** OpenSSL's code if the certificate is not valid. */
+    readonly error?: string;
+  };
+}
+
 /** The connection that a request arrived on. */
 export interface Origin {
   readonly clientAddress: string;
@@ -19,6 +51,7 @@ export interface Origin {
   readonly isTls: boolean;
   /** The name that the client has asked for in the handshake, in lower case. */
   readonly serverName?: string;
+  readonly verification?: ClientVerification;
 }
 
 export interface Request {
@@ -34,6 +67,8 @@ export interface Request {
   /** The protocol that the client wants to switch to. */
   readonly upgrade?: string;
   readonly origin: Origin;
+  /** Whether the proxy itself sends it, to authenticate another request. */
+  readonly isAuthRequest?: true;
 }
 
 /** Takes the body of a message. */

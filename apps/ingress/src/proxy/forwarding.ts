@@ -25,7 +25,7 @@ export interface ForwardingOptions {
   /** Chooses the first endpoint. Further attempts use those after it. */
   readonly position: number;
   /** Makes the fields for the client from those of the backend. */
-  readonly responseFields: (fields: Fields) => Fields;
+  readonly responseFields: (fields: Fields, status: number) => Fields;
   /** Answers when no endpoint did. */
   readonly onFailure: (failure: UpstreamFailure) => void;
   readonly onUpgrade: (client: Tunnel, backend: Tunnel) => void;
@@ -76,7 +76,7 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
 
   onResponse(status: number, fields: Fields, length: number | undefined): void {
     this.status = status;
-    this.options.exchange.respond(status, this.options.responseFields(fields), length);
+    this.options.exchange.respond(status, this.options.responseFields(fields, status), length);
   }
 
   onData(data: Buffer): void {

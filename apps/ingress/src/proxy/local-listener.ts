@@ -1,12 +1,20 @@
 import { type Socket } from 'node:net';
 import { type TLSSocket } from 'node:tls';
-import { type Certificate, type ClientAuthentication, type Listener, listenerKey } from '../table/routing-table';
+import {
+  type Certificate,
+  type ClientAuthentication,
+  type ClientCa,
+  type Listener,
+  listenerKey,
+} from '../table/routing-table';
 import { mostSpecific } from './certificates';
 import { type Deadlines } from './deadlines';
-import { type Tunnel } from './exchange';
+import { type ClientVerification, type Tunnel } from './exchange';
+import { HostNames } from './host-names';
+import { verificationOf } from './policies/client-certificates';
 import { type StreamRoute } from './stream-routes';
 import { PeekedSocket } from './streams/peeked-socket';
-import { TlsTerminator } from './tls-terminator';
+import { type TerminatorOptions, TlsTerminator } from './tls-terminator';
 
 const protocols = ['h2', 'http/1.1'];
 const nothing = Buffer.alloc(0);
@@ -19,8 +27,11 @@ interface ListenerOwner {
   streamRoute(listener: LocalListener, serverName?: string): StreamRoute | undefined;
   forwardStream(route: StreamRoute, client: Tunnel): void;
   /** @param socket that carries HTTP, after the handshake if there is one */
-  onConnection(socket: Socket | TLSSocket, listener: LocalListener): void;
+  onConnection(socket: Socket | TLSSocket, listener: LocalListener, verification?: ClientVerification): void;
 }
+
+/** What clients are asked for in the handshake. */
+type Demand = Pick<TerminatorOptions, 'authoritiesPem' | 'clientCa'>;
 
 /** Connections to one address and port. The socket that listens belongs to the port. */
 export class LocalListener {
@@ -32,6 +43,7 @@ export class LocalListener {
   /** By what clients have to present, and whether they carry HTTP. */
   private terminators = new Map<string, TlsTerminator>();
   private authentication: ReadonlyMap<string, ClientAuthentication> = new Map();
+  private clientCas = new HostNames<{ readonly clientCa?: ClientCa }>();
 
   constructor(
     listener: Listener,
@@ -44,14 +56,16 @@ export class LocalListener {
   }
 
   apply(listener: Listener): void {
-    const { certificates, clientAuthentication = [] } = listener;
+    const { certificates, clientAuthentication = [], hosts } = listener;
     const { fallback } = this.owner;
     this.listener = listener;
     if (certificates === undefined) return;
     this.certificates = [...certificates, ...(fallback === undefined ? [] : [fallback])];
     this.authentication = new Map(clientAuthentication.flatMap((one) => one.hosts.map((host) => [host, one])));
-    const authorities = [undefined, ...clientAuthentication.map(({ authoritiesPem }) => authoritiesPem)];
-    const used = new Set(authorities.flatMap((pem) => [keyOf(pem, true), keyOf(pem, false)]));
+    this.clientCas = new HostNames();
+    for (const host of hosts) this.clientCas.set(host.name, host, host.matchesSubdomains === true);
+    const demands: readonly Demand[] = [{}, ...clientAuthentication, ...hosts];
+    const used = new Set(demands.flatMap((demand) => [keyOf(demand, true), keyOf(demand, false)]));
     for (const [key, terminator] of this.terminators) {
       if (used.has(key)) terminator.apply(this.certificates);
       else this.terminators.delete(key);
@@ -75,17 +89,23 @@ export class LocalListener {
     const { socket, received } = tunnel;
     if (!this.isTls) return void socket.destroy();
     const authoritiesPem = mostSpecific(this.authentication, name ?? '')?.authoritiesPem;
-    this.terminator(authoritiesPem, route === undefined).accept(name, socket, received);
+    // What a Gateway demands comes first. Routes that need another CA then refuse the connection's requests.
+    const demand =
+      authoritiesPem === undefined ? { clientCa: this.clientCas.find(name ?? '')?.clientCa } : { authoritiesPem };
+    this.terminator(demand, route === undefined).accept(name, socket, received);
   }
 
-  private terminator(authoritiesPem: string | undefined, isHttp: boolean): TlsTerminator {
-    const key = keyOf(authoritiesPem, isHttp);
+  private terminator(demand: Demand, isHttp: boolean): TlsTerminator {
+    const key = keyOf(demand, isHttp);
     const known = this.terminators.get(key);
     if (known !== undefined) return known;
     const created = new TlsTerminator({
       ...(isHttp ? { protocols } : {}),
-      ...(authoritiesPem === undefined ? {} : { authoritiesPem }),
-      onConnection: (socket) => (isHttp ? this.owner.onConnection(socket, this) : this.forwardDecrypted(socket)),
+      ...demand,
+      onConnection: (socket) => {
+        if (!isHttp) return this.forwardDecrypted(socket);
+        this.owner.onConnection(socket, this, demand.clientCa && verificationOf(socket, demand.clientCa));
+      },
     });
     created.apply(this.certificates);
     this.terminators.set(key, created);
@@ -102,6 +122,6 @@ export class LocalListener {
   }
 }
 
-function keyOf(authoritiesPem: string | undefined, isHttp: boolean): string {
-  return `${isHttp} ${authoritiesPem}`;
+function keyOf({ authoritiesPem, clientCa }: Demand, isHttp: boolean): string {
+  return `${isHttp} ${authoritiesPem} ${clientCa?.id}`;
 }

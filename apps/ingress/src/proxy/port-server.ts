@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { type TLSSocket } from 'node:tls';
 import { type Clock, delay } from '#machinery';
 import { type Certificate, type Listener } from '../table/routing-table';
-import { type Exchange, type Origin, type Tunnel } from './exchange';
+import { type ClientVerification, type Exchange, type Origin, type Tunnel } from './exchange';
 import { HandoverSocket } from './handover-socket';
 import { ClientConnection, type ConnectionOwner } from './http1/client-connection';
 import { Http2Clients } from './http2/client-session';
@@ -146,7 +146,7 @@ export class PortServer implements ConnectionOwner {
     this.options.proxy.forwardStream(route, client);
   }
 
-  onConnection(socket: Socket | TLSSocket, listener: LocalListener): void {
+  onConnection(socket: Socket | TLSSocket, listener: LocalListener, verification?: ClientVerification): void {
     const { remoteAddress } = socket;
     // The client has gone already.
     if (remoteAddress === undefined) return void socket.destroy();
@@ -156,6 +156,7 @@ export class PortServer implements ConnectionOwner {
       listener: listener.key,
       port: this.boundPort,
       isTls: listener.isTls,
+      verification,
       ...(typeof serverName === 'string' ? { serverName: serverName.toLowerCase() } : {}),
     };
     if ((socket as TLSSocket).alpnProtocol === 'h2') return this.http2.serve(socket, origin);

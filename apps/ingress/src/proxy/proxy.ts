@@ -2,39 +2,38 @@ import { randomBytes } from 'node:crypto';
 import { type Clock } from '#machinery';
 import { Counter, type Logger, type Registry } from '#telemetry';
 import {
-  type BasicAuth,
   type Changes,
   type Endpoint,
+  type ExternalAuth,
   type Listener,
   listenerKey,
-  type Route,
   type RoutingTable,
   type WeightedBackend,
 } from '../table/routing-table';
-import { type Answer, sendAnswer } from './answer';
-import { type CompiledRoute } from './compiled-route';
+import { type Answer, misdirected, sendAnswer } from './answer';
 import { Deadlines } from './deadlines';
 import { earlyAnswer } from './early-answer';
-import { type Exchange, fieldOf, type Fields, type Origin, type Request, type Tunnel } from './exchange';
-import { forwardedFields } from './forwarded-fields';
-import { Forwarding } from './forwarding';
+import { type Exchange, type Fields, type Origin, type Tunnel } from './exchange';
+import { clientClosed, Forwarding } from './forwarding';
 import { HostNames } from './host-names';
 import { HttpError } from './http-error';
 import { UpstreamPool } from './http1/upstream-pool';
 import { UpstreamSessions } from './http2/upstream-sessions';
+import { forwardedRequest, responseFields, withRouteFields } from './message-changes';
 import { Mirrors } from './mirrors';
-import { challenge, PasswordChecker } from './policies/basic-auth';
+import { AccessControl, type Verdict } from './policies/access-control';
+import { affinityBackend, chooseEndpoint } from './policies/affinity';
+import { AuthExchange, type AuthResponse } from './policies/auth-exchange';
 import { isForCanary, weighted } from './policies/choose-backend';
-import { corsFields, withCors } from './policies/cors';
-import { changeFields } from './policies/field-changes';
+import { RateLimiter } from './policies/rate-limiter';
 import { redirectUrl } from './policies/redirects';
-import { rewrittenTarget } from './policies/rewrites';
 import { hostOf, matchedPath } from './request-path';
+import { RoutedRequest } from './routed-request';
 import { Router } from './router';
 import { type StreamRoute, StreamRoutes } from './stream-routes';
 import { StreamConnector } from './streams/stream-connector';
 import { TunnelPair } from './tunnels';
-import { endpointKey, type UpstreamFailure, type UpstreamRequest, type UpstreamTransports } from './upstream';
+import { endpointKey, type UpstreamFailure, type UpstreamTransports } from './upstream';
 
 /** How long both sides of a connection that does not carry HTTP may be silent. The default of ingress-nginx for TCP. */
 const streamIdleMs = 600_000;
@@ -78,14 +77,15 @@ export class Proxy {
   private readonly requests: Counter<'ingress' | 'code'>;
   private readonly idPrefix = randomBytes(10).toString('hex');
   private lastId = 0;
-
-  private readonly passwords = new PasswordChecker();
+  private readonly access = new AccessControl((routed, auth) => this.askAuthService(routed, auth));
+  private readonly limiter: RateLimiter;
 
   constructor(
     private readonly options: ProxyOptions,
     private readonly dependencies: ProxyDependencies,
   ) {
     this.deadlines = new Deadlines(dependencies.clock);
+    this.limiter = new RateLimiter(dependencies.clock);
     this.transports = {
       http: new UpstreamPool(this.deadlines, false),
       https: new UpstreamPool(this.deadlines, true),
@@ -116,31 +116,17 @@ export class Proxy {
     for (const transport of Object.values(this.transports)) transport.retain((key) => used.has(key));
   }
 
+  /** Never throws: an exception ends only this request. */
   handle(exchange: Exchange): void {
-    const { request } = exchange;
-    let path: string;
+    let routed: RoutedRequest | undefined;
     try {
-      path = matchedPath(request.target);
+      const found = this.route(exchange);
+      if (found instanceof RoutedRequest) return this.admit((routed = found));
+      sendAnswer(exchange, found);
+      this.countRequest('', found.status);
     } catch (error) {
-      if (!(error instanceof HttpError)) throw error;
-      return this.answer(exchange, undefined, error);
+      this.abort(exchange, routed, error);
     }
-    const host = hostOf(request.authority);
-    if (this.isMisdirected(request.origin, host)) {
-      return this.answer(exchange, undefined, { status: 421, message: 'this host needs a connection of its own' });
-    }
-    const compiled = this.current.routers.get(request.origin.listener)?.find(host, path, request);
-    if (compiled === undefined) {
-      return this.answer(exchange, undefined, { status: 404, message: 'no rule for this host and path' });
-    }
-    const early = earlyAnswer(compiled, request, path, this.options.httpsPort());
-    if (early !== undefined) return this.answer(exchange, compiled.route, early);
-    const { basicAuth } = compiled.route;
-    if (basicAuth === undefined) return this.forward(exchange, compiled, path);
-    const isValid = this.passwords.check(request.fields, basicAuth);
-    if (isValid === true) return this.forward(exchange, compiled, path);
-    if (isValid === false) return this.answer(exchange, compiled.route, unauthorized(basicAuth));
-    void this.authenticate(exchange, compiled, path, basicAuth, isValid);
   }
 
   /** The route for connections to a listener that do not carry HTTP. @param serverName as of `StreamRoutes` */
@@ -179,27 +165,68 @@ export class Proxy {
     this.deadlines.stop();
   }
 
-  /** Goes on when the password has been checked, unless the client has gone. */
-  private async authenticate(
-    exchange: Exchange,
-    compiled: CompiledRoute,
-    path: string,
-    basicAuth: BasicAuth,
-    checking: Promise<boolean>,
-  ): Promise<void> {
-    let isGone = false;
-    exchange.listener = { onClientDrain: () => undefined, onClientClose: () => (isGone = true) };
-    let answer: Answer | undefined;
+  private route(exchange: Exchange): RoutedRequest | Answer {
+    const { request } = exchange;
+    let path: string;
     try {
-      if (!(await checking)) answer = unauthorized(basicAuth);
+      path = matchedPath(request.target);
     } catch (error) {
-      this.dependencies.logger.warn({ err: error, ingress: compiled.route.owner }, 'cannot check a password');
-      answer = { status: 503, message: 'the password cannot be checked now' };
+      if (!(error instanceof HttpError)) throw error;
+      return error;
     }
-    exchange.listener = undefined;
-    if (isGone) return;
-    if (answer === undefined) this.forward(exchange, compiled, path);
-    else this.answer(exchange, compiled.route, answer);
+    const host = hostOf(request.authority);
+    if (this.isMisdirected(request.origin, host)) return misdirected;
+    const compiled = this.current.routers.get(request.origin.listener)?.find(host, path, request);
+    if (compiled === undefined) return { status: 404, message: 'no rule for this host and path' };
+    return new RoutedRequest(exchange, compiled, path, this.nextId());
+  }
+
+  private admit(routed: RoutedRequest): void {
+    const refusal = earlyAnswer(routed, this.options.httpsPort()) ?? this.limiter.admit(routed);
+    if (refusal !== undefined) return this.answer(routed, refusal);
+    const verdict = this.access.check(routed);
+    if (!(verdict instanceof Promise)) return this.follow(routed, verdict);
+    this.awaitVerdict(routed, verdict).catch((error: unknown) => this.abort(routed.exchange, routed, error));
+  }
+
+  /** Goes on when the credentials have been checked, unless the client has gone. */
+  private async awaitVerdict(routed: RoutedRequest, pending: Promise<Verdict>): Promise<void> {
+    let isGone = false;
+    routed.exchange.listener = { onClientDrain: () => undefined, onClientClose: () => (isGone = true) };
+    const verdict = await pending;
+    routed.exchange.listener = undefined;
+    if (isGone) this.finish(routed, clientClosed);
+    else this.follow(routed, verdict);
+  }
+
+  private follow(routed: RoutedRequest, { refusal, error, copiedFields = [] }: Verdict): void {
+    if (error !== undefined) {
+      this.dependencies.logger.warn({ err: error, ingress: routed.route.owner }, 'cannot authenticate a request');
+    }
+    if (refusal === undefined) this.forward(routed, copiedFields);
+    else this.answer(routed, refusal);
+  }
+
+  private askAuthService(routed: RoutedRequest, auth: ExternalAuth): Promise<AuthResponse> {
+    const exchange = new AuthExchange(routed, auth);
+    const backend = this.current.backends[auth.backend ?? ''];
+    if (auth.backend === undefined) this.handle(exchange);
+    else if (backend === undefined || backend.endpoints.length === 0) exchange.fail('it has no ready endpoints');
+    else {
+      new Forwarding({
+        exchange,
+        request: { ...exchange.request, limits: routed.route.limits },
+        transport: this.transports[backend.protocol],
+        backend,
+        copies: [],
+        position: this.nextPosition(auth.backend, backend.endpoints.length),
+        responseFields: (received) => received,
+        onFailure: ({ message }) => exchange.fail(message),
+        onUpgrade: () => undefined,
+        onDone: () => undefined,
+      }).start();
+    }
+    return exchange.response;
   }
 
   /** Whether a connection that was opened for a host of another owner is used for this one. */
@@ -210,28 +237,28 @@ export class Proxy {
     return owners.names.find(serverName ?? '') !== owners.names.find(host);
   }
 
-  private forward(exchange: Exchange, compiled: CompiledRoute, path: string): void {
-    const { request } = exchange;
-    const { route } = compiled;
-    const { limits, owner } = route;
+  /** @param copiedFields from the authentication service */
+  private forward(routed: RoutedRequest, copiedFields: Fields): void {
+    const { exchange, request, compiled, route } = routed;
+    const { limits } = route;
     if (limits.bodyBytes > 0 && (request.bodyLength ?? 0) > limits.bodyBytes) {
-      return this.answer(exchange, route, { status: 413, message: 'the body is too large' });
+      return this.answer(routed, { status: 413, message: 'the body is too large' });
     }
     const count = compiled.count++;
-    const chosen = chooseBackend(compiled, request.fields, count);
+    const chosen = chooseBackend(routed, count);
     if (chosen?.redirect !== undefined) {
-      const location = redirectUrl(chosen.redirect, compiled, request, path, this.options.httpsPort());
-      return this.answer(exchange, route, { status: chosen.redirect.status, fields: ['location', location] });
+      const location = redirectUrl(chosen.redirect, routed, this.options.httpsPort());
+      return this.answer(routed, { status: chosen.redirect.status, fields: ['location', location] });
     }
     const name = chosen?.name ?? '';
     const backend = this.current.backends[name];
     if (backend === undefined || backend.endpoints.length === 0) {
       const status = backend?.statusWithoutEndpoints ?? 503;
-      return this.answer(exchange, route, { status, message: 'the backend has no ready endpoints' });
+      return this.answer(routed, { status, message: 'the backend has no ready endpoints' });
     }
-    const position = this.nextPosition(name, backend.endpoints.length);
+    const next = this.nextPosition(name, backend.endpoints.length);
     const changes: readonly Changes[] = chosen === undefined ? [route] : [route, chosen];
-    const forwarded = this.forwardedRequest(request, compiled, path, changes);
+    const forwarded = forwardedRequest(routed, changes, copiedFields);
     const mirrors = changes.flatMap((one) => one.mirrors ?? []);
     new Forwarding({
       exchange,
@@ -242,14 +269,14 @@ export class Proxy {
         mirrors.length === 0 || request.upgrade !== undefined
           ? []
           : this.mirrors.send(forwarded, mirrors, this.current.backends, count),
-      position,
-      responseFields: (received) => responseFields(route, changes, request.fields, received),
-      onFailure: (failure) => this.answerFailure(exchange, route, failure),
+      position: chooseEndpoint(routed, { name, endpoints: backend.endpoints, next }, this.dependencies.clock),
+      responseFields: (received, status) => responseFields(routed, changes, received, status),
+      onFailure: (failure) => this.answerFailure(routed, failure),
       onUpgrade: (client, upstream) => {
-        this.count(route, 101);
-        this.connectTunnels(client, upstream, limits.readMs);
+        this.countRequest(route.owner, 101);
+        this.connectTunnels(client, upstream, limits.readMs, () => routed.release());
       },
-      onDone: (status) => this.countRequest(owner, status),
+      onDone: (status) => this.finish(routed, status),
     }).start();
   }
 
@@ -259,47 +286,38 @@ export class Proxy {
     return position;
   }
 
-  private connectTunnels(client: Tunnel, upstream: Tunnel, idleMs: number): void {
-    const pair = new TunnelPair(client, upstream, idleMs, this.deadlines, () => this.tunnels.delete(pair));
+  private connectTunnels(client: Tunnel, upstream: Tunnel, idleMs: number, onClose?: () => void): void {
+    const pair = new TunnelPair(client, upstream, idleMs, this.deadlines, () => {
+      this.tunnels.delete(pair);
+      onClose?.();
+    });
     this.tunnels.add(pair);
   }
 
-  private forwardedRequest(
-    request: Request,
-    compiled: CompiledRoute,
-    path: string,
-    changes: readonly Changes[],
-  ): UpstreamRequest {
-    let { target, authority } = request;
-    let fields: Fields = forwardedFields(request, this.nextId());
-    for (const { rewrite, rewriteHost, requestFields } of changes) {
-      if (rewrite !== undefined) target = rewrittenTarget(rewrite, compiled, path, request.target);
-      if (rewriteHost !== undefined) authority = rewriteHost;
-      if (requestFields !== undefined) fields = changeFields(fields, requestFields);
-    }
-    const { method, bodyLength, upgrade } = request;
-    const { limits } = compiled.route;
-    return { method, target, authority, fields, bodyLength, limits, ...(upgrade === undefined ? {} : { upgrade }) };
+  private answerFailure(routed: RoutedRequest, { reason, message }: UpstreamFailure): void {
+    this.dependencies.logger.warn({ ingress: routed.route.owner, reason, cause: message }, 'a backend did not answer');
+    if (reason === 'timeout') this.answer(routed, { status: 504, message: 'the backend did not answer in time' });
+    else this.answer(routed, { status: 502, message: 'the backend did not answer' });
   }
 
-  private answerFailure(exchange: Exchange, route: Route, { reason, message }: UpstreamFailure): void {
-    this.dependencies.logger.warn({ ingress: route.owner, reason, cause: message }, 'a backend did not answer');
-    if (reason === 'timeout') {
-      this.answer(exchange, route, { status: 504, message: 'the backend did not answer in time' });
-    } else this.answer(exchange, route, { status: 502, message: 'the backend did not answer' });
+  private answer(routed: RoutedRequest, answer: Answer): void {
+    sendAnswer(routed.exchange, { ...answer, fields: withRouteFields(routed, answer.fields ?? [], answer.status) });
+    this.finish(routed, answer.status);
   }
 
-  private answer(exchange: Exchange, route: Route | undefined, answer: Answer): void {
-    sendAnswer(exchange, answer);
-    this.count(route, answer.status);
+  private finish(routed: RoutedRequest, status: number): void {
+    routed.release();
+    this.countRequest(routed.route.owner, status);
+  }
+
+  private abort(exchange: Exchange, routed: RoutedRequest | undefined, error: unknown): void {
+    this.dependencies.logger.error({ err: error, ingress: routed?.route.owner }, 'cannot handle a request');
+    routed?.release();
+    exchange.abort();
   }
 
   countRequest(owner: string, status: number): void {
     this.requests.inc({ ingress: owner, code: status });
-  }
-
-  private count(route: Route | undefined, status: number): void {
-    this.countRequest(route?.owner ?? '', status);
   }
 
   /** 32 hexadecimal digits, as nginx's `$request_id`. */
@@ -315,20 +333,9 @@ function hostOwners({ serverNames = [], clientAuthentication = [] }: Listener): 
   return { names, needsName: clientAuthentication.some(({ authoritiesPem = '' }) => authoritiesPem !== '') };
 }
 
-function unauthorized(basicAuth: BasicAuth): Answer {
-  return { status: 401, message: 'user name or password are missing or wrong', fields: challenge(basicAuth) };
-}
-
-function chooseBackend(compiled: CompiledRoute, fields: Fields, count: number): WeightedBackend | undefined {
-  const { backends, canary } = compiled.route;
-  const isCanary = canary !== undefined && isForCanary(canary, compiled.canaryPattern, fields, count);
-  return weighted(isCanary ? canary.backends : backends, count);
-}
-
-function responseFields({ cors }: Route, changes: readonly Changes[], request: Fields, received: Fields): Fields {
-  let fields = cors === undefined ? received : withCors(received, corsFields(cors, request) ?? []);
-  // The conformance tests of Ingresses demand it, whatever the backend sends.
-  if (fieldOf(fields, 'server') === undefined) fields = [...fields, 'server', 'nestor'];
-  for (const { responseFields: own } of changes) if (own !== undefined) fields = changeFields(fields, own);
-  return fields;
+function chooseBackend(routed: RoutedRequest, count: number): WeightedBackend | undefined {
+  const { backends, canary } = routed.route;
+  if (canary === undefined) return weighted(backends, count);
+  const isCanary = isForCanary(canary, routed.compiled.canaryPattern, routed.request.fields, count);
+  return affinityBackend(routed) ?? weighted(isCanary ? canary.backends : backends, count);
 }

@@ -27,6 +27,16 @@ function normalize(path: string): string {
   return `/${segments.join('/')}`;
 }
 
+/** Percent-encodes the characters of a text that match. Each character is a byte. */
+export function percentEncode(text: string, unsafe = /[^\w\-.~!$&'()*+,;=:@/]/g): string {
+  return text.replace(unsafe, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`);
+}
+
+/** Encodes what would end the target in a request line. */
+export function asTarget(text: string): string {
+  return percentEncode(text, /[^!-"$-~]/g);
+}
+
 /** The host of an authority in lower case, without port and final dot. */
 export function hostOf(authority: string): string {
   const colon = authority.endsWith(']') ? -1 : authority.lastIndexOf(':');

@@ -1,3 +1,4 @@
+import { asBytes } from '../table/field-values';
 import { type VirtualHost } from '../table/routing-table';
 import { CompiledRoute } from './compiled-route';
 import { type Request } from './exchange';
@@ -26,18 +27,22 @@ class HostRouter {
   private readonly exact: Routes = new Map();
   private readonly expressions: CompiledRoute[] = [];
   private readonly prefixes: Routes = new Map();
+  /** The longest first. */
+  private readonly starts: (readonly [start: string, compiled: CompiledRoute])[] = [];
 
   constructor({ routes }: VirtualHost) {
     for (const route of routes) {
       const { type, value } = route.path;
       const compiled = new CompiledRoute(route);
       // Decoded paths of requests have a character for each byte.
-      const bytes = Buffer.from(value).toString('latin1');
+      const bytes = asBytes(value);
       if (type === 'expression') this.expressions.push(compiled);
       else if (type === 'exact') add(this.exact, bytes, compiled);
+      else if (type === 'start') this.starts.push([bytes, compiled]);
       // `/shop/` and `/shop` are the same prefix.
       else add(this.prefixes, bytes.replace(/\/+$/, ''), compiled);
     }
+    this.starts.sort(([a], [b]) => b.length - a.length);
   }
 
   /** An exact path takes precedence over expressions, these over prefixes, and a longer prefix over a shorter one. */
@@ -47,12 +52,14 @@ class HostRouter {
     for (const compiled of this.expressions) {
       if (compiled.expression?.test(path) === true && compiled.matches(request)) return compiled;
     }
-    if (this.prefixes.size === 0) return undefined;
-    for (let end = path.length; end >= 0; end = end === 0 ? -1 : path.lastIndexOf('/', end - 1)) {
+    const start = this.starts.find(([text]) => path.startsWith(text));
+    if (this.prefixes.size === 0) return start?.[1];
+    const shortest = start?.[0].length ?? 0;
+    for (let end = path.length; end >= shortest; end = end === 0 ? -1 : path.lastIndexOf('/', end - 1)) {
       const found = firstMatch(this.prefixes.get(path.slice(0, end)), request);
       if (found !== undefined) return found;
     }
-    return undefined;
+    return start?.[1];
   }
 }
 

@@ -1,6 +1,7 @@
+import { constants } from 'node:crypto';
 import { type Socket } from 'node:net';
-import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { type Certificate } from '../table/routing-table';
+import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
+import { type Certificate, type ClientCa } from '../table/routing-table';
 import { Certificates } from './certificates';
 
 const handshakeMs = 10_000;
@@ -11,6 +12,8 @@ export interface TerminatorOptions {
   readonly protocols?: readonly string[];
   /** What clients have to present, as in `ClientAuthentication`. */
   readonly authoritiesPem?: string;
+  /** In place of `authoritiesPem`: clients are asked for a certificate of this CA, and the handshake succeeds without one. */
+  readonly clientCa?: ClientCa;
   readonly onConnection: (socket: TLSSocket) => void;
 }
 
@@ -22,22 +25,23 @@ export class TlsTerminator {
   private readonly named: Server;
   private readonly nameless: Server;
   private certificates: Certificates;
-  private readonly ca: string | undefined;
+  private readonly context: SecureContextOptions;
   private default: Certificate | undefined;
 
   constructor(options: TerminatorOptions) {
-    const { authoritiesPem, protocols } = options;
+    const { authoritiesPem, clientCa, protocols } = options;
     // Without an authority OpenSSL checks nothing. A failed check would end some connections, although their certificates are optional.
-    const ca = authoritiesPem === '' ? undefined : authoritiesPem;
-    this.ca = ca;
-    this.certificates = new Certificates([], ca);
+    const trust = { ca: clientCa?.pem ?? (authoritiesPem || undefined), crl: clientCa?.crlPem };
+    this.certificates = new Certificates([], trust);
+    // A resumed session has no certificate chain, whose length routes may limit.
+    this.context = { minVersion, ...trust, secureOptions: clientCa && constants.SSL_OP_NO_TICKET };
     const common = {
+      ...this.context,
       handshakeTimeout: handshakeMs,
-      minVersion,
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
-      ...(authoritiesPem === undefined ? {} : { requestCert: true, rejectUnauthorized: ca !== undefined }),
-      ...(ca === undefined ? {} : { ca }),
-    } as const;
+      requestCert: authoritiesPem !== undefined || clientCa !== undefined,
+      rejectUnauthorized: Boolean(authoritiesPem),
+    };
     this.nameless = createServer(common);
     this.named = createServer({ ...common, SNICallback: (name, done) => done(null, this.certificates.find(name)) });
     for (const server of [this.nameless, this.named]) {
@@ -53,7 +57,7 @@ export class TlsTerminator {
     if (found === undefined || found.certificatePem === this.default?.certificatePem) return;
     this.default = found;
     const { certificatePem: cert, keyPem: key } = found;
-    this.nameless.setSecureContext({ cert, key, minVersion, ...(this.ca === undefined ? {} : { ca: this.ca }) });
+    this.nameless.setSecureContext({ ...this.context, cert, key });
   }
 
   /** @param received the first bytes of the connection, which have the name that the client asks for, if any */

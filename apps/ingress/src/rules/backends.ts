@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { type EndpointSlice, type Service } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { type Backend, type BackendProtocol, type BackendTls, type Endpoint } from '../table/routing-table';
@@ -52,7 +53,7 @@ export class Backends {
     const { protocol, transport = 'TCP', tls } = options;
     this.services.add(`${namespace}/${service}`);
     const { spec } = this.objects.service(namespace, service) ?? {};
-    if (spec?.type === 'ExternalName') return this.addExternal(namespace, service, spec, port, protocol);
+    if (spec?.type === 'ExternalName') return this.addExternal(namespace, service, spec, port, options);
     const found = this.portOf(namespace, service, port, transport);
     if (found === undefined) return undefined;
     const speaks = protocol ?? protocolOf(found);
@@ -65,6 +66,14 @@ export class Backends {
         tls === undefined ? endpoint : { ...endpoint, tls },
       ),
     };
+    return name;
+  }
+
+  /** Adds a server that is not a Service. @returns the name of the backend */
+  addServer(protocol: 'http' | 'https', address: string, port: number): string {
+    const name = `${protocol}://${address}:${port}`;
+    const tls = protocol === 'https' && isIP(address) === 0 ? backendTls({ serverName: address }) : undefined;
+    this.found[name] ??= { protocol, endpoints: [{ address, port, tls, isRemoteOnly: !this.usesExternalNames }] };
     return name;
   }
 
@@ -99,12 +108,12 @@ export class Backends {
     service: string,
     { externalName, ports = [] }: DeepReadonly<NonNullable<Service['spec']>>,
     { name, number }: PortReference,
-    protocol: BackendProtocol = 'http',
+    { protocol = 'http', tls }: BackendOptions,
   ): string | undefined {
     const port = number ?? ports.find((one) => one.name === name)?.port;
     if (!this.usesExternalNames || externalName === undefined || port === undefined) return undefined;
-    const key = `${protocol}://${namespace}/${service}:${port}`;
-    this.found[key] ??= { protocol, endpoints: [{ address: externalName, port }] };
+    const key = `${protocol}://${namespace}/${service}:${port}${tls === undefined ? '' : ` ${tls.id}`}`;
+    this.found[key] ??= { protocol, endpoints: [{ address: externalName, port, tls }] };
     return key;
   }
 }

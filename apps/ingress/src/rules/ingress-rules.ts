@@ -1,24 +1,16 @@
 import { type Ingress } from '#api';
 import { type DeepReadonly, keyOf } from '#machinery';
-import { expressionError } from '../table/expression';
-import {
-  type Certificate,
-  type Limits,
-  type PathMatch,
-  type Route,
-  type RoutingTable,
-  type WeightedBackend,
-} from '../table/routing-table';
-import { AnnotationReader, authSecretOf, isCanary, type RouteSettings } from './annotations';
-import { Backends, type PortReference } from './backends';
+import { type Certificate, type Limits, type RoutingTable, type WeightedBackend } from '../table/routing-table';
+import { referencedObjects } from './annotations/context';
+import { AnnotationReader } from './annotations/reader';
+import { type IngressSettings, readCanary, readSettings, refusingSettings } from './annotations/settings';
+import { type BackendOptions, Backends } from './backends';
 import { type ClusterObjects, type Problem } from './cluster-objects';
 import { HostRules } from './host-rules';
 import { byAge } from './ingress-classes';
+import { ingressRoute, type IngressPath, pathMatch } from './ingress-route';
 import { httpPort, httpsPort } from './ports';
 import { readCertificate, type TlsPair } from './read-certificate';
-
-type IngressSpec = NonNullable<DeepReadonly<Ingress>['spec']>;
-type IngressBackend = NonNullable<IngressSpec['defaultBackend']>;
 
 export interface IngressRules {
   readonly table: RoutingTable;
@@ -31,11 +23,12 @@ export interface IngressRules {
 /** The Secrets that Ingresses refer to, as `namespace/name`. They are always in the namespace of the Ingress. */
 export function wantedSecrets(ingresses: readonly DeepReadonly<Ingress>[]): ReadonlySet<string> {
   return new Set(
-    ingresses.flatMap((ingress) =>
-      [...(ingress.spec?.tls ?? []).map(({ secretName }) => secretName), authSecretOf(ingress)]
-        .filter((name) => name !== undefined)
-        .map((name) => `${ingress.metadata?.namespace}/${name}`),
-    ),
+    ingresses.flatMap((ingress) => [
+      ...(ingress.spec?.tls ?? []).flatMap(({ secretName }) =>
+        secretName ? [`${ingress.metadata?.namespace}/${secretName}`] : [],
+      ),
+      ...referencedObjects(ingress, 'secrets'),
+    ]),
   );
 }
 
@@ -49,9 +42,9 @@ export function ingressRules(
   limits: Limits,
   usesExternalNames = false,
 ): IngressRules {
-  const compiler = new Compiler(objects, limits, usesExternalNames);
   const sorted = [...ingresses].sort(byAge);
   const main = sorted.filter((ingress) => !isCanary(ingress));
+  const compiler = new Compiler(main, objects, limits, usesExternalNames);
   for (const ingress of main) compiler.addRules(ingress);
   for (const ingress of main) compiler.addDefaultBackend(ingress);
   for (const ingress of sorted.filter(isCanary)) compiler.addCanary(ingress);
@@ -61,92 +54,112 @@ export function ingressRules(
 
 class Compiler {
   private readonly backends: Backends;
-  private readonly hosts = new HostRules();
+  private readonly hosts = new HostRules((owner, problem) => this.report(owner, problem));
   private readonly certificates: Certificate[] = [];
   /** The Ingress with the certificate of each host. */
   private readonly certified = new Map<string, string>();
   private readonly problems = new Map<string, Problem[]>();
-  private readonly settings = new Map<string, RouteSettings>();
+  /** The Ingresses that are not canaries, by key. */
+  private readonly main = new Map<string, { ingress: DeepReadonly<Ingress>; settings: IngressSettings }>();
 
+  /** @param ingresses without canaries, the oldest first */
   constructor(
+    ingresses: readonly DeepReadonly<Ingress>[],
     private readonly objects: ClusterObjects,
-    private readonly limits: Limits,
+    limits: Limits,
     private readonly usesExternalNames: boolean,
   ) {
     this.backends = new Backends(objects, usesExternalNames);
+    const owners = new Map(
+      ingresses.flatMap((one) => hostsOf(one).map((host) => [host, one.metadata?.namespace] as const)).reverse(),
+    );
+    for (const ingress of ingresses) {
+      const reader = new AnnotationReader(ingress);
+      const ownsHost = (host: string): boolean => owners.get(host) === reader.namespace;
+      let settings: IngressSettings;
+      try {
+        settings = readSettings(reader, { objects, backends: this.backends, ownsHost, usesExternalNames }, limits);
+      } catch (error) {
+        // The other Ingresses must still get into the table.
+        settings = refusingSettings(limits);
+        reader.problems.push({ reason: 'InvalidAnnotation', message: `requests are refused: ${String(error)}` });
+      }
+      this.main.set(keyOf(ingress), { ingress, settings });
+      for (const problem of reader.problems) this.report(keyOf(ingress), problem);
+    }
   }
 
   addRules(ingress: DeepReadonly<Ingress>): void {
     for (const { host = '', http } of ingress.spec?.rules ?? []) {
-      for (const { path = '/', pathType, backend } of http?.paths ?? []) {
-        const other = this.addRoute(ingress, host, pathMatch(path, pathType), backend);
+      for (const rule of http?.paths ?? []) {
+        const other = this.addRoute(ingress, host, rule);
         if (other === undefined) continue;
-        const where = describe(host, path);
-        this.report(
-          ingress,
-          'ConflictingRule',
-          `Ingress ${other.owner} already has a rule for ${where}: this one has no effect`,
-        );
+        const message = `Ingress ${other} already has a rule for ${describe(host, rule)}: this one has no effect`;
+        this.report(keyOf(ingress), { reason: 'ConflictingRule', message });
       }
     }
-  }
-
-  /** Adds the backends of a canary to the rules of other Ingresses that have the same hosts and paths. */
-  addCanary(ingress: DeepReadonly<Ingress>): void {
-    const { namespace = '' } = ingress.metadata ?? {};
-    const reader = this.reader(ingress);
-    const rules = reader.canary();
-    for (const problem of reader.problems) this.report(ingress, problem.reason, problem.message);
-    for (const { host = '', http } of ingress.spec?.rules ?? []) {
-      for (const { path = '/', pathType, backend } of http?.paths ?? []) {
-        const canary = { ...rules, backends: this.backendsOf(ingress, backend) };
-        if (this.hosts.addCanary(host || '*', pathMatch(path, pathType), canary, namespace)) continue;
-        const message = `no other Ingress of the namespace has a rule without canary for ${describe(host, path)}`;
-        this.report(ingress, 'UnusedCanary', `the canary has no effect: ${message}`);
-      }
-    }
+    const settings = this.settingsOf(ingress).host;
+    for (const host of hostsOf(ingress)) this.hosts.configure(host || '*', keyOf(ingress), settings);
   }
 
   /** The default backend gets requests for the hosts of the Ingress that match no path, and for hosts without any rule. */
   addDefaultBackend(ingress: DeepReadonly<Ingress>): void {
-    const { defaultBackend, rules = [] } = ingress.spec ?? {};
-    if (defaultBackend === undefined) return;
-    const hosts = new Set(['', ...rules.map(({ host = '' }) => host)]);
-    for (const host of hosts) this.addRoute(ingress, host, { type: 'prefix', value: '/' }, defaultBackend);
+    const backend = ingress.spec?.defaultBackend;
+    if (backend === undefined) return;
+    const hosts = hostsOf(ingress);
+    for (const host of new Set(['', ...hosts])) this.addRoute(ingress, host, { pathType: 'Prefix', backend });
+    if (hosts.length === 0) this.hosts.configure('*', keyOf(ingress), this.settingsOf(ingress).host);
+  }
+
+  /** Adds the backends of a canary to the rules of other Ingresses that have the same hosts and paths. */
+  addCanary(ingress: DeepReadonly<Ingress>): void {
+    const key = keyOf(ingress);
+    for (const { host = '', http } of ingress.spec?.rules ?? []) {
+      for (const rule of http?.paths ?? []) {
+        const isUsed = this.hosts.addCanary(host || '*', pathMatch(ingress, rule), key, (owner) => {
+          const main = this.main.get(owner);
+          const reader = new AnnotationReader(ingress);
+          const rules = readCanary(reader);
+          reader.reportUnused(main?.ingress);
+          for (const problem of reader.problems) this.report(key, problem);
+          const isDenied = reader.refuses !== undefined;
+          return { ...rules, backends: isDenied ? [] : this.backendsOf(ingress, rule, main?.settings.backend) };
+        });
+        if (isUsed) continue;
+        const why = `no other Ingress of the namespace has a rule without canary for ${describe(host, rule)}`;
+        this.report(key, { reason: 'UnusedCanary', message: `the canary has no effect: ${why}` });
+      }
+    }
   }
 
   addCertificates(ingress: DeepReadonly<Ingress>): void {
-    const { namespace = '' } = ingress.metadata ?? {};
     for (const { hosts = [], secretName } of ingress.spec?.tls ?? []) {
-      if (secretName === undefined) continue;
-      const secret = this.objects.secret(namespace, secretName);
-      let pair: TlsPair;
-      try {
-        if (secret === undefined) throw new Error('it does not exist');
-        pair = readCertificate(secret);
-      } catch (error) {
-        this.report(
-          ingress,
-          'InvalidCertificate',
-          `Secret "${secretName}" cannot be used for TLS: ${(error as Error).message}`,
-        );
-        continue;
-      }
+      // As in ingress-nginx, clients are sent to HTTPS even without a usable Secret, and get the fallback certificate.
+      for (const host of hosts.length > 0 ? hosts : hostsOf(ingress)) this.hosts.demandTls(host, keyOf(ingress));
+      const pair = secretName ? this.readPair(ingress, secretName) : undefined;
+      if (pair === undefined) continue;
       const free = (hosts.length > 0 ? hosts : pair.names).filter((host) => this.claimHost(ingress, host));
-      if (free.length > 0)
-        this.certificates.push({ hosts: free, certificatePem: pair.certificatePem, keyPem: pair.keyPem });
+      const others = free
+        .flatMap((host) => this.hosts.otherNamesOf(host))
+        .filter((name) => isCovered(name, (one) => pair.names.includes(one)) && this.claimHost(ingress, name));
+      const { certificatePem, keyPem } = pair;
+      if (free.length > 0) this.certificates.push({ hosts: [...free, ...others], certificatePem, keyPem });
     }
   }
 
   result(): IngressRules {
-    const hosts = this.hosts.all(
-      (host) => this.certified.has(host) || this.certified.has(`*${host.slice(host.indexOf('.'))}`),
-    );
+    const { hosts, streams } = this.hosts.all((host) => isCovered(host, (name) => this.certified.has(name)));
+    const passed = new Set(streams.map(({ name }) => name));
+    const tlsHosts = hosts.map((host) => (passed.has(host.name) ? { name: host.name, routes: [] } : host));
     return {
       table: {
         listeners: [
           { port: httpPort, hosts },
-          { port: httpsPort, hosts, certificates: this.certificates },
+          {
+            port: httpsPort,
+            certificates: this.certificates,
+            ...(passed.size > 0 ? { hosts: tlsHosts, streams } : { hosts }),
+          },
         ],
         backends: this.backends.all,
       },
@@ -155,70 +168,47 @@ class Compiler {
     };
   }
 
-  /** @returns the route that has the same host and path already */
-  private addRoute(
-    ingress: DeepReadonly<Ingress>,
-    host: string,
-    path: PathMatch,
-    backend: IngressBackend,
-  ): Route | undefined {
-    const { limits, redirectsToHttps, usesExpressions, parts } = this.settingsOf(ingress);
-    const error = usesExpressions ? expressionError(`^${path.value}`) : undefined;
-    if (error !== undefined) {
-      this.report(ingress, 'InvalidPath', `path "${path.value}" has no effect: ${error}`);
-      return undefined;
-    }
-    const route: Route = {
-      owner: keyOf(ingress),
-      path,
-      limits,
-      backends: this.backendsOf(ingress, backend),
-      ...(redirectsToHttps === undefined ? {} : { redirectsToHttps }),
-      ...parts,
-    };
-    return this.hosts.add(host || '*', route, usesExpressions);
+  /** @returns the Ingress that has a rule for the same host and path already */
+  private addRoute(ingress: DeepReadonly<Ingress>, host: string, rule: IngressPath): string | undefined {
+    const settings = this.settingsOf(ingress);
+    const backends = this.backendsOf(ingress, rule, settings.backend);
+    return this.hosts.add(host || '*', ingressRoute(ingress, rule, settings, backends))?.owner;
   }
 
-  private settingsOf(ingress: DeepReadonly<Ingress>): RouteSettings {
-    const key = keyOf(ingress);
-    let settings = this.settings.get(key);
-    if (settings === undefined) {
-      const reader = this.reader(ingress);
-      settings = reader.settings(this.limits);
-      this.settings.set(key, settings);
-      for (const { reason, message } of reader.problems) this.report(ingress, reason, message);
-    }
-    return settings;
-  }
-
-  private reader(ingress: DeepReadonly<Ingress>): AnnotationReader {
-    return new AnnotationReader(ingress, (name) => this.objects.secret(ingress.metadata?.namespace ?? '', name));
+  private settingsOf(ingress: DeepReadonly<Ingress>): IngressSettings {
+    return this.main.get(keyOf(ingress))?.settings as IngressSettings;
   }
 
   private backendsOf(
     ingress: DeepReadonly<Ingress>,
-    { service, resource }: IngressBackend,
+    { backend: { service, resource } }: IngressPath,
+    options: BackendOptions | undefined,
   ): readonly WeightedBackend[] {
     const { namespace = '' } = ingress.metadata ?? {};
-    const port: PortReference = service?.port ?? {};
-    const { protocol } = isCanary(ingress) ? {} : this.settingsOf(ingress);
-    const name =
-      service === undefined
-        ? undefined
-        : this.backends.add(namespace, service.name, port, protocol === undefined ? {} : { protocol });
-    if (resource !== undefined) {
-      this.report(
-        ingress,
-        'UnsupportedBackend',
-        `backends of the kind ${resource.kind} are not supported: use a Service`,
-      );
+    const unsupported = (message: string): [] => {
+      this.report(keyOf(ingress), { reason: 'UnsupportedBackend', message });
+      return [];
+    };
+    if (service === undefined)
+      return unsupported(`backends of the kind ${resource?.kind} are not supported: use a Service`);
+    const name = this.backends.add(namespace, service.name, service.port ?? {}, options);
+    if (name !== undefined) return [{ name, weight: 1 }];
+    const isExternal = this.objects.service(namespace, service.name)?.spec?.type === 'ExternalName';
+    return isExternal && !this.usesExternalNames
+      ? unsupported(`Service ${service.name} has the type ExternalName, which needs INGRESS_EXTERNAL_NAMES=true`)
+      : [];
+  }
+
+  private readPair(ingress: DeepReadonly<Ingress>, secretName: string): TlsPair | undefined {
+    const secret = this.objects.secret(ingress.metadata?.namespace ?? '', secretName);
+    try {
+      if (secret === undefined) throw new Error('it does not exist');
+      return readCertificate(secret);
+    } catch (error) {
+      const message = `Secret "${secretName}" cannot be used for TLS: ${(error as Error).message}`;
+      this.report(keyOf(ingress), { reason: 'InvalidCertificate', message });
+      return undefined;
     }
-    const type = service === undefined ? undefined : this.objects.service(namespace, service.name)?.spec?.type;
-    if (type === 'ExternalName' && !this.usesExternalNames) {
-      const message = `Service ${service?.name} has the type ExternalName, which needs INGRESS_EXTERNAL_NAMES=true`;
-      this.report(ingress, 'UnsupportedBackend', message);
-    }
-    return name === undefined ? [] : [{ name, weight: 1 }];
   }
 
   /** A namespace cannot replace the certificate of a host whose rules are in another one. */
@@ -227,7 +217,7 @@ class Compiler {
     const owner = this.certified.get(host) ?? this.hosts.ownerOf(host) ?? key;
     if (owner.split('/')[0] !== ingress.metadata?.namespace) {
       const message = `host "${host}" belongs to Ingress ${owner}: this certificate is not used for it`;
-      this.report(ingress, 'ConflictingCertificate', message);
+      this.report(key, { reason: 'ConflictingCertificate', message });
       return false;
     }
     if (this.certified.has(host)) return false;
@@ -235,18 +225,26 @@ class Compiler {
     return true;
   }
 
-  private report(ingress: DeepReadonly<Ingress>, reason: string, message: string): void {
-    const key = keyOf(ingress);
+  private report(key: string, problem: Problem): void {
     const problems = this.problems.get(key) ?? [];
     this.problems.set(key, problems);
-    if (!problems.some((problem) => problem.message === message)) problems.push({ reason, message });
+    if (!problems.some(({ message }) => message === problem.message)) problems.push(problem);
   }
 }
 
-function pathMatch(path: string, pathType: string): PathMatch {
-  return { type: pathType === 'Exact' ? 'exact' : 'prefix', value: path };
+function isCanary(ingress: DeepReadonly<Ingress>): boolean {
+  return new AnnotationReader(ingress).flag('canary') === true;
 }
 
-function describe(host: string, path: string): string {
+function hostsOf({ spec }: DeepReadonly<Ingress>): readonly string[] {
+  return [...new Set(spec?.rules?.map(({ host = '' }) => host))];
+}
+
+/** Whether a set of names has the host, or a wildcard for it. */
+function isCovered(host: string, has: (name: string) => boolean): boolean {
+  return has(host) || has(`*${host.slice(host.indexOf('.'))}`);
+}
+
+function describe(host: string, { path = '/' }: IngressPath): string {
   return `${host === '' ? 'all hosts' : `host "${host}"`} and path "${path}"`;
 }

@@ -16,11 +16,13 @@ export function mergeTables(first: RoutingTable, second: RoutingTable): RoutingT
 }
 
 function mergeListeners(first: Listener, second: Listener): Listener {
-  const { certificates } = first;
+  const { certificates, streams } = first;
   return {
     ...second,
     ...first,
     hosts: mergeHosts(first.hosts, second.hosts),
+    // The last stream for a name applies.
+    ...(streams === undefined ? {} : { streams: [...(second.streams ?? []), ...streams] }),
     ...(certificates === undefined ? {} : { certificates: [...certificates, ...(second.certificates ?? [])] }),
   };
 }

@@ -1,7 +1,8 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { type Secret } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { type ClientCa } from '../table/routing-table';
 
 export interface TlsPair {
   readonly certificatePem: string;
@@ -10,31 +11,44 @@ export interface TlsPair {
   readonly names: readonly string[];
 }
 
-/** Checking keys is slow, and every new routing table needs all certificates. */
-const results = new WeakMap<DeepReadonly<Secret>, TlsPair | Error>();
-
 /** Reads a Secret of the type `kubernetes.io/tls`. Throws an error that says what is wrong with it. */
-export function readCertificate(secret: DeepReadonly<Secret>): TlsPair {
-  let result = results.get(secret);
-  if (result === undefined) {
-    try {
-      result = parse(secret);
-    } catch (error) {
-      result = error as Error;
+export const readCertificate = cached(parse);
+
+/** Reads `ca.crt` and `ca.crl` of a Secret. Throws an error that says what is wrong with it. */
+export const readCa = cached((secret): ClientCa => {
+  const pem = decode(secret, 'ca.crt');
+  const crlPem = secret.data?.['ca.crl'] === undefined ? undefined : decode(secret, 'ca.crl');
+  attempt('ca.crt is not a certificate', () => new X509Certificate(pem));
+  attempt('ca.crl is not a revocation list', () => createSecureContext({ ca: pem, crl: crlPem }));
+  return { id: createHash('sha256').update(`${pem}${crlPem}`).digest('base64url'), pem, crlPem };
+});
+
+/** Checking keys is slow, and every new routing table needs all certificates. */
+function cached<T>(read: (secret: DeepReadonly<Secret>) => T): (secret: DeepReadonly<Secret>) => T {
+  const results = new WeakMap<DeepReadonly<Secret>, T | Error>();
+  return (secret) => {
+    let result = results.get(secret);
+    if (result === undefined) {
+      try {
+        result = read(secret);
+      } catch (error) {
+        result = error as Error;
+      }
+      results.set(secret, result);
     }
-    results.set(secret, result);
-  }
-  if (result instanceof Error) throw result;
-  return result;
+    if (result instanceof Error) throw result;
+    return result;
+  };
 }
 
-function parse({ data = {} }: DeepReadonly<Secret>): TlsPair {
-  const decode = (name: string): string => {
-    const value = data[name];
-    if (value === undefined || value === '') throw new Error(`it has no ${name}`);
-    return Buffer.from(value, 'base64').toString('latin1');
-  };
-  const [certificatePem, keyPem] = [decode('tls.crt'), decode('tls.key')];
+function decode({ data = {} }: DeepReadonly<Secret>, key: string): string {
+  const value = data[key];
+  if (value === undefined || value === '') throw new Error(`it has no ${key}`);
+  return Buffer.from(value, 'base64').toString('latin1');
+}
+
+function parse(secret: DeepReadonly<Secret>): TlsPair {
+  const [certificatePem, keyPem] = [decode(secret, 'tls.crt'), decode(secret, 'tls.key')];
   const certificate = attempt('tls.crt is not a certificate', () => new X509Certificate(certificatePem));
   const key = attempt('tls.key is not a private key', () => createPrivateKey(keyPem));
   if (!certificate.checkPrivateKey(key)) throw new Error('tls.key does not belong to tls.crt');

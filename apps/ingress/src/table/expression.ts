@@ -29,3 +29,21 @@ export class Expression {
     return Array.from({ length: matcher.groupCount() + 1 }, (_, index) => matcher.group(index) ?? '');
   }
 }
+
+/** An expression for exactly this text. */
+export function literal(text: string): string {
+  return text.replace(/[^\w/]/g, (character) => RE2JS.quote(character));
+}
+
+/**
+ * The text that every match of a path expression starts with, even if RE2 cannot compile the expression. Requests for such paths are refused in
+ * place of those that the expression would match.
+ */
+export function literalStart(source: string): string {
+  let depth = 0;
+  for (const [part] of source.matchAll(/\\.|\[(?:\\.|[^\]])*\]|[(|)]/g)) {
+    if (part === '|' && depth <= 0) return '/';
+    depth += part === '(' ? 1 : part === ')' ? -1 : 0;
+  }
+  return /^\^?((?:[\w/~-](?![?*{]))*)/.exec(source)?.[1] || '/';
+}

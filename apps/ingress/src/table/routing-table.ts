@@ -1,3 +1,5 @@
+import { type RouteVariables } from './variables';
+
 /**
  * All that the data plane knows. It is plain data: the rules for Ingresses and Gateways compute it, and the data plane replaces it atomically.
  */
@@ -60,7 +62,7 @@ export interface ClientAuthentication {
 }
 
 /** Identifies a listener within a table. */
-export function listenerKey({ address = '', port }: Listener): string {
+export function listenerKey({ address = '', port }: Pick<Listener, 'address' | 'port'>): string {
   return `${address}:${port}`;
 }
 
@@ -79,6 +81,8 @@ export interface VirtualHost {
   readonly matchesSubdomains?: boolean;
   /** For `streams`: whether the port ends TLS, and the backend gets what it carries. */
   readonly terminatesTls?: boolean;
+  /** TLS clients of this host are asked for a certificate of this CA. Each route decides whether they need one. */
+  readonly clientCa?: ClientCa;
   /** Routes of the same path are in the order of their precedence. */
   readonly routes: readonly Route[];
 }
@@ -96,6 +100,8 @@ export interface Route extends Changes {
   readonly isDenied?: true;
   /** Sends clients without TLS to the same URL with HTTPS. */
   readonly redirectsToHttps?: boolean;
+  /** Whether that redirect keeps a slash at the end of the URL. */
+  readonly keepsTrailingSlash?: true;
   /** Where requests for `/` are sent with a redirect. */
   readonly applicationRoot?: string;
   /** Networks of clients. All others get 403. */
@@ -103,8 +109,91 @@ export interface Route extends Changes {
   /** Networks of clients that get 403. */
   readonly deniedClients?: readonly string[];
   readonly basicAuth?: BasicAuth;
+  readonly externalAuth?: ExternalAuth;
+  /** Whether one of `allowedClients`, `basicAuth` and `externalAuth` admits a request. Default: all must. */
+  readonly isOneCheckEnough?: true;
+  readonly clientCertificate?: ClientCertificateRule;
+  readonly rateLimits?: RateLimits;
   readonly cors?: Cors;
   readonly canary?: Canary;
+  readonly affinity?: CookieAffinity;
+  /** Requests for which this text is the same go to the same endpoint. */
+  readonly hashKey?: string;
+  readonly locationRewrite?: LocationRewrite;
+  /** Present if URLs, paths, hosts and header values of this route may have variables of nginx. Otherwise `$` is a plain character. */
+  readonly variables?: RouteVariables;
+}
+
+/** A service that is asked about each request, as with nginx's `auth_request`. Its texts may have variables. */
+export interface ExternalAuth {
+  /** Absent: the routes of this table serve `host`. */
+  readonly backend?: string;
+  /** Chooses between these routes for HTTP and for HTTPS. Default: as the client has. */
+  readonly scheme?: 'http' | 'https';
+  readonly host: string;
+  readonly target: string;
+  readonly method: string;
+  readonly requestFields?: FieldChanges;
+  /** Fields of the service's response that the route's backend gets. */
+  readonly copiedFields: readonly string[];
+  /** Where clients are redirected if the service responds with 401. */
+  readonly signInUrl?: string;
+  /** Whether error responses get the service's cookies, too. */
+  readonly alwaysSetsCookies: boolean;
+}
+
+export interface ClientCa {
+  /** Equal for the same certificates and revocation list. */
+  readonly id: string;
+  readonly pem: string;
+  readonly crlPem?: string;
+}
+
+/** What a route demands of the certificates of clients. */
+export interface ClientCertificateRule {
+  readonly ca: ClientCa;
+  /** As nginx's `ssl_verify_client`. */
+  readonly mode: 'on' | 'off' | 'optional' | 'optional_no_ca';
+  readonly maximumIntermediates: number;
+  /** An expression for the subject in the form of RFC 2253. */
+  readonly subjectPattern?: string;
+  /** Where clients without a valid certificate are redirected. */
+  readonly errorPage?: string;
+  readonly forwardsCertificate: boolean;
+}
+
+/** Limits for each client address, which all routes of the same owner share. */
+export interface RateLimits {
+  /** `burst` requests beyond the rate are served without delay. */
+  readonly rates: readonly { readonly requests: number; readonly periodMs: number; readonly burst: number }[];
+  /** Requests in progress; 0: any number. */
+  readonly concurrent: number;
+  /** Networks without limits. */
+  readonly exemptClients: readonly string[];
+}
+
+/** A cookie that keeps a client at its endpoint. */
+export interface CookieAffinity {
+  readonly name: string;
+  /** Whether clients stay when endpoints are added. Otherwise some of them move to the new ones. */
+  readonly isPersistent: boolean;
+  /** Whether the cookie also keeps clients at the canary. */
+  readonly keepsCanary: boolean;
+  /** Default: the path of the route. */
+  readonly path?: string;
+  readonly domain?: string;
+  readonly sameSite?: string;
+  /** Cookies that are set over TLS are always secure. */
+  readonly isSecure: boolean;
+  readonly expiresSeconds?: number;
+  readonly maxAgeSeconds?: number;
+}
+
+/** Changes the start of URLs in `Location` and `Refresh` of responses. An expression replaces the whole URL, and `to` may use its groups. */
+export interface LocationRewrite {
+  readonly from: string;
+  readonly to: string;
+  readonly isExpression: boolean;
 }
 
 /** Filters for all requests of a route, or for those that go to one of its backends. */
@@ -147,6 +236,8 @@ export interface Redirect {
   readonly host?: string;
   readonly port?: number;
   readonly path?: PathRewrite;
+  /** Whether `path` yields the whole URL. */
+  readonly isAbsolute?: true;
 }
 
 /** Changes of header fields, whose names are in lower case. */
@@ -177,7 +268,7 @@ export interface Cors {
 }
 
 /**
- * Another path. With `groups`, `$1` in it stands for the first group of the route's expression. With `prefix`, it replaces the part of the path that
+ * Another path. With `groups`, it may have the route's variables, and `$1` stands for the first group of its expression. With `prefix`, it replaces the part of the path that
  * the route names.
  */
 export interface PathRewrite {
@@ -202,6 +293,8 @@ export interface Canary {
 export type PathMatch =
   /** The whole path, or the path and everything below it, element by element. */
   | { readonly type: 'exact' | 'prefix'; readonly value: string }
+  /** All paths that start with this text, as nginx's prefixes. The longest match of these and the prefixes applies. */
+  | { readonly type: 'start'; readonly value: string }
   /**
    * An expression of RE2 for the start of the path, without regard to case. Expressions come after exact paths and before prefixes, in the order
    * of the routes.
@@ -238,6 +331,8 @@ export interface Endpoint {
   /** An IP address, or a name for DNS. */
   readonly address: string;
   readonly port: number;
+  /** Whether the name must not lead to a loopback or link-local address. */
+  readonly isRemoteOnly?: boolean;
   /** How to verify the certificate of a TLS backend. By default it is not verified, as in ingress-nginx. */
   readonly tls?: BackendTls;
 }
@@ -247,11 +342,11 @@ export interface BackendTls {
   /** Identifies the settings. Connections are shared only between endpoints with the same one. */
   readonly id: string;
   /** The name that the backend is asked for (SNI). */
-  readonly serverName: string;
+  readonly serverName?: string;
   /** Default: the authorities that Node.js trusts. */
   readonly authoritiesPem?: string;
-  /** One of them must be in the certificate. */
-  readonly identities: readonly BackendIdentity[];
+  /** One of them must be in the certificate. Absent: the certificate is not verified. */
+  readonly identities?: readonly BackendIdentity[];
   /** Presented to the backend if it asks for a certificate. */
   readonly clientCertificate?: { readonly certificatePem: string; readonly keyPem: string };
 }

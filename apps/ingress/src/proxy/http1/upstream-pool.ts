@@ -3,6 +3,7 @@ import { connect as connectTls } from 'node:tls';
 import { type Endpoint } from '../../table/routing-table';
 import { backendTlsOptions } from '../backend-tls';
 import { type Deadlines } from '../deadlines';
+import { lookupFor } from '../remote-lookup';
 import {
   endpointKey,
   type UpstreamExchange,
@@ -65,7 +66,7 @@ export class UpstreamPool implements UpstreamTransport {
   }
 
   private connect(endpoint: Endpoint, key: string): UpstreamConnection {
-    const options = { host: endpoint.address, port: endpoint.port, noDelay: true };
+    const options = { host: endpoint.address, port: endpoint.port, noDelay: true, lookup: lookupFor(endpoint) };
     const socket = this.isTls ? connectTls({ ...options, ...backendTlsOptions(endpoint) }) : connectTcp(options);
     const connection = new UpstreamConnection(socket, key, this);
     this.open.add(connection);

@@ -4,9 +4,9 @@ import { type BasicAuth } from '../../table/routing-table';
 import { fieldOf, type Fields } from '../exchange';
 import { matchesHash } from './password-hashes';
 
-/** Hashes are slow on purpose, so results are kept, and few are computed at a time. */
+/** Hashes are slow on purpose, so results are kept, and one is computed at a time: bcrypt takes turns with requests on the event loop. */
 const maximumKept = 10_000;
-const concurrent = 2;
+const concurrent = 1;
 const maximumWaiting = 200;
 
 /** Checks user names and passwords. Keeps no password, only digests with a key of this process. */

@@ -1,6 +1,6 @@
 import { type Canary, type WeightedBackend } from '../../table/routing-table';
 import { type Expression } from '../../table/expression';
-import { fieldOf, type Fields } from '../exchange';
+import { cookieOf, fieldOf, type Fields } from '../exchange';
 
 /**
  * The fractional parts of the golden ratio and of the square root of two. The multiples of an irrational number, modulo 1, are spread evenly between
@@ -38,9 +38,4 @@ export function isForCanary(canary: Canary, pattern: Expression | undefined, fie
  */
 export function spread(count: number, purpose: keyof typeof steps): number {
   return (count * steps[purpose]) % 1;
-}
-
-function cookieOf(fields: Fields, name: string): string | undefined {
-  const pairs = (fieldOf(fields, 'cookie') ?? '').split(';').map((pair) => pair.trim());
-  return pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1);
 }

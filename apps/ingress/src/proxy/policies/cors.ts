@@ -8,7 +8,7 @@ export function corsFields(cors: Cors, request: Fields): Fields | undefined {
   const origin = fieldOf(request, 'origin') ?? '';
   const allowed = cors.origins.includes('*')
     ? '*'
-    : cors.origins.some((one) => matches(one, origin, cors.matchesSubdomains === true))
+    : cors.origins.some((one) => matches(one, origin.toLowerCase(), cors.matchesSubdomains === true))
       ? origin
       : undefined;
   if (allowed === undefined) return undefined;

@@ -11,11 +11,18 @@ const order = [
   [4, 10, 5],
 ] as const;
 
+/** The largest that `htpasswd` accepts. Each step doubles the time, for which the checks of all routes wait. */
+const maximumBcryptCost = 17;
+const cryptTimeoutMs = 10_000;
+
 /**
- * Whether a password has this hash of an htpasswd file. Node has no function for the hashes of crypt(3), such as bcrypt, so a process of perl
- * computes them; it gets the password on its standard input.
+ * Whether a password has this hash of an htpasswd file. For the rarer hashes of crypt(3), such as SHA-512, a Perl process calls the system's
+ * library; it gets the password on its standard input. Rejects if the hash cannot be computed.
  */
 export async function matchesHash(password: string, hash: string): Promise<boolean> {
+  const [, cost] = /^\$2[aby]\$(\d\d)\$/.exec(hash) ?? [];
+  if (Number(cost) > maximumBcryptCost) throw new Error(`the bcrypt cost ${cost} is above ${maximumBcryptCost}`);
+  if (cost !== undefined) return (await import('bcryptjs')).compare(password, hash);
   if (hash.startsWith('$apr1$')) return isSame(apacheMd5(password, hash.split('$')[2] ?? ''), hash);
   if (hash.startsWith('{SHA}')) return isSame(`{SHA}${sha1(password).toString('base64')}`, hash);
   if (hash.startsWith('{SSHA}')) {
@@ -23,7 +30,7 @@ export async function matchesHash(password: string, hash: string): Promise<boole
     return isSame(sha1(password, salted.subarray(20)).toString('hex'), salted.toString('hex', 0, 20));
   }
   if (hash.startsWith('{PLAIN}')) return isSame(password, hash.slice(7));
-  return isSame(await systemCrypt(password, hash), hash);
+  return hash !== '' && isSame(await systemCrypt(password, hash), hash);
 }
 
 function sha1(...parts: readonly (string | Buffer)[]): Buffer {
@@ -67,10 +74,13 @@ function encode(value: number, length: number): string {
 function systemCrypt(password: string, hash: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const script = 'my ($hash, $text) = split /\\n/, join("", <STDIN>), 2; print crypt($text, $hash) // ""';
-    const child = spawn('perl', ['-e', script], { stdio: ['pipe', 'pipe', 'ignore'] });
+    const child = spawn('perl', ['-e', script], { stdio: ['pipe', 'pipe', 'ignore'], timeout: cryptTimeoutMs });
     let output = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
-    child.once('error', reject).once('close', () => resolve(output));
+    child.once('error', reject).once('close', (code, signal) => {
+      if (code === 0) resolve(output);
+      else reject(new Error(`perl ended with ${signal ?? `exit code ${code}`} while it computed a password hash`));
+    });
     // The process may have ended already.
     child.stdin.on('error', () => undefined).end(`${hash}\n${password}`);
   });

@@ -1,7 +1,9 @@
 import { type PathMatch, type PathRewrite, type Route } from '../../table/routing-table';
 import { type Echo, ProxyLab, route } from '../../testing/proxy-lab';
 import { CompiledRoute } from '../compiled-route';
+import { type Exchange } from '../exchange';
 import { matchedPath } from '../request-path';
+import { RoutedRequest } from '../routed-request';
 import { isForCanary, weighted } from './choose-backend';
 import { matchesHash } from './password-hashes';
 import { rewrittenTarget } from './rewrites';
@@ -46,8 +48,11 @@ it('chooses the canary by header, then cookie, then weight', () => {
 });
 
 it('rewrites paths, and keeps the query', () => {
-  const rewrite = (path: PathMatch, type: PathRewrite['type'], value: string, target: string) =>
-    rewrittenTarget({ type, value }, new CompiledRoute(route('', { path })), matchedPath(target), target);
+  const rewrite = (path: PathMatch, type: PathRewrite['type'], value: string, target: string) => {
+    const compiled = new CompiledRoute(route('', { path, variables: {} as Route['variables'] }));
+    const exchange = { request: { target } } as Exchange;
+    return rewrittenTarget({ type, value }, new RoutedRequest(exchange, compiled, matchedPath(target), 'id'));
+  };
   const groups = { type: 'expression', value: '/x(/|$)(.*)' } as const;
   const prefix = { type: 'prefix', value: '/x' } as const;
   expect(rewrite(groups, 'groups', '/$2', '/x/a%20b%3Fc?d=1')).toBe('/a%20b%3Fc?d=1');

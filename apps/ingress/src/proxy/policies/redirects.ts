@@ -1,27 +1,39 @@
-import { type Redirect } from '../../table/routing-table';
-import { type CompiledRoute } from '../compiled-route';
-import { type Request } from '../exchange';
+import { type LocationRewrite, type Redirect } from '../../table/routing-table';
+import { type Fields } from '../exchange';
 import { authorityOn, hostOf } from '../request-path';
-import { rewrittenTarget } from './rewrites';
+import { type RoutedRequest } from '../routed-request';
+import { rewrittenTarget, rewrittenUrl } from './rewrites';
 
 const defaultPorts = { http: 80, https: 443 } as const;
 
 /**
  * The URL of a redirect. Without a port, it has that of the scheme, or the one that the client has used.
- * @param path of the request, as of `matchedPath`
  * @param httpsPort where clients reach the ingress with TLS
  */
-export function redirectUrl(
-  redirect: Redirect,
-  compiled: CompiledRoute,
-  { authority, origin, target }: Request,
-  path: string,
-  httpsPort: number,
-): string {
-  if (redirect.url !== undefined) return redirect.url;
+export function redirectUrl(redirect: Redirect, routed: RoutedRequest, httpsPort: number): string {
+  if (redirect.url !== undefined) return routed.expand(redirect.url);
+  if (redirect.isAbsolute === true && redirect.path !== undefined) return rewrittenUrl(redirect.path, routed);
+  const { authority, origin, target } = routed.request;
   const scheme = redirect.scheme ?? (origin.isTls ? 'https' : 'http');
   const implied = redirect.scheme === 'https' ? httpsPort : redirect.scheme === 'http' ? 80 : origin.port;
   const host = authorityOn(redirect.host ?? hostOf(authority), redirect.port ?? implied, defaultPorts[scheme]);
-  const place = redirect.path === undefined ? target : rewrittenTarget(redirect.path, compiled, path, target);
-  return `${scheme}://${host}${place}`;
+  return `${scheme}://${host}${redirect.path === undefined ? target : rewrittenTarget(redirect.path, routed)}`;
+}
+
+/** Changes the URLs that a backend redirects to, as nginx's `proxy_redirect`. */
+export function rewriteLocations(fields: Fields, { from, to }: LocationRewrite, routed: RoutedRequest): Fields {
+  const { locationPattern } = routed.compiled;
+  const rewrite = (url: string): string => {
+    if (locationPattern !== undefined) {
+      const groups = locationPattern.groups(url);
+      return groups === undefined ? url : routed.expand(to, groups);
+    }
+    const start = routed.expand(from);
+    return url.startsWith(start) ? routed.expand(to) + url.slice(start.length) : url;
+  };
+  return fields.map((value, index) => {
+    const name = index % 2 === 1 ? fields[index - 1] : undefined;
+    if (name === 'location') return rewrite(value);
+    return name === 'refresh' ? value.replace(/(?<=url=).*/i, rewrite) : value;
+  });
 }

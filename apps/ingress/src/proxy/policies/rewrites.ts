@@ -1,35 +1,31 @@
+import { asBytes } from '../../table/field-values';
 import { type PathRewrite } from '../../table/routing-table';
-import { type CompiledRoute } from '../compiled-route';
+import { asTarget, percentEncode } from '../request-path';
+import { type RoutedRequest } from '../routed-request';
 
-/** What a path may not have. Each character of a decoded path is a byte. */
-const unsafe = /[^\w\-.~!$&'()*+,;=:@/]/g;
-
-/** The target with the new path and the query of the request. @param path of the request, as of `matchedPath` */
-export function rewrittenTarget(rewrite: PathRewrite, compiled: CompiledRoute, path: string, target: string): string {
-  const rewritten = newPath(rewrite, compiled, path);
-  const rooted = rewritten.startsWith('/') ? rewritten : `/${rewritten}`;
-  const query = target.indexOf('?');
-  return query < 0 ? rooted : `${rooted}${rooted.includes('?') ? '&' : '?'}${target.slice(query + 1)}`;
+/** The target with the new path and the query of the request. */
+export function rewrittenTarget(rewrite: PathRewrite, routed: RoutedRequest): string {
+  const rewritten = rewrittenUrl(rewrite, routed);
+  return rewritten.startsWith('/') ? rewritten : `/${rewritten}`;
 }
 
-function newPath({ type, value }: PathRewrite, { expression, route }: CompiledRoute, path: string): string {
-  const template = Buffer.from(value).toString('latin1');
-  if (type === 'full') return encodeTemplate(template);
-  if (type === 'prefix') {
-    const rest = path.slice(route.path.value.replace(/\/+$/, '').length).replace(unsafe, encode);
-    return encodeTemplate(template.replace(/\/+$/, '')) + rest;
-  }
-  const groups = expression?.groups(path) ?? [];
-  return template.replace(/\$(\d)|[^$]+|\$/g, (part, index: string | undefined) =>
-    index === undefined ? encodeTemplate(part) : (groups[Number(index)] ?? '').replace(unsafe, encode),
-  );
+/** The same, but the result may be a whole URL. As in nginx, a `?` at the end of a template drops the query of the request. */
+export function rewrittenUrl(rewrite: PathRewrite, routed: RoutedRequest): string {
+  const rewritten = newPath(rewrite, routed);
+  if (rewrite.type === 'groups' && rewrite.value.endsWith('?')) return rewritten.slice(0, -1);
+  const { target } = routed.request;
+  const query = target.indexOf('?');
+  return query < 0 ? rewritten : `${rewritten}${rewritten.includes('?') ? '&' : '?'}${target.slice(query + 1)}`;
+}
+
+function newPath({ type, value }: PathRewrite, routed: RoutedRequest): string {
+  if (type === 'groups') return asTarget(routed.expand(value));
+  if (type === 'full') return encodeTemplate(value);
+  const rest = routed.path.slice(asBytes(routed.route.path.value).replace(/\/+$/, '').length);
+  return encodeTemplate(value.replace(/\/+$/, '')) + percentEncode(rest);
 }
 
 /** May have a query. */
 function encodeTemplate(text: string): string {
-  return text.replace(/[^\w\-.~!$&'()*+,;=:@/?]/g, encode);
-}
-
-function encode(character: string): string {
-  return `%${character.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
+  return percentEncode(asBytes(text), /[^\w\-.~!$&'()*+,;=:@/?]/g);
 }

@@ -10,3 +10,10 @@ export function conditionOf(
 ): Omit<Condition, 'observedGeneration'> {
   return problem === undefined ? { type, status: 'True', reason, message: '' } : { type, status: 'False', ...problem };
 }
+
+/** The Gateway API has no condition for fields that an implementation accepts without following them. */
+export function ignoredFieldsCondition(paths: readonly string[]): readonly Condition[] {
+  if (paths.length === 0) return [];
+  const message = `these fields have no effect: ${paths.join(', ')}`;
+  return [{ type: 'nestor.dev/IgnoredFields', status: 'True', reason: 'UnsupportedField', message }];
+}

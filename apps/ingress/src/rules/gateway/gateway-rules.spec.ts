@@ -160,7 +160,8 @@ describe('routes', () => {
   ])('are refused with the reason %s', (reason, listener, spec) => {
     const result = compute([gateway(listener)], [route(spec)]);
     expect(result.route['Accepted']).toBe(`False ${reason}`);
-    expect([result.hosts, result.listeners[0]?.attached]).toEqual([[], 0]);
+    const refusing = reason === 'UnsupportedValue' ? ['*:80'] : [];
+    expect([result.hosts, result.listeners[0]?.attached]).toEqual([refusing, 0]);
   });
 
   it.each([

@@ -13,7 +13,7 @@ import { byAge } from '../ingress-classes';
 import { type TlsPair } from '../read-certificate';
 import { assignAddresses, type GatewayAddresses } from './addresses';
 import { BackendTlsPolicies } from './backend-tls-policies';
-import { conditionOf, type Outcome } from './conditions';
+import { conditionOf, ignoredFieldsCondition, type Outcome } from './conditions';
 import { commonHosts } from './hostnames';
 import { clientCertificateOf, parentOf } from './listener-references';
 import {
@@ -121,10 +121,12 @@ class Compiler {
     const unresolved: Outcome[] = [];
     const services = new Set<string>();
     const isEncryptable = encryptable.has(route.kind ?? '');
-    const { routes, problem } = routeRules(route, this.settings.limits, (reference) => {
+    const { routes, invalidRules, ignoredFields } = routeRules(route, this.settings.limits, (reference) => {
       if (isEncryptable) services.add(`${reference.namespace ?? route.metadata?.namespace}/${reference.name}`);
       return this.backend(route, reference, unresolved);
     });
+    const invalid = { reason: 'UnsupportedValue', message: invalidRules.join('; ') };
+    const isInvalid = invalidRules.length > 0 && invalidRules.length === route.spec.rules?.length;
     const parents: ParentStatus[] = [];
     for (const reference of route.spec.parentRefs ?? []) {
       const states = this.statesOf(route, reference);
@@ -132,8 +134,16 @@ class Compiler {
       for (const gateway of new Set(states.map((state) => state.gateway))) {
         for (const service of services) this.policies.use(service, gateway);
       }
-      const rejected = problem ?? this.attach(route, reference, states, routes);
-      const conditions = [conditionOf('Accepted', rejected), conditionOf('ResolvedRefs', unresolved[0])];
+      const rejected = this.attach(route, reference, states, routes, !isInvalid) ?? (isInvalid ? invalid : undefined);
+      const conditions = [
+        conditionOf('Accepted', rejected),
+        conditionOf('ResolvedRefs', unresolved[0]),
+        ...ignoredFieldsCondition(ignoredFields),
+      ];
+      if (rejected === undefined && invalidRules.length > 0) {
+        const message = `Dropped Rule(s), whose requests get status 500: ${invalid.message}`;
+        conditions.push({ type: 'PartiallyInvalid', status: 'True', reason: invalid.reason, message });
+      }
       parents.push({
         parentRef: reference,
         controllerName: gatewayController,
@@ -194,12 +204,17 @@ class Compiler {
     return states.length > 0 || isOwn ? states : undefined;
   }
 
-  /** Adds the routes to all listeners that accept them. @returns why there is none */
+  /**
+   * Adds the routes to all listeners that accept them.
+   * @param isCounted whether the listeners count it in `attachedRoutes`
+   * @returns why there is none
+   */
   private attach(
     route: DeepReadonly<RouteObject>,
     { sectionName, port }: ParentReference,
     states: readonly ListenerState[],
     routes: readonly Route[],
+    isCounted: boolean,
   ): Outcome | undefined {
     const named = states.filter(
       ({ listener }) => (sectionName ?? listener.name) === listener.name && (port ?? listener.port) === listener.port,
@@ -213,7 +228,7 @@ class Compiler {
       const hosts = commonHosts(state.listener.hostname, route.spec.hostnames ?? []);
       if (hosts.length === 0) continue;
       isAttached = true;
-      state.attached.add(`${route.kind}/${keyOf(route)}`);
+      if (isCounted) state.attached.add(`${route.kind}/${keyOf(route)}`);
       // Another Gateway may serve this port, with another protocol or without authentication of clients.
       if (!isInTable(state)) continue;
       const own = this.withClientCertificate(state.gateway, routes);

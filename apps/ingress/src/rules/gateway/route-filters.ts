@@ -1,3 +1,4 @@
+import { asBytes, fieldError } from '../../table/field-values';
 import {
   type Changes,
   type Cors,
@@ -8,13 +9,10 @@ import {
 } from '../../table/routing-table';
 import { type BackendReference, type NamedValue, type RouteFilter } from './types';
 
-/** A rule that this implementation cannot follow. */
-export class UnsupportedRule extends Error {}
-
 /** The name of the backend that a route refers to, or undefined if it cannot be resolved. */
 export type ResolveBackend = (reference: BackendReference) => string | undefined;
 
-/** @param filters of a rule */
+/** Throws an error that says why a filter cannot be followed. @param filters of a rule */
 export function ruleFilters(filters: readonly RouteFilter[], resolve: ResolveBackend): Changes & { cors?: Cors } {
   const cors = filters.find((filter) => filter.cors !== undefined)?.cors;
   const others = filters.filter((filter) => filter.cors === undefined);
@@ -35,7 +33,7 @@ function changesOf(filter: RouteFilter): Changes {
   if (requestHeaderModifier !== undefined) return { requestFields: fieldChanges(requestHeaderModifier) };
   if (responseHeaderModifier !== undefined) return { responseFields: fieldChanges(responseHeaderModifier) };
   if (requestRedirect !== undefined) return { redirect: redirectOf(requestRedirect) };
-  if (urlRewrite === undefined) throw new UnsupportedRule(`filters of the type ${type} are not supported`);
+  if (urlRewrite === undefined) throw new Error(`filters of the type ${type} are not supported`);
   return {
     ...(urlRewrite.hostname === undefined ? {} : { rewriteHost: urlRewrite.hostname }),
     ...(urlRewrite.path === undefined ? {} : { rewrite: pathRewrite(urlRewrite.path) }),
@@ -48,7 +46,11 @@ function fieldChanges({
   remove = [],
 }: NonNullable<RouteFilter['requestHeaderModifier']>): FieldChanges {
   const pairs = (values: readonly NamedValue[]) =>
-    values.map(({ name, value }) => [name.toLowerCase(), value] as const);
+    values.map(({ name, value }) => {
+      const error = fieldError(name, value);
+      if (error !== undefined) throw new Error(error);
+      return [name.toLowerCase(), asBytes(value)] as const;
+    });
   return { set: pairs(set), add: pairs(add), remove: remove.map((name) => name.toLowerCase()) };
 }
 
@@ -79,7 +81,7 @@ function pathRewrite({
 }): PathRewrite {
   if (type === 'ReplaceFullPath') return { type: 'full', value: replaceFullPath ?? '/' };
   if (type === 'ReplacePrefixMatch') return { type: 'prefix', value: replacePrefixMatch ?? '/' };
-  throw new UnsupportedRule(`path modifiers of the type ${type} are not supported`);
+  throw new Error(`path modifiers of the type ${type} are not supported`);
 }
 
 function mirrorOf(
@@ -114,5 +116,5 @@ function corsOf({
 
 /** Browsers omit the port if it is that of the scheme. */
 function withoutDefaultPort(origin: string): string {
-  return origin.replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2');
+  return origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2');
 }

@@ -1,5 +1,5 @@
 import { limits } from '../../testing/proxy-lab';
-import { route } from '../../testing/gateway-cluster';
+import { compute, gateway, route } from '../../testing/gateway-cluster';
 import { routeRules } from './route-rules';
 
 it.each([
@@ -10,4 +10,38 @@ it.each([
 ])('limits requests by the timeouts %j', (timeouts, connectMs, readMs) => {
   const { routes } = routeRules(route({ rules: [{ timeouts }] }), limits, () => 'web');
   expect(routes[0]?.limits).toEqual({ ...limits, connectMs, readMs });
+});
+
+describe('an invalid rule', () => {
+  const backendRefs = [{ name: 'web', port: 80 }];
+  const admin = { path: { type: 'PathPrefix', value: '/admin' } };
+  const lookahead = { type: 'RegularExpression', value: '/admin(?!/help).*' };
+  const injection = {
+    type: 'RequestHeaderModifier',
+    requestHeaderModifier: { set: [{ name: 'a', value: 'b\r\nc: d' }] },
+  };
+
+  it.each([
+    [{ matches: [admin], filters: [{ type: 'ExternalAuth' }] }, { path: { type: 'prefix', value: '/admin' } }],
+    [{ matches: [admin], filters: [injection] }, { path: { type: 'prefix', value: '/admin' } }],
+    [{ matches: [{ path: lookahead }] }, { path: { type: 'expression', value: '/admin' } }],
+    [{ matches: [{ headers: [{ name: 'A', ...lookahead }] }] }, { conditions: { fields: [{ value: '(?s:.*)' }] } }],
+  ])('keeps its requests from other rules, and answers 500: %j', (rule, match) => {
+    const alone = compute([gateway({})], [route({ rules: [{ ...rule, backendRefs }] })]);
+    const refusing = { ...match, backends: [{ name: 'invalid' }] };
+    expect(alone.rules.table.listeners[0]?.hosts[0]?.routes).toMatchObject([refusing]);
+    expect([alone.route['Accepted'], alone.listeners[0]?.attached]).toEqual(['False UnsupportedValue', 0]);
+
+    const mixed = compute([gateway({})], [route({ rules: [{ ...rule, backendRefs }, { backendRefs }] })]);
+    expect(mixed.rules.table.listeners[0]?.hosts[0]?.routes).toMatchObject([refusing, { path: { value: '/' } }]);
+    expect(mixed.route).toMatchObject({ Accepted: 'True Accepted', PartiallyInvalid: 'True UnsupportedValue' });
+  });
+});
+
+it('names the fields of a rule that have no effect', () => {
+  const rule = { backendRefs: [{ name: 'web', port: 80 }], retry: { attempts: 2 } };
+  expect(compute([gateway({})], [route({ rules: [rule] })]).route).toMatchObject({
+    Accepted: 'True Accepted',
+    'nestor.dev/IgnoredFields': 'True UnsupportedField',
+  });
 });

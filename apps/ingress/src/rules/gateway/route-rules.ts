@@ -1,5 +1,5 @@
 import { type DeepReadonly, durationMs, keyOf } from '#machinery';
-import { expressionError } from '../../table/expression';
+import { expressionError, literal, literalStart } from '../../table/expression';
 import {
   type Conditions,
   type Limits,
@@ -8,8 +8,7 @@ import {
   type ValueMatch,
   type WeightedBackend,
 } from '../../table/routing-table';
-import { type Outcome } from './conditions';
-import { backendFilters, type ResolveBackend, ruleFilters, UnsupportedRule } from './route-filters';
+import { backendFilters, type ResolveBackend, ruleFilters } from './route-filters';
 import { type GrpcMatch, type HttpMatch, type NamedValue, type RouteObject } from './types';
 
 type Rule = NonNullable<DeepReadonly<RouteObject>['spec']['rules']>[number];
@@ -19,33 +18,49 @@ export const invalidBackend = 'invalid';
 /** 25 days. nginx refuses longer times. */
 const longestMs = 2 ** 31 - 1;
 
+/** Fields of the Gateway API's experimental channel. They restrict no access, so the rest of the rule works. */
+const ignoredRuleFields = ['retry', 'sessionPersistence'];
+
 export interface CompiledRules {
   readonly routes: readonly Route[];
-  /** Why the whole route is not accepted. */
-  readonly problem?: Outcome;
+  /** What is wrong with each rule that answers 500 instead of doing what it says. */
+  readonly invalidRules: readonly string[];
+  /** Paths of the fields that have no effect. */
+  readonly ignoredFields: readonly string[];
 }
 
+type Match = Pick<Route, 'path' | 'conditions'>;
+/** Notes what is wrong with a rule. */
+type Reject = (why: string) => void;
+
+/** An invalid rule keeps its requests and answers them with 500. Otherwise a less specific rule, which may be public, would serve them. */
 export function routeRules(route: DeepReadonly<RouteObject>, limits: Limits, resolve: ResolveBackend): CompiledRules {
-  const isGrpc = route.kind === 'GRPCRoute';
-  try {
-    const routes = (route.spec.rules ?? []).flatMap((rule) => {
-      const common = {
-        owner: keyOf(route),
+  const { rules = [] } = route.spec;
+  const invalidRules: string[] = [];
+  const routes = rules.flatMap((rule, index): Route[] => {
+    let problem: string | undefined;
+    const reject: Reject = (why) => (problem ??= why);
+    const matches = (rule.matches?.length ? rule.matches : [{}]).map((match) =>
+      route.kind === 'GRPCRoute' ? grpcMatch(match, reject) : httpMatch(match, reject),
+    );
+    const owner = keyOf(route);
+    try {
+      const action = {
         limits: limitsOf(rule, limits),
         backends: backendsOf(rule, resolve),
         ...ruleFilters(rule.filters ?? [], resolve),
       };
-      const matches = rule.matches === undefined || rule.matches.length === 0 ? [{}] : rule.matches;
-      return matches.map((match) => ({
-        ...common,
-        ...(isGrpc ? grpcMatch(match as GrpcMatch) : httpMatch(match as HttpMatch)),
-      }));
-    });
-    return { routes };
-  } catch (error) {
-    if (!(error instanceof UnsupportedRule)) throw error;
-    return { routes: [], problem: { reason: 'UnsupportedValue', message: error.message } };
-  }
+      if (problem === undefined) return matches.map((match) => ({ owner, ...action, ...match }));
+    } catch (error) {
+      reject((error as Error).message);
+    }
+    invalidRules.push(`rule ${index}: ${problem}`);
+    return matches.map((match) => ({ owner, limits, backends: [{ name: invalidBackend, weight: 1 }], ...match }));
+  });
+  const ignoredFields = rules.flatMap((rule, index) =>
+    ignoredRuleFields.filter((name) => name in rule).map((name) => `spec.rules[${index}].${name}`),
+  );
+  return { routes, invalidRules, ignoredFields };
 }
 
 function backendsOf({ backendRefs = [], filters = [] }: Rule, resolve: ResolveBackend): readonly WeightedBackend[] {
@@ -70,58 +85,55 @@ export function bySpecificity(a: Route, b: Route): number {
   return index < 0 ? 0 : (second[index] ?? 0) - (first[index] ?? 0);
 }
 
-function httpMatch({
-  path,
-  method,
-  headers = [],
-  queryParams = [],
-}: DeepReadonly<HttpMatch>): Pick<Route, 'path' | 'conditions'> {
+/** What cannot be matched as written is matched more widely, so that the rule refuses at least the requests that were meant. */
+function httpMatch({ path, method, headers = [], queryParams = [] }: DeepReadonly<HttpMatch>, reject: Reject): Match {
   const { type = 'PathPrefix', value = '/' } = path ?? {};
   const conditions: Conditions = {
     ...(method === undefined ? {} : { method }),
-    ...(headers.length === 0 ? {} : { fields: headers.map((one) => valueMatch(one, one.name.toLowerCase())) }),
-    ...(queryParams.length === 0 ? {} : { query: queryParams.map((one) => valueMatch(one, one.name)) }),
+    ...(headers.length === 0 ? {} : { fields: headers.map((one) => valueMatch(one, one.name.toLowerCase(), reject)) }),
+    ...(queryParams.length === 0 ? {} : { query: queryParams.map((one) => valueMatch(one, one.name, reject)) }),
   };
-  return { path: pathMatch(type, value), ...(Object.keys(conditions).length === 0 ? {} : { conditions }) };
+  return { path: pathMatch(type, value, reject), ...(Object.keys(conditions).length === 0 ? {} : { conditions }) };
 }
 
-function pathMatch(type: string, value: string): PathMatch {
+function pathMatch(type: string, value: string, reject: Reject): PathMatch {
   if (type === 'Exact') return { type: 'exact', value };
   if (type === 'PathPrefix') return { type: 'prefix', value };
-  if (type !== 'RegularExpression') throw new UnsupportedRule(`paths of the type ${type} are not supported`);
-  return { type: 'expression', value: `(?-i:${checked(value)})$` };
+  const isValid = isExpression(type, value, reject);
+  return { type: 'expression', value: isValid ? `(?-i:${value})$` : literal(literalStart(value)) };
 }
 
-function grpcMatch({ method, headers = [] }: DeepReadonly<GrpcMatch>): Pick<Route, 'path' | 'conditions'> {
-  const fields = headers.map((one) => valueMatch(one, one.name.toLowerCase()));
-  return { path: grpcPath(method), ...(fields.length === 0 ? {} : { conditions: { fields } }) };
+function grpcMatch({ method, headers = [] }: DeepReadonly<GrpcMatch>, reject: Reject): Match {
+  const fields = headers.map((one) => valueMatch(one, one.name.toLowerCase(), reject));
+  return { path: grpcPath(method ?? {}, reject), ...(fields.length === 0 ? {} : { conditions: { fields } }) };
 }
 
 /** gRPC sends each call to `/<service>/<method>`. */
-function grpcPath({ type = 'Exact', service, method }: NonNullable<DeepReadonly<GrpcMatch>['method']> = {}): PathMatch {
+function grpcPath({ type = 'Exact', service, method }: NonNullable<GrpcMatch['method']>, reject: Reject): PathMatch {
   if (type === 'Exact' && service !== undefined) {
     return method === undefined
       ? { type: 'prefix', value: `/${service}` }
       : { type: 'exact', value: `/${service}/${method}` };
   }
   if (service === undefined && method === undefined) return { type: 'prefix', value: '/' };
-  const quote = (text: string): string => (type === 'Exact' ? text.replace(/[^\w]/g, '\\$&') : checked(text));
-  return {
-    type: 'expression',
-    value: `/(?-i:${quote(service ?? '[^/]+')})/(?-i:${method === undefined ? '[^/]+' : quote(method)})$`,
+  const element = (text: string | undefined): string => {
+    if (text !== undefined && type === 'Exact') return literal(text);
+    return text !== undefined && isExpression(type, text, reject) ? text : '[^/]+';
   };
+  return { type: 'expression', value: `/(?-i:${element(service)})/(?-i:${element(method)})$` };
 }
 
-function valueMatch({ type = 'Exact', value }: NamedValue, name: string): ValueMatch {
+function valueMatch({ type = 'Exact', value }: NamedValue, name: string, reject: Reject): ValueMatch {
   if (type === 'Exact') return { name, value };
-  if (type !== 'RegularExpression') throw new UnsupportedRule(`matches of the type ${type} are not supported`);
-  return { name, value: checked(value), isExpression: true };
+  return { name, value: isExpression(type, value, reject) ? value : '(?s:.*)', isExpression: true };
 }
 
-function checked(expression: string): string {
-  const error = expressionError(expression);
-  if (error !== undefined) throw new UnsupportedRule(`invalid expression ${JSON.stringify(expression)}: ${error}`);
-  return expression;
+/** Whether a match is a valid expression. It is also checked inside a group, as it is used: `\Q` would quote the group's end. */
+function isExpression(type: string, source: string, reject: Reject): boolean {
+  const error = expressionError(source) ?? expressionError(`(?:${source})`);
+  if (type !== 'RegularExpression') reject(`matches of the type ${type} are not supported`);
+  else if (error !== undefined) reject(`invalid expression ${JSON.stringify(source)}: ${error}`);
+  return type === 'RegularExpression' && error === undefined;
 }
 
 /** Zero stands for no timeout. Connecting to the backend takes a part of the time. */

@@ -12,3 +12,6 @@ export function networkMatcher(networks: readonly string[]): (address: string) =
   }
   return (address) => list.check(address, familyOf(address));
 }
+
+/** Whether an address is loopback or link-local. Servers there trust the machine's processes, but not the authors of Ingresses. */
+export const isLocalAddress = networkMatcher(['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/127', 'fe80::/10']);
