@@ -66,3 +66,4 @@ export {
 } from './src/service-rules';
 export { ServiceTable } from './src/service-table';
 export { renderUdpFrontends, type UdpFrontend, udpFrontends } from './src/udp-frontends';
+export { ingressService, isIngressSlice } from './src/ingress-ports';

@@ -2,7 +2,10 @@ import { Module } from '@nestjs/common';
 import { GatewayStatusReconciler } from './controller/gateway-status.reconciler';
 import { IngressClassReconciler } from './controller/ingress-class.reconciler';
 import { IngressStatusReconciler } from './controller/ingress-status.reconciler';
+import { PortAnnouncer } from './controller/port-announcer';
 import { RoutingService } from './controller/routing.service';
 
-@Module({ providers: [RoutingService, IngressClassReconciler, IngressStatusReconciler, GatewayStatusReconciler] })
+@Module({
+  providers: [RoutingService, PortAnnouncer, IngressClassReconciler, IngressStatusReconciler, GatewayStatusReconciler],
+})
 export class IngressModule {}

@@ -29,7 +29,7 @@ import { wantedGatewayConfigMaps, wantedGatewaySecrets } from '../rules/gateway/
 import { type IngressRules, ingressRules, wantedSecrets } from '../rules/ingress-rules';
 import { mergeTables } from '../rules/merge-tables';
 import { httpPort, httpsPort } from '../rules/ports';
-import { type Limits, type PortName } from '../table/routing-table';
+import { type FailedPorts, type Limits, type PortName, type RoutingTable } from '../table/routing-table';
 import { type AnyDataPlane, createDataPlane } from './create-data-plane';
 import { GatewayApi } from './gateway-api';
 import { NamedObjects } from './named-objects';
@@ -44,6 +44,12 @@ const bySlice = 'ingress/service';
 
 /** The defaults of ingress-nginx. */
 const limits: Limits = { bodyBytes: 1 << 20, connectMs: 5_000, sendMs: 60_000, readMs: 60_000 };
+
+/** A port of the host that the ingress listens on. */
+export interface OpenPort {
+  readonly port: number;
+  readonly protocol: 'TCP' | 'UDP';
+}
 
 /** Keeps the data plane's routing table up to date. Runs in every replica, whether it leads or not. */
 @Injectable()
@@ -67,6 +73,8 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private routed: ReadonlySet<string | undefined> = new Set();
   private onIngress: (key: string) => void = () => undefined;
   private onStatus: (key: string) => void = () => undefined;
+  private openPorts: readonly OpenPort[] = [];
+  private onPorts: (ports: readonly OpenPort[]) => void = () => undefined;
   private timer: Timer | undefined;
   private refreshTimer: Timer | undefined;
   private updating: Promise<void> | undefined;
@@ -126,6 +134,12 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     this.onIngress = listener;
   }
 
+  /** Calls the listener with the open ports now, if there are any, and after each new table. */
+  watchPorts(listener: (ports: readonly OpenPort[]) => void): void {
+    this.onPorts = listener;
+    if (this.openPorts.length > 0) listener(this.openPorts);
+  }
+
   async onApplicationBootstrap(): Promise<void> {
     const { config, dependencies } = this;
     const { httpPort: http, httpsPort: https, host, drainMs, dataPlane } = config;
@@ -143,6 +157,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     }
     const [actualHttp = http, actualHttps = https] = [httpPort, httpsPort].map((port) => this.plane?.portOf(port));
     config.onListening?.({ httpPort: actualHttp, httpsPort: actualHttps });
+    this.reportPorts(nothing);
     this.follow();
   }
 
@@ -229,7 +244,9 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     );
     // Before the table is applied: changes of its Services during that time lead to another one.
     this.rules = rules;
-    const failed = await this.plane?.apply(mergeTables(rules.table, this.gatewayRules.table));
+    const table = mergeTables(rules.table, this.gatewayRules.table);
+    const failed = await this.plane?.apply(table);
+    this.reportPorts(table, failed);
     const added = ingresses.filter((ingress) => !this.routes(ingress));
     this.routed = new Set(ingresses.map(({ metadata }) => metadata?.uid));
     for (const key of new Set([...added.map(keyOf), ...rules.problems.keys()])) this.onIngress(key);
@@ -238,6 +255,16 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     // The next pass writes the reasons into the status of the Gateways.
     this.failedPorts = new Map([...(failed ?? [])].map(([port, { message }]) => [port, message]));
     if (!deepEqualSemantic([...this.failedPorts], [...failedPorts])) this.schedule(collectMs);
+  }
+
+  private reportPorts({ listeners, datagramListeners = [] }: RoutingTable, failed?: FailedPorts): void {
+    const tcp = new Set(listeners.flatMap(({ port }) => this.plane?.portOf(port) ?? []));
+    const udp = new Set(datagramListeners.flatMap(({ port }) => (failed?.has(`${port}/udp`) === true ? [] : [port])));
+    this.openPorts = [
+      ...[...tcp].map((port) => ({ port, protocol: 'TCP' as const })),
+      ...[...udp].map((port) => ({ port, protocol: 'UDP' as const })),
+    ];
+    this.onPorts(this.openPorts);
   }
 
   /** @param before rules whose statuses need no further report */

@@ -1,4 +1,4 @@
-import { type Namespace, type NetworkPolicy, type Pod, resources } from '#api';
+import { type EndpointSlice, type Namespace, type NetworkPolicy, type Pod, resources } from '#api';
 import {
   type Informer,
   type InformerFactory,
@@ -8,7 +8,7 @@ import {
   WorkQueue,
 } from '#controller';
 import { type DeepReadonly } from '#machinery';
-import { type IpFamily, type NftTable, renderNft, renderNftChange } from '#network';
+import { type IpFamily, isIngressSlice, type NftTable, renderNft, renderNftChange } from '#network';
 import { podAddressOf } from '#pods';
 import { type NetworkPolicyConfig, type NetworkPolicyDependencies } from './network-policies';
 import { bridgedIpv6TableName, type PolicyHost, policyTableName, removePolicyTables } from './policy-host';
@@ -53,7 +53,8 @@ export class PolicyEnforcer {
   private readonly queue: WorkQueue;
   private readonly stopping = new AbortController();
   private readonly running: Promise<void>;
-  private readonly removeHandler: () => void;
+  private readonly removeHandlers: readonly (() => void)[];
+  private readonly slices: Informer<EndpointSlice>;
   private watched: Watched | undefined;
   /** Absent after a change of a policy or a namespace. */
   private compiled: ReadonlyMap<IpFamily, CompiledPolicies> | undefined;
@@ -75,7 +76,12 @@ export class PolicyEnforcer {
     const { clock, random, logger } = deps;
     this.queue = new WorkQueue({ clock, random, baseDelayMs: BASE_DELAY_MS, maxDelayMs: MAX_DELAY_MS });
     const recompile = (): void => this.recompile();
-    this.removeHandler = policies.addHandler({ onAdd: recompile, onUpdate: recompile, onDelete: recompile });
+    const ifIngress = (slice: DeepReadonly<EndpointSlice>): void => (isIngressSlice(slice) ? recompile() : undefined);
+    this.slices = deps.informers.informer(resources.endpointSlices);
+    this.removeHandlers = [
+      policies.addHandler({ onAdd: recompile, onUpdate: recompile, onDelete: recompile }),
+      this.slices.addHandler({ onAdd: ifIngress, onUpdate: ifIngress, onDelete: ifIngress }),
+    ];
     const reconciler = { reconcile: () => this.reconcile() };
     this.running = runReconciler({ reconciler, queue: this.queue, workers: 1, logger }, this.stopping.signal);
   }
@@ -97,7 +103,7 @@ export class PolicyEnforcer {
   }
 
   async stop(): Promise<void> {
-    this.removeHandler();
+    for (const remove of this.removeHandlers) remove();
     this.stopping.abort(new Error('stopped'));
     this.queue.close();
     for (const { resolve } of this.waiters.values()) resolve();
@@ -139,7 +145,7 @@ export class PolicyEnforcer {
     const policies = this.policies.lister.list();
     if (policies.length === 0) return this.rest();
     const { pods, namespaces } = (this.watched ??= this.watch());
-    await Promise.all([pods.waitFor(0), namespaces.waitFor(0)]);
+    await Promise.all([pods.waitFor(0), namespaces.waitFor(0), this.slices.waitFor(0)]);
     const { clock, host } = this.deps;
     if (clock.monotonic() - this.verifiedAt >= VERIFY_MS) await this.verify();
     const compiled = (this.compiled ??= this.compile(policies, namespaces.lister.list()));
@@ -166,6 +172,10 @@ export class PolicyEnforcer {
       name: policyTableName(cluster),
       isLocal: ({ spec, status }: PodObject): boolean =>
         localNodes.has(spec?.nodeName ?? '') || status?.hostIP === localIp,
+      proxyPorts: this.slices.lister
+        .list()
+        .filter(isIngressSlice)
+        .flatMap(({ ports }) => ports ?? []),
     };
     const families: readonly IpFamily[] = hasIpv6 ? ['IPv4', 'IPv6'] : ['IPv4'];
     return new Map(

@@ -1,7 +1,7 @@
 import { type NetworkPolicy, type NetworkPolicySpec, type Pod } from '#api';
 import { type NftTable, renderNftChange } from '#network';
 import { pod } from '#testing';
-import { isForwarded } from '../testing/packet-verdict';
+import { isForwarded, reachesHost } from '../testing/packet-verdict';
 import { CompiledPolicies, computePolicyTable } from './policy-table';
 
 const namespaces = [
@@ -278,4 +278,14 @@ test('many policies for the same pods need few elements', () => {
   expect(passing(table, 'db>web:1000 db>web:1099 db>web:1100')).toBe('db>web:1000 db>web:1099');
   const elements = [...table.sets.values()].reduce((sum, set) => sum + set.elements.size, 0);
   expect(elements).toBeLessThan(10);
+});
+
+test('egress policies apply to the ports of the ingress, and to no other port of the host', () => {
+  const egress = [{ to: [{ ipBlock: { cidr: '192.0.2.2/32' } }], ports: [{ port: 443 }] }];
+  const proxyPorts = [{ port: 80 }, { port: 443 }];
+  const table = computePolicyTable([policy({ ...web, egress })], namespaces, pods, { ...options, proxyPorts });
+  const reaches = (name: string) =>
+    [80, 443, 53].map((port) => reachesHost(table, { from: addresses[name]!, to: '192.0.2.2', protocol: 'tcp', port }));
+  expect(reaches('web')).toEqual([false, true, true]);
+  expect(reaches('db')).toEqual([true, true, true]);
 });

@@ -22,6 +22,8 @@ export interface PolicyTableOptions {
   readonly addresses?: IpFamily;
   /** Whether the pod runs on this host. Only the traffic of such pods is filtered. */
   readonly isLocal: (pod: PodObject) => boolean;
+  /** Ports of the host that lead to other pods, as those of the ingress do. Egress policies apply to them, unlike to the host's other ports. */
+  readonly proxyPorts?: readonly { readonly port?: number; readonly protocol?: string }[];
 }
 
 /** An element of a set or map. */
@@ -114,8 +116,20 @@ export class CompiledPolicies {
       for (const map of maps) if (!sets.has(map)) sets.set(map, this.empty(verdicts));
       const { hook, rules } = baseChain(direction, maps, family === 'bridge', this.references.family);
       chains.set(direction, { hook, rules: this.inOwnFamily(rules) });
+      if (direction === 'egress' && family !== 'bridge') this.addProxyChains(chains, rules);
     }
     return { family, name: this.options.name, chains, sets };
+  }
+
+  /** Packets to the host's own ports are not forwarded, so they need a hook of their own. @param rules of the base chain for egress */
+  private addProxyChains(chains: Map<string, NftChain>, rules: readonly string[]): void {
+    const ports = (this.options.proxyPorts ?? []).flatMap(({ port, protocol }) =>
+      port === undefined ? [] : [`${protocol === 'UDP' ? 'udp' : 'tcp'} dport ${port} jump egress-to-proxy`],
+    );
+    if (ports.length === 0) return;
+    chains.set('egress-to-proxy', { rules: this.inOwnFamily(rules) });
+    const hook = `type filter hook input priority ${priorities.egress}; policy accept;`;
+    chains.set('host', { hook, rules: [...new Set(ports)] });
   }
 
   private inOwnFamily(rules: readonly string[]): readonly string[] {

@@ -13,6 +13,11 @@ export function isForwarded(table: NftTable, packet: Packet): boolean {
   return ['egress', 'ingress'].every((hook) => evaluate(table, hook, packet) !== 'drop');
 }
 
+/** The same for a packet to a port of the host itself. */
+export function reachesHost(table: NftTable, packet: Packet): boolean {
+  return !table.chains.has('host') || evaluate(table, 'host', packet) !== 'drop';
+}
+
 function evaluate(table: NftTable, chain: string, packet: Packet): 'accept' | 'drop' | undefined {
   const rules = table.chains.get(chain)?.rules;
   if (rules === undefined) throw new Error(`no chain ${chain}`);
@@ -52,7 +57,7 @@ function apply(table: NftTable, rule: string, packet: Packet): string | undefine
     }
   }
   const verdict = rule.slice(end);
-  if (!/^(accept|drop)$/.test(verdict)) throw new Error(`unknown rule: ${rule}`);
+  if (!/^(accept|drop|jump \S+)$/.test(verdict)) throw new Error(`unknown rule: ${rule}`);
   return verdict;
 }
 

@@ -20,6 +20,8 @@ export interface Cluster {
   readonly slicesOf: (service: DeepReadonly<Service>) => readonly DeepReadonly<EndpointSlice>[];
   /** The endpoints of the API server, which may be on nodes. */
   readonly apiServers?: DeepReadonly<EndpointSlice> | undefined;
+  /** The endpoints of the ingress, which may be on nodes. */
+  readonly ingresses?: readonly DeepReadonly<EndpointSlice>[];
 }
 
 /** Whether this controller assigns the Service's addresses. A class names another controller. */
@@ -34,27 +36,31 @@ export function isOurs({ spec, metadata }: DeepReadonly<Service>): boolean {
  * @returns by `namespace/name`
  */
 export function assignNodeAddresses(cluster: Cluster): ReadonlyMap<string, Assignment> {
-  const { nodes, apiServers } = cluster;
+  const { nodes, apiServers, ingresses = [] } = cluster;
   const services = cluster.services.filter(isOurs).sort(byAge);
   // Called for each node that changes, and most clusters have no such Services.
   if (services.length === 0) return new Map();
-  const owners = new Map<string, string>();
   // Connections to the servers of the cluster itself must reach them.
-  const reserved = new Set([
-    ...nodes.map(({ status }) => `${status?.daemonEndpoints?.kubeletEndpoint?.Port}/TCP`),
-    ...(apiServers?.ports ?? []).map(({ port }) => `${port}/TCP`),
-  ]);
+  const owners = new Map<string, string>();
+  for (const { status } of nodes)
+    owners.set(`${status?.daemonEndpoints?.kubeletEndpoint?.Port}/TCP`, 'the cluster itself');
+  for (const { port } of apiServers?.ports ?? []) owners.set(`${port}/TCP`, 'the cluster itself');
+  const nodeAddresses = new Set(nodes.flatMap(({ status }) => status?.addresses ?? []).map(({ address }) => address));
+  for (const { metadata, endpoints, ports } of ingresses) {
+    if (!endpoints?.some(({ addresses }) => addresses.some((address) => nodeAddresses.has(address)))) continue;
+    const owner = `the ingress (EndpointSlice ${metadata?.namespace}/${metadata?.name})`;
+    for (const { port, protocol = 'TCP' } of ports ?? []) owners.set(`${port}/${protocol}`, owner);
+  }
   const assignments = new Map<string, Assignment>();
   for (const service of services) {
     const key = keyOf(service);
     const ports = (service.spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
-    const taken = ports.find((port) => owners.has(port) || reserved.has(port));
+    const taken = ports.find((port) => owners.has(port));
     if (taken !== undefined) {
-      const owner = owners.has(taken) ? `the load balancer of ${owners.get(taken)}` : 'the cluster itself';
-      assignments.set(key, { ingress: [], problem: `port ${taken} is used by ${owner}` });
+      assignments.set(key, { ingress: [], problem: `port ${taken} is used by ${owners.get(taken)}` });
       continue;
     }
-    for (const port of ports) owners.set(port, key);
+    for (const port of ports) owners.set(port, `the load balancer of ${key}`);
     const ingress = addressesOf(usableNodes(service, cluster), service.spec?.ipFamilies).map((ip) => ({
       ip,
       ipMode: 'VIP',

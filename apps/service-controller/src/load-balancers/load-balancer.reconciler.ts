@@ -12,7 +12,7 @@ import {
   writeStatus,
 } from '#controller';
 import { type Clock, type DeepReadonly, formatTime, hasReason, keyOf } from '#machinery';
-import { announcerOf, conditionsWithAnnouncer } from '#network';
+import { announcerOf, conditionsWithAnnouncer, ingressService, isIngressSlice } from '#network';
 import { type ServiceControllerConfig } from '../identities';
 import { assignPoolAddresses } from './assign-pool-addresses';
 import { type Assignment, assignNodeAddresses, isOurs, serviceKeyOf } from './assign-addresses';
@@ -53,6 +53,7 @@ export class LoadBalancerReconciler implements Reconciler {
       (node, old) => !deepEqualSemantic(relevant(node), relevant(old)),
     );
     this.slices = watches.mapped(resources.endpointSlices, (slice) => {
+      if (isIngressSlice(slice)) return [KEY];
       const [namespace = '', name = ''] = serviceKeyOf(slice).split('/');
       const service = this.services.lister.get(namespace, name);
       return service !== undefined && isOurs(service) && service.spec?.externalTrafficPolicy === 'Local' ? [KEY] : [];
@@ -69,6 +70,7 @@ export class LoadBalancerReconciler implements Reconciler {
       nodes: this.nodes.lister.list(),
       slicesOf: (service: DeepReadonly<Service>) => this.slices.lister.byIndex(BY_SERVICE, keyOf(service)),
       apiServers: this.slices.lister.get('default', 'kubernetes'),
+      ingresses: this.slices.lister.byIndex(BY_SERVICE, keyOf({ metadata: ingressService })),
     };
     const assignments =
       addressPool === undefined ? assignNodeAddresses(cluster) : assignPoolAddresses(addressPool, cluster);

@@ -104,3 +104,29 @@ test('the port of the API server stays its own', async () => {
   const { addresses } = await start(ready('n1', '192.0.2.1'), balanced('a', { ports: [{ port: 6443 }] }), apiServers);
   expect(addresses('a')).toEqual([]);
 });
+
+test('a Service cannot take a port from an ingress on a node', async () => {
+  const ingress = (address: string, port: number): EndpointSlice => ({
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: {
+      namespace: 'kube-system',
+      name: `on-${port}`,
+      labels: { 'kubernetes.io/service-name': 'nestor-ingress' },
+    },
+    addressType: 'IPv4',
+    endpoints: [{ addresses: [address] }],
+    ports: [{ port, protocol: 'TCP' }],
+  });
+  const elsewhere = ingress('198.51.100.1', 81);
+  const { cluster, addresses } = await start(
+    ready('n1', '192.0.2.1'),
+    balanced('web'),
+    balanced('other', { ports: [{ port: 81 }] }),
+    elsewhere,
+  );
+  cluster.add(ingress('192.0.2.1', 80));
+  await run!.settled();
+  expect([addresses('web'), addresses('other')]).toEqual([[], ['192.0.2.1']]);
+  expect(cluster.events.at(-1)).toContain('port 80/TCP is used by the ingress (EndpointSlice kube-system/on-80)');
+});

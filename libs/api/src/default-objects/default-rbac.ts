@@ -205,6 +205,17 @@ const namespacedRoles: readonly NamespacedRole[] = [
   },
   {
     namespace: 'kube-system',
+    name: 'nestor:ingress',
+    rules: [
+      rule('create', 'core', 'services'),
+      rule('get update', 'core', 'services', 'nestor-ingress'),
+      rule('create get list update delete', 'discovery.k8s.io', 'endpointslices'),
+      rule('create get list patch delete', 'coordination.k8s.io', 'leases'),
+    ],
+    subjects: [user('system:ingress')],
+  },
+  {
+    namespace: 'kube-system',
     name: 'nestor:log-service',
     rules: [
       rule('get', 'core', 'configmaps', 'extension-apiserver-authentication'),

@@ -52,7 +52,9 @@ function usersOf({ data = {} }: DeepReadonly<Secret>, isMap: boolean): BasicAuth
     .split(/\r?\n/)
     .filter((line) => /^[^:#]+:./.test(line));
   // The first line of a user applies.
-  return Object.fromEntries(lines.reverse().map((line) => [line.split(':')[0], (line.split(':')[1] ?? '').trim()]));
+  return Object.fromEntries(
+    lines.reverse().map((line) => [line.slice(0, line.indexOf(':')), (line.split(':')[1] ?? '').trim()]),
+  );
 }
 
 function readRateLimits(reader: AnnotationReader): RateLimits | undefined {
