@@ -3,10 +3,11 @@ import { type ObjectClient } from '#client';
 import { deepEqualSemantic, type Informer, type Watches, writeStatus } from '#controller';
 import { type DeepReadonly, hasReason } from '#machinery';
 import { clusterResourceBindings, resourceBindings } from '../api/resources';
-import { type PropagationPolicy, type ResourceBinding } from '../api/types';
+import { type ResourceBinding } from '../api/types';
 import { type Claim } from '../placement/choose-policy';
 import { type Counts } from '../placement/divide';
 import { bindingName, formatReference, type ObjectReference } from './object-reference';
+import { type PlacingPolicy } from './references';
 
 type BindingView = DeepReadonly<ResourceBinding>;
 
@@ -24,6 +25,8 @@ const claimedBy = {
   name: 'propagationpolicy.karmada.io/name',
   clusterWide: 'clusterpropagationpolicy.karmada.io/name',
 };
+/** Marks the binding of an object that is only placed because workloads refer to it. */
+const followsAnnotation = 'federation.nestor.dev/follows-workloads';
 
 /** Records in the API where each template is placed, so that copies are found again after a restart, and after the template is gone. */
 export class Bindings {
@@ -51,7 +54,7 @@ export class Bindings {
   /** Writes the record if it has changed. Resolves when the cache shows it. */
   async record(
     reference: ObjectReference,
-    policy: DeepReadonly<PropagationPolicy>,
+    policy: PlacingPolicy,
     replicas: number | undefined,
     placed: Placed,
   ): Promise<void> {
@@ -65,7 +68,12 @@ export class Bindings {
       gracefulEvictionTasks: evictions(placed.leaving),
       preserveResourcesOnDeletion: policy.spec.preserveResourcesOnDeletion ?? false,
     };
-    await this.apply(reference, { metadata: { annotations: annotationsFor(policy) }, spec });
+    await this.apply(reference, {
+      metadata: {
+        annotations: { ...annotationsFor(policy), ...(policy.isFollowed && { [followsAnnotation]: 'true' }) },
+      },
+      spec,
+    });
   }
 
   /** Records which copies are left of a template that is not placed any more. */
@@ -131,6 +139,10 @@ export function placedOf({ spec }: BindingView): Placed {
   };
 }
 
+export function followsWorkloads({ metadata }: BindingView): boolean {
+  return metadata?.annotations?.[followsAnnotation] === 'true';
+}
+
 /** The policy that placed the template. */
 export function claimOf({ metadata }: BindingView): Claim | undefined {
   const { annotations = {} } = metadata ?? {};
@@ -140,9 +152,7 @@ export function claimOf({ metadata }: BindingView): Claim | undefined {
   return name === undefined ? undefined : { namespace: annotations[claimedBy.namespace] ?? '', name };
 }
 
-function annotationsFor({
-  metadata: { namespace = '', name = '' } = {},
-}: DeepReadonly<PropagationPolicy>): Record<string, string> {
+function annotationsFor({ metadata: { namespace = '', name = '' } = {} }: PlacingPolicy): Record<string, string> {
   return namespace === ''
     ? { [claimedBy.clusterWide]: name }
     : { [claimedBy.namespace]: namespace, [claimedBy.name]: name };

@@ -6,6 +6,7 @@ import { type Cluster } from '#federation';
 import { ApiError, type DeepReadonly, hasReason, type KubernetesObject, type ObjectKey } from '#machinery';
 import { serviceDefinitions } from '../api/definitions';
 import { installDefinitions } from '../api/install-definitions';
+import { rulesOf } from '../kinds/kind-rules';
 import { type Members, MembersService } from '../members/members.service';
 import { managedLabel } from '../overrides/manifest';
 
@@ -42,11 +43,16 @@ export class CopiesService {
     const key = { namespace: manifest.metadata?.namespace ?? '', name: manifest.metadata?.name ?? '' };
     const id = idOf(cluster, resource, key);
     if (resource.group === multicluster && !this.own.has(id)) await this.provideServiceApi(member.client, resource);
-    if (!this.own.has(id) && !overwrites && (await isForeign(member.client, resource, key))) {
+    const rules = rulesOf(manifest);
+    const retains = rules.retain !== undefined && rules.retains?.(manifest) !== false;
+    const mayConflict = !this.own.has(id) && !overwrites;
+    const observed = retains || mayConflict ? await find(member.client, resource, key) : undefined;
+    if (mayConflict && observed !== undefined && observed.metadata?.labels?.[managedLabel] !== 'true') {
       throw new Error(
         `${resource.kind} ${key.name} exists on the cluster already; with conflictResolution: Overwrite the policy takes it over`,
       );
     }
+    if (retains && observed !== undefined) rules.retain?.(manifest, observed);
     const copy = await applyWithNamespace(member.client, resource, key, manifest);
     this.own.add(id);
     member.follow(resource, onChange);
@@ -82,11 +88,15 @@ function idOf({ metadata }: ClusterView, { plural, group }: Resource<KubernetesO
   return [metadata?.name, plural, group, key.namespace, key.name].join('|');
 }
 
-async function isForeign(client: ObjectClient, resource: Resource<KubernetesObject>, key: ObjectKey): Promise<boolean> {
+async function find(
+  client: ObjectClient,
+  resource: Resource<KubernetesObject>,
+  key: ObjectKey,
+): Promise<Copy | undefined> {
   try {
-    return (await client.get(resource, key)).metadata?.labels?.[managedLabel] !== 'true';
+    return await client.get(resource, key);
   } catch (error) {
-    if (hasReason(error, 'NotFound')) return false;
+    if (hasReason(error, 'NotFound')) return undefined;
     throw error;
   }
 }

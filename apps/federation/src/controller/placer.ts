@@ -7,8 +7,9 @@ import {
   writeStatus,
 } from '#controller';
 import { type Cluster } from '#federation';
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type OverridePolicy, type PropagationPolicy, type ResourceBinding } from '../api/types';
+import { type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
+import { type OverridePolicy, type ResourceBinding } from '../api/types';
+import { rulesOf } from '../kinds/kind-rules';
 import { manifestFor } from '../overrides/manifest';
 import { type Counts } from '../placement/divide';
 import { isLost } from '../members/taints';
@@ -18,12 +19,15 @@ import { type Bindings, type Placed, placedOf } from './bindings';
 import { isTrue, withCondition } from './conditions';
 import { type CopiesService } from './copies.service';
 import { type ObjectReference } from './object-reference';
+import { type PlacingPolicy } from './references';
 import { aggregateStatus, demandOf, readyReplicas } from './workload';
 
 type Template = DeepReadonly<KubernetesObject>;
 
 /** Failed clusters are tried again after this time. */
 const retryMs = 5_000;
+/** Timers cannot wait for more than 24 days. */
+const longestWaitMs = 86_400_000;
 
 export interface PlacerOptions {
   readonly copies: CopiesService;
@@ -38,7 +42,7 @@ export interface PlaceOptions {
   readonly reference: ObjectReference;
   readonly resource: Resource<KubernetesObject>;
   readonly template: Template;
-  readonly policy: DeepReadonly<PropagationPolicy>;
+  readonly policy: PlacingPolicy;
   readonly overrides: readonly DeepReadonly<OverridePolicy>[];
 }
 
@@ -55,6 +59,7 @@ export class Placer {
   async place(options: PlaceOptions): Promise<ReconcileResult> {
     const { reference, template, policy } = options;
     const { bindings, dependencies, clusters } = this.options;
+    if (rulesOf(template).isFinished?.(template) === true) return this.expire(options);
     const { suspension } = policy.spec;
     if (suspension?.dispatching === true) return {};
     const missing = missingOverrides(options);
@@ -103,6 +108,31 @@ export class Placer {
     return hasFailed ? { requeueAfterMs: retryMs } : {};
   }
 
+  /** Notes that no policy selects a template any more. Its copies stay as they are, as in Karmada, so that a new policy can take them over. */
+  async leaveInPlace(binding: DeepReadonly<ResourceBinding>): Promise<void> {
+    const { bindings, dependencies } = this.options;
+    const message = 'no policy selects the template: its copies are not updated, and stay until it is deleted';
+    const condition = { type: 'Scheduled', status: 'False', reason: 'NoPolicy', message } as const;
+    const conditions = withCondition(binding.status?.conditions, condition, dependencies.clock.now());
+    await bindings.writeStatus(binding.spec.resource, { ...binding.status, conditions } as ResourceBinding['status']);
+  }
+
+  /** Deletes a finished template when its time to live is over. The federation runs no controller of Jobs that would. */
+  private async expire({ reference, resource, template }: PlaceOptions): Promise<ReconcileResult> {
+    const { client, clock } = this.options.dependencies;
+    const expiresAt = rulesOf(template).expiresAt?.(template);
+    if (expiresAt === undefined) return {};
+    if (expiresAt > clock.now()) return { requeueAfterMs: Math.min(expiresAt - clock.now(), longestWaitMs) };
+    const { uid, resourceVersion } = template.metadata ?? {};
+    try {
+      const key = { namespace: reference.namespace ?? '', name: reference.name };
+      await client.delete(resource, key, { propagationPolicy: 'Background', preconditions: { uid, resourceVersion } });
+    } catch (error) {
+      if (!hasReason(error, 'NotFound')) throw error;
+    }
+    return {};
+  }
+
   /** Applies the copies, step by step: clusters give up replicas when the others are ready. */
   private async move(
     options: PlaceOptions,
@@ -137,7 +167,7 @@ export class Placer {
       const cluster = clusters.get('', name);
       if (cluster === undefined || suspended.includes(name)) return;
       try {
-        if (!isReady(cluster)) throw new Error('the cluster is not ready');
+        if (!isReady(cluster)) throw new Error(`member cluster ${name} is not ready`);
         const manifest = manifestFor(template, cluster, replicas === undefined ? undefined : count, overrides);
         const overwrites = policy.spec.conflictResolution === 'Overwrite';
         const changed = (key: { readonly namespace: string; readonly name: string }): void =>
@@ -231,7 +261,7 @@ export class Placer {
       ...(errors.has(clusterName) ? { appliedMessage: errors.get(clusterName) } : {}),
     }));
     await bindings.writeStatus(reference, { conditions, aggregatedStatus });
-    const status = aggregateStatus(template, [...copies.values()]);
+    const status = aggregateStatus({ template, copies, isComplete: copies.size > 0 && copies.size === counts.size });
     const known = (template as { readonly status?: unknown }).status;
     if (status !== undefined && !deepEqualSemantic(known, status)) {
       await writeStatus(dependencies.client, resource, template, status);

@@ -16,14 +16,22 @@ import {
   propagationPolicies,
 } from '../api/resources';
 import { type OverridePolicy, type PropagationPolicy, type ResourceBinding } from '../api/types';
+import { rulesOf } from '../kinds/kind-rules';
 import { choosePolicy } from '../placement/choose-policy';
+import { selectorErrors } from '../placement/matching';
 import { isReserved } from '../placement/reserved';
-import { Bindings, claimOf, placedOf } from './bindings';
+import { Bindings, claimOf, followsWorkloads, placedOf } from './bindings';
 import { isTrue } from './conditions';
 import { CopiesService } from './copies.service';
 import { formatReference, parseReference, referenceTo } from './object-reference';
 import { Placer } from './placer';
-import { dependencySelectors, followingPolicy, isDependency, propagatesDependencies } from './references';
+import {
+  dependencySelectors,
+  followingPolicy,
+  isDependency,
+  type PlacingPolicy,
+  propagatesDependencies,
+} from './references';
 import { Templates } from './templates';
 
 type Policy = DeepReadonly<PropagationPolicy>;
@@ -43,6 +51,8 @@ export class PropagationReconciler implements Reconciler {
   private templates!: Templates;
   private placer!: Placer;
   private enqueue!: (key: string) => void;
+  /** Whether the kinds of all bindings are watched. The bindings are only known when a term has begun. */
+  private hasFollowedBindings = false;
 
   constructor(
     private readonly copies: CopiesService,
@@ -55,17 +65,21 @@ export class PropagationReconciler implements Reconciler {
     this.bindings = new Bindings(watches, this.dependencies.client);
     this.templates = new Templates(watches, () => {
       const all = this.listPolicies();
-      return [...all.flatMap(({ spec }) => spec.resourceSelectors), ...dependencySelectors(all)];
+      // The copies of a template without a policy are still deleted with it.
+      const placed = this.bindings.list().map(({ spec }) => spec.resource);
+      return [...all.flatMap(({ spec }) => spec.resourceSelectors), ...dependencySelectors(all), ...placed];
     });
     const ofPolicy = (policy: Policy, old?: Policy): Iterable<string> => {
+      this.reportSelectors(policy);
       this.templates.update();
       return [
         ...this.claimedBy(policy),
         ...this.templates.keys([...policy.spec.resourceSelectors, ...(old?.spec.resourceSelectors ?? [])]),
       ];
     };
-    const ofOverride = ({ spec }: Override, old?: Override): Iterable<string> => {
-      const selectors = [spec, ...(old === undefined ? [] : [old.spec])].map(
+    const ofOverride = (override: Override, old?: Override): Iterable<string> => {
+      this.reportSelectors(override);
+      const selectors = [override.spec, ...(old === undefined ? [] : [old.spec])].map(
         ({ resourceSelectors = [] }) => resourceSelectors,
       );
       return this.templates.keys(selectors.some((each) => each.length === 0) ? undefined : selectors.flat());
@@ -84,8 +98,14 @@ export class PropagationReconciler implements Reconciler {
     });
   }
 
+  lead(): void {
+    this.hasFollowedBindings = false;
+  }
+
   async reconcile(key: string): Promise<ReconcileResult | void> {
     const reference = parseReference(key);
+    if (!this.hasFollowedBindings) this.templates.update();
+    this.hasFollowedBindings = true;
     const kind = this.templates.kindOf(reference);
     // An incomplete cache must not look as if the template, or a workload that refers to it, had been deleted.
     await (isDependency(reference) ? this.templates.synced() : kind?.informer.waitFor(0));
@@ -100,6 +120,7 @@ export class PropagationReconciler implements Reconciler {
       return result;
     }
     if (binding === undefined) return;
+    if (template !== undefined && this.keepsCopies(template, binding)) return this.placer.leaveInPlace(binding);
     const resource = this.templates.resourceOf(reference.apiVersion, reference.kind);
     if (resource === undefined || binding.spec.preserveResourcesOnDeletion === true) {
       return this.bindings.remove(binding);
@@ -107,7 +128,16 @@ export class PropagationReconciler implements Reconciler {
     return this.placer.withdraw(binding, resource, placedOf(binding));
   }
 
-  private policyFor(template: Template): Policy | undefined {
+  /** Whether the copies of a template without a policy stay. Only what no placed workload refers to any more is withdrawn. */
+  private keepsCopies(template: Template, binding: DeepReadonly<ResourceBinding>): boolean {
+    if (template.metadata?.deletionTimestamp !== undefined) return false;
+    if (!followsWorkloads(binding) || rulesOf(template).holdsData === true) return true;
+    const isLeftInPlace = (workload: Template): boolean =>
+      this.bindings.get(referenceTo(workload)) !== undefined && this.policyFor(workload) === undefined;
+    return this.templates.referrers(template).some(isLeftInPlace);
+  }
+
+  private policyFor(template: Template): PlacingPolicy | undefined {
     if (template.metadata?.deletionTimestamp !== undefined) return undefined;
     const binding = this.bindings.get(referenceTo(template));
     const claim = binding === undefined ? undefined : claimOf(binding);
@@ -115,7 +145,7 @@ export class PropagationReconciler implements Reconciler {
   }
 
   /** The policy for what workloads refer to, such as ConfigMaps, if their policies place that with them. */
-  private policyOfReferrers(dependency: Template): Policy | undefined {
+  private policyOfReferrers(dependency: Template): PlacingPolicy | undefined {
     if (isReserved(dependency)) return undefined;
     const placed = this.templates.referrers(dependency).flatMap((workload) => {
       const policy = this.policyFor(workload);
@@ -123,7 +153,18 @@ export class PropagationReconciler implements Reconciler {
       return policy === undefined || !propagatesDependencies(policy) || names.length === 0 ? [] : [{ policy, names }];
     });
     const [first] = placed;
-    return first && followingPolicy(first.policy, [...new Set(placed.flatMap(({ names }) => names))].sort());
+    // A workload that moves away, as in a failover, finds its data again when it returns.
+    const kept = rulesOf(dependency).holdsData === true ? clusterNames(this.bindings.get(referenceTo(dependency))) : [];
+    return (
+      first && followingPolicy(first.policy, [...new Set([...kept, ...placed.flatMap(({ names }) => names)])].sort())
+    );
+  }
+
+  private reportSelectors(policy: Policy | Override): void {
+    for (const error of selectorErrors(policy.spec)) {
+      const message = `a label selector is invalid, and selects nothing: ${error}`;
+      this.dependencies.recorder('federation').event(policy, 'Warning', 'InvalidSelector', message);
+    }
   }
 
   private listPolicies(): readonly Policy[] {

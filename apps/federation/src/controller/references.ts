@@ -1,15 +1,8 @@
-import { type PodSpec } from '#api';
-import { podConfigMapNames, podSecretNames } from '#kinds';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type PropagationPolicy, type ResourceSelector } from '../api/types';
+import { dependencyKinds } from '../kinds/dependencies';
+import { rulesOf } from '../kinds/kind-rules';
 import { type ObjectReference } from './object-reference';
-
-/** Kinds that follow the workloads that refer to them. */
-const dependencyKinds = ['ConfigMap', 'Secret', 'ServiceAccount', 'PersistentVolumeClaim'];
-
-interface PodTemplate {
-  readonly template?: { readonly spec?: DeepReadonly<PodSpec> };
-}
 
 /** Selects what may follow a workload, if a policy demands that. */
 export function dependencySelectors(policies: readonly DeepReadonly<PropagationPolicy>[]): ResourceSelector[] {
@@ -20,43 +13,27 @@ export function propagatesDependencies({ spec }: DeepReadonly<PropagationPolicy>
   return spec.propagateDeps === true || spec.association === true;
 }
 
+/** A policy, or what results from it for the objects that its workloads refer to. */
+export type PlacingPolicy = DeepReadonly<PropagationPolicy> & { readonly isFollowed?: true };
+
 /** A policy for an object that workloads refer to: it goes wherever they are. */
 export function followingPolicy(
   policy: DeepReadonly<PropagationPolicy>,
   clusterNames: readonly string[],
-): DeepReadonly<PropagationPolicy> {
+): PlacingPolicy {
   const placement = { clusterAffinity: { clusterNames }, clusterTolerations: [{ operator: 'Exists' }] };
-  return { ...policy, spec: { ...policy.spec, placement } };
+  return { ...policy, spec: { ...policy.spec, placement }, isFollowed: true };
 }
 
-export function isDependency({ apiVersion, kind = '' }: DeepReadonly<KubernetesObject>): boolean {
-  return apiVersion === 'v1' && dependencyKinds.includes(kind);
+export function isDependency({ apiVersion, kind }: DeepReadonly<KubernetesObject>): boolean {
+  return apiVersion === 'v1' && dependencyKinds.some((one) => one === kind);
 }
 
-/** What the pods of a workload refer to in its namespace. */
+/** What an object refers to in its namespace. */
 export function dependenciesOf(workload: DeepReadonly<KubernetesObject>): ObjectReference[] {
-  const spec = podSpecOf(workload);
-  if (spec === undefined) return [];
-  const { serviceAccountName: account = '', volumes = [] } = spec;
-  const claims = volumes.map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? '');
-  const names: readonly (readonly [kind: string, names: Iterable<string>])[] = [
-    ['ConfigMap', podConfigMapNames(spec)],
-    ['Secret', podSecretNames(spec)],
-    ['ServiceAccount', [account]],
-    ['PersistentVolumeClaim', claims],
-  ];
+  const names = rulesOf(workload).dependencies?.(workload) ?? {};
   const namespace = workload.metadata?.namespace ?? '';
-  return names.flatMap(([kind, found]) =>
-    [...new Set(found)].filter((name) => name !== '').map((name) => ({ apiVersion: 'v1', kind, namespace, name })),
+  return dependencyKinds.flatMap((kind) =>
+    [...new Set(names[kind])].flatMap((name) => (name ? [{ apiVersion: 'v1', kind, namespace, name }] : [])),
   );
-}
-
-function podSpecOf(workload: DeepReadonly<KubernetesObject>): DeepReadonly<PodSpec> | undefined {
-  const { spec } = workload as {
-    readonly spec?: PodTemplate & { readonly jobTemplate?: { readonly spec?: PodTemplate } };
-  };
-  if (workload.apiVersion === 'v1' && workload.kind === 'Pod') return spec as DeepReadonly<PodSpec>;
-  return /^(?:apps|batch)\//.test(workload.apiVersion ?? '')
-    ? (spec?.template?.spec ?? spec?.jobTemplate?.spec?.template?.spec)
-    : undefined;
 }

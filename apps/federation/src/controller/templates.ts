@@ -30,7 +30,7 @@ export class Templates {
   private readonly followed = new Map<string, Followed>();
   private readonly definitions: Lister<CustomResourceDefinition>;
 
-  /** @param selectors those of all propagation policies */
+  /** @param selectors name the kinds to watch */
   constructor(
     private readonly watches: Watches,
     private readonly selectors: () => readonly DeepReadonly<ResourceSelector>[],

@@ -1,6 +1,7 @@
 import { type Cluster } from '#federation';
-import { type DeepReadonly, encodeJson, decodeJson, isObject, type JsonValue, type KubernetesObject } from '#machinery';
+import { type DeepReadonly, encodeJson, decodeJson, type JsonValue, type KubernetesObject } from '#machinery';
 import { type OverridePolicy } from '../api/types';
+import { rulesOf } from '../kinds/kind-rules';
 import { applyOverriders } from './apply-overriders';
 import { chooseOverriders } from './choose-overriders';
 
@@ -9,15 +10,6 @@ export const managedLabel = 'karmada.io/managed';
 
 const ownMetadata = new Set(['name', 'namespace', 'labels', 'annotations']);
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
-
-/** Fields that the API server of the template's cluster has set, and that may be different on another cluster. */
-const assignedFields: Readonly<Record<string, readonly string[]>> = {
-  Service: ['clusterIP', 'clusterIPs', 'healthCheckNodePort'],
-  PersistentVolumeClaim: ['volumeName'],
-  PersistentVolume: ['claimRef'],
-  ServiceImport: ['ips'],
-};
-const jobLabels = ['controller-uid', 'job-name', 'batch.kubernetes.io/controller-uid', 'batch.kubernetes.io/job-name'];
 
 /**
  * What a member cluster gets of a template.
@@ -52,17 +44,6 @@ function portable(template: DeepReadonly<KubernetesObject>): Portable {
   const metadata = Object.fromEntries(Object.entries(copy.metadata ?? {}).filter(([name]) => ownMetadata.has(name)));
   copy.metadata = metadata;
   delete copy.metadata.annotations?.[lastApplied];
-  for (const name of assignedFields[copy.kind ?? ''] ?? []) delete copy.spec?.[name];
-  if (copy.kind === 'Job' && copy.spec?.['manualSelector'] !== true) removeJobIdentity(copy);
+  rulesOf(copy).prune?.(copy);
   return copy;
-}
-
-/** The selector and the labels that a Job gets when it is created, by its UID. */
-function removeJobIdentity({ spec, metadata }: Portable): void {
-  delete spec?.['selector'];
-  const template = spec?.['template'];
-  const inner = isObject(template ?? null) ? (template as { metadata?: { labels?: Record<string, string> } }) : {};
-  for (const labels of [metadata?.labels, inner.metadata?.labels]) {
-    for (const name of jobLabels) delete labels?.[name];
-  }
 }

@@ -1,5 +1,14 @@
 import { type Cluster } from '#federation';
-import { type DeepReadonly, type KubernetesObject, labelSelectorMatcher } from '#machinery';
+import {
+  type DeepReadonly,
+  isObject,
+  type KubernetesObject,
+  type LabelMatcher,
+  type Labels,
+  type LabelSelector,
+  labelSelectorMatcher,
+  SelectorError,
+} from '#machinery';
 import { type ClusterAffinity, type ResourceSelector } from '../api/types';
 
 /** How precisely a selector matches an object. Policies with a higher precision take precedence. */
@@ -23,7 +32,7 @@ function precisionOf(
   // With a name, the labels do not count.
   if (name !== '') return name === metadata.name ? precision.name : precision.none;
   if (labelSelector === undefined) return precision.kind;
-  return labelSelectorMatcher(labelSelector).matches(metadata.labels) ? precision.labels : precision.none;
+  return hasLabels(metadata.labels, labelSelector) ? precision.labels : precision.none;
 }
 
 /** Whether a cluster meets all parts of an affinity. An empty one matches every cluster. */
@@ -34,7 +43,7 @@ export function clusterMatches(
   const { labelSelector, fieldSelector, clusterNames = [], exclude = [] } = affinity;
   const name = metadata.name ?? '';
   if (exclude.includes(name) || (clusterNames.length > 0 && !clusterNames.includes(name))) return false;
-  if (labelSelector !== undefined && !labelSelectorMatcher(labelSelector).matches(metadata.labels)) return false;
+  if (labelSelector !== undefined && !hasLabels(metadata.labels, labelSelector)) return false;
   const fields: Readonly<Record<string, readonly string[]>> = {
     provider: spec.provider === undefined ? [] : [spec.provider],
     region: spec.region === undefined ? [] : [spec.region],
@@ -44,4 +53,31 @@ export function clusterMatches(
     const isAmong = (fields[key] ?? []).some((value) => values.includes(value));
     return operator === 'In' ? isAmong : !isAmong;
   });
+}
+
+/** What is wrong with the label selectors anywhere in a policy's spec. Its schema cannot check them. */
+export function selectorErrors(value: unknown): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap(selectorErrors);
+  if (!isObject(value)) return [];
+  return Object.entries(value).flatMap(([name, field]) => {
+    // The value of an override is any JSON.
+    if (name !== 'labelSelector') return name === 'value' ? [] : selectorErrors(field);
+    const matcher = matcherOf(field as LabelSelector);
+    return matcher instanceof SelectorError ? [matcher.message] : [];
+  });
+}
+
+/** An invalid selector matches nothing. If it threw, one policy would stop all templates from being placed. */
+function hasLabels(labels: Labels | undefined, selector: DeepReadonly<LabelSelector>): boolean {
+  const matcher = matcherOf(selector);
+  return !(matcher instanceof SelectorError) && matcher.matches(labels);
+}
+
+function matcherOf(selector: DeepReadonly<LabelSelector>): LabelMatcher | SelectorError {
+  try {
+    return labelSelectorMatcher(selector);
+  } catch (error) {
+    if (error instanceof SelectorError) return error;
+    throw error;
+  }
 }
