@@ -32,7 +32,7 @@ export async function startLogs(
     const retention = { maximumAgeMs: values.LOGS_RETENTION, maximumBytes: values.LOGS_SPACE * 2 ** 20 };
     await new Partitions(database.source).advance(clock.now(), retention.maximumBytes);
     const running = await createLogs(
-      { database, retention, forward: forwardConfig(values, clock), bus: dependencies.bus, server },
+      { database, retention, forward: forwardConfig(values, clock, logger), bus: dependencies.bus, server },
       own,
     );
     const stop = async (): Promise<void> => {

@@ -7,6 +7,7 @@ import { Counter } from '#telemetry';
 export class LogMetrics {
   readonly receivedBytes: Counter;
   readonly forwardedLines: Counter<'result'>;
+  readonly forwardingFailures: Counter;
 
   constructor(@InjectDependencies() { metrics }: ControllerDependencies) {
     this.receivedBytes = new Counter({
@@ -18,6 +19,11 @@ export class LogMetrics {
       name: 'nestor_logs_forwarded_lines_total',
       help: 'Lines that another system has accepted or refused.',
       labelNames: ['result'],
+      registers: [metrics],
+    });
+    this.forwardingFailures = new Counter({
+      name: 'nestor_logs_forwarding_failures_total',
+      help: 'Attempts to forward lines that have failed. The lines are sent again.',
       registers: [metrics],
     });
   }

@@ -8,6 +8,7 @@ import { Unavailable } from './destination';
 
 const compress = promisify(gzip);
 const timeoutMs = 60_000;
+const maximumRetryAfterMs = 300_000;
 /** The answer to a bulk request describes each line. */
 const maximumAnswerBytes = 16 * 2 ** 20;
 
@@ -66,14 +67,15 @@ export class Connection {
           ...(authorization === '' ? {} : { authorization }),
         },
       });
-      request.end(content);
+      // Errors after the response has begun also reach the response's stream.
+      request.on('error', () => undefined).end(content);
       const [answer] = (await once(request, 'response')) as [IncomingMessage];
       const text = await boundedText(answer);
       const { statusCode: status = 0 } = answer;
       if (status !== 429 && status < 500) return { status, text };
       const seconds = Number(answer.headers['retry-after'] ?? NaN);
       const message = `${this.base.host} answers ${status}: ${text.slice(0, 300)}`;
-      throw new Unavailable(message, Number.isNaN(seconds) ? undefined : seconds * 1000);
+      throw new Unavailable(message, seconds > 0 ? Math.min(seconds * 1000, maximumRetryAfterMs) : undefined);
     } catch (error) {
       if (error instanceof Unavailable) throw error;
       throw new Unavailable(`${this.base.host} cannot be reached: ${(error as Error).message}`);

@@ -2,14 +2,10 @@ import { type Clock, delay } from '#machinery';
 import { type Connection } from './connection';
 import { type Destination, type ForwardedLine, Unavailable } from './destination';
 
-interface BulkAnswer {
-  readonly errors: boolean;
-  readonly items: readonly {
-    readonly create?: {
-      readonly status: number;
-      readonly error?: { readonly type?: string; readonly reason?: string };
-    };
-  }[];
+interface BulkItem {
+  readonly _index?: string;
+  readonly status?: number;
+  readonly error?: { readonly type?: string; readonly reason?: string };
 }
 
 /** Servers accept requests of 100 MB by default, but recommend far smaller ones. */
@@ -49,6 +45,8 @@ export class Elasticsearch implements Destination {
   /** Repeats the operations that the server has no capacity for. */
   private async sendAll(operations: readonly string[], signal: AbortSignal): Promise<readonly string[]> {
     const refused: string[] = [];
+    /** Indices that have accepted a line. */
+    const working = new Set<string | undefined>();
     let rest = operations;
     for (let attempt = 1; ; attempt++) {
       const headers = { 'content-type': 'application/x-ndjson' };
@@ -61,13 +59,14 @@ export class Elasticsearch implements Destination {
       }
       if (status === 413) return [...refused, 'the line is too large'];
       if (status !== 200) throw new Unavailable(`the bulk request was refused with ${status}: ${text.slice(0, 300)}`);
-      const { items } = parseAnswer(text, rest.length);
-      const later = rest.filter((_, index) => isTemporary(items[index]?.create?.status));
-      for (const { create } of items) {
-        if (create !== undefined && isRefusal(create.status)) {
-          refused.push(`${create.error?.type ?? create.status}: ${create.error?.reason ?? ''}`);
-        }
-      }
+      const items = parseItems(text, rest.length);
+      for (const { _index, status: own } of items) if (isStored(own)) working.add(_index);
+      const failed = items.filter((item) => !isStored(item.status) && !isTemporary(item.status));
+      const blocking = failed.find((item) => !isAboutLine(item, working));
+      if (blocking !== undefined)
+        throw new Unavailable(`lines are refused with ${blocking.status}: ${reasonOf(blocking)}`);
+      refused.push(...failed.map(reasonOf));
+      const later = rest.filter((_, index) => isTemporary(items[index]?.status));
       if (later.length === 0) return refused;
       if (attempt === maximumAttempts) throw new Unavailable(`${later.length} lines were refused for lack of capacity`);
       rest = later;
@@ -89,14 +88,14 @@ export class Elasticsearch implements Destination {
   }
 }
 
-function parseAnswer(text: string, count: number): BulkAnswer {
+function parseItems(text: string, count: number): readonly BulkItem[] {
   try {
-    const answer = JSON.parse(text) as BulkAnswer;
-    if (Array.isArray(answer.items) && answer.items.length === count) return answer;
+    const { items } = JSON.parse(text) as { readonly items: readonly { readonly create?: BulkItem }[] };
+    if (items.length === count) return items.map(({ create }) => create ?? {});
   } catch {
     // Reported below.
   }
-  throw new Unavailable(`the answer to a bulk request is invalid: ${text.slice(0, 300)}`);
+  throw new Unavailable(`the response to a bulk request is invalid: ${text.slice(0, 300)}`);
 }
 
 function isTemporary(status = 0): boolean {
@@ -104,6 +103,18 @@ function isTemporary(status = 0): boolean {
 }
 
 /** 409: the line was stored before. */
-function isRefusal(status: number): boolean {
-  return status >= 400 && status !== 409 && !isTemporary(status);
+function isStored(status = 0): boolean {
+  return status === 200 || status === 201 || status === 409;
+}
+
+/**
+ * Whether an error would recur for this line whatever an administrator changes. All documents have the same fields, so an error that hits every
+ * line of an index is about the index: its mapping, its state, or the user's rights.
+ */
+function isAboutLine(item: BulkItem, working: ReadonlySet<string | undefined>): boolean {
+  return item.status === 400 && (working.has(item._index) || reasonOf(item).includes('immense term'));
+}
+
+function reasonOf({ status, error }: BulkItem): string {
+  return `${error?.type ?? status}: ${error?.reason?.slice(0, 300) ?? ''}`;
 }

@@ -18,7 +18,7 @@ const pollMs = 1000;
 
 /**
  * Sends stored lines to another system, in one replica at a time. The database has the number of the next line, so that none is missing after a
- * failure of either side. If the system is away for longer than lines are kept, those that were removed are missing.
+ * failure of either side. If the system is down for longer than lines are kept, those that were removed are missing.
  */
 @Reconciler({ name: 'log_forwarding', workers: 1, retryDelayMs: 500 })
 export class ForwardReconciler implements Reconciler, OnApplicationShutdown {
@@ -68,7 +68,9 @@ export class ForwardReconciler implements Reconciler, OnApplicationShutdown {
           this.metrics.forwardedLines.inc({ result: 'accepted' }, lines.length - refused.length);
           this.report(refused);
         } catch (error) {
+          this.metrics.forwardingFailures.inc();
           if (error instanceof Unavailable && error.retryAfterMs !== undefined) {
+            this.dependencies.logger.warn({ reason: error.message }, 'lines cannot be forwarded now, and are kept');
             return { requeueAfterMs: error.retryAfterMs };
           }
           throw error;

@@ -137,6 +137,9 @@ describe('forwarding', () => {
       ['is overloaded', [503, '', { 'retry-after': '7' }], 7000],
       ['refuses the credentials', [401, ''], undefined],
       ['answers nonsense', [200, '{"items":[]}'], undefined],
+      ['denies the user each line', answer([403]), undefined],
+      ['has a mapping that fits no line', answer([400]), undefined],
+      ['describes no result', [200, '{"items":[{}]}'], undefined],
       ['redirects', [302, '', { location: '/elsewhere' }], undefined],
     ])('tries again later if the server %s', async (_, reply, retryAfterMs) => {
       mock.reply = () => reply;
@@ -166,6 +169,46 @@ describe('forwarding', () => {
           },
         ],
       });
+    });
+
+    /** Refuses the lines for which `errorOf` has an error, and reports the last of them, as Loki's distributor does. */
+    const validating = (errorOf: (value: readonly unknown[]) => string | undefined): Set<unknown> => {
+      const stored = new Set<unknown>();
+      mock.reply = ({ body }) => {
+        const values = (JSON.parse(body) as { streams: { values: unknown[][] }[] }).streams.flatMap(
+          (one) => one.values,
+        );
+        for (const value of values) if (errorOf(value) === undefined) stored.add(value[1]);
+        const error = values.flatMap((value) => errorOf(value) ?? []).at(-1);
+        return error === undefined ? [204, ''] : [400, error];
+      };
+      return stored;
+    };
+
+    it('sends lines without their level if structured metadata is disallowed', async () => {
+      const stored = validating((value) => (value.length > 2 ? "stream '{}' includes structured metadata" : undefined));
+      expect(await new Loki(connection, undefined).send([line(1, 'one'), line(2, 'two')], signal)).toEqual([]);
+      expect([...stored]).toEqual(['one', 'two']);
+    });
+
+    it('counts each refused line', async () => {
+      validating(([, text]) => (text === 'long' ? "Max entry size '3' bytes exceeded" : undefined));
+      const lines = ['long', 'a', 'long', 'b', 'long'].map((text, index) => line(index, text));
+      expect(await new Loki(connection, undefined).send(lines, signal)).toHaveLength(3);
+      mock.requests.splice(0);
+      validating(
+        () => 'has timestamp too old: 2026-12-23T10:00:00Z, oldest acceptable timestamp is: 2026-12-24T00:00:00Z',
+      );
+      expect(await new Loki(connection, undefined).send(lines, signal)).toHaveLength(5);
+      expect(mock.requests).toHaveLength(1);
+    });
+
+    it.each<[number, string]>([
+      [400, "entry for stream '{}' has 6 label names; limit 5"],
+      [200, '<html>Sign in</html>'],
+    ])('keeps lines after %i %s', async (...reply) => {
+      mock.reply = () => reply;
+      await expect(new Loki(connection, undefined).send([line(1)], signal)).rejects.toThrow(Unavailable);
     });
 
     it('goes on after lines that are refused, and tries again after 429', async () => {
