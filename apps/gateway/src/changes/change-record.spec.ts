@@ -51,6 +51,21 @@ it('never has the values of a Secret', () => {
   expect(JSON.stringify(records)).not.toContain('c2VjcmV0');
 });
 
+it('never has the annotations of a Secret', () => {
+  const secret = (original?: string): object => ({
+    kind: 'Secret',
+    metadata: { name: 'a', ...(original === undefined ? {} : { annotations: { 'kapp.k14s.io/original': original } }) },
+  });
+  const states = [undefined, secret('plain-1'), secret('plain-2'), secret(), secret('plain-3'), undefined];
+  const records = states
+    .slice(1)
+    .map((after, at) => describeChange('/registry/core/secrets/shop/a', states[at], after, author, 0));
+  expect(records[1]?.changes).toEqual([
+    { path: 'metadata.annotations["kapp.k14s.io/original"]', before: '(hidden)', after: '(hidden)' },
+  ]);
+  expect(JSON.stringify(records)).not.toContain('plain');
+});
+
 it('drops changes that are too large', () => {
   const record = describeChange(key, undefined, deployment({ text: 'x'.repeat(100_000) }), author, 0);
   expect(record).toMatchObject({ verb: 'create', changes: [], isTruncated: true });

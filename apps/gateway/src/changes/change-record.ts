@@ -79,24 +79,21 @@ function intentOf(object: State): object | undefined {
   return { ...rest, metadata: { ...own, annotations } };
 }
 
-const secretFields = ['data', 'stringData'];
+/** Tools such as kapp copy the whole object into an annotation, so annotations are as secret as the data. */
+const secretPath = /^(?:data|stringData|metadata\.annotations)(?:$|[.[])/;
 
 /** Shows which values of a Secret change, but not the values. */
 function hideValues(change: FieldChange): FieldChange {
-  const isValue = secretFields.some(
-    (field) => change.path === field || change.path.startsWith(`${field}.`) || change.path.startsWith(`${field}[`),
-  );
-  const hide = (value: unknown): unknown => (isValue ? HIDDEN : withoutValues(value));
   return {
     path: change.path,
-    ...('before' in change ? { before: hide(change.before) } : {}),
-    ...('after' in change ? { after: hide(change.after) } : {}),
+    ...('before' in change ? { before: withoutValues(change.before, change.path) } : {}),
+    ...('after' in change ? { after: withoutValues(change.after, change.path) } : {}),
   };
 }
 
-function withoutValues(value: unknown): unknown {
+function withoutValues(value: unknown, path: string): unknown {
+  if (secretPath.test(path)) return HIDDEN;
   if (!isObject(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, field]) => [name, secretFields.includes(name) ? HIDDEN : field]),
-  );
+  const prefix = path === '' ? '' : `${path}.`;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, withoutValues(field, prefix + name)]));
 }
