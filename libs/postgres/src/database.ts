@@ -1,7 +1,9 @@
+import { type ClientBase } from 'pg';
 import { type DataSource, type EntitySchema, type MigrationInterface } from 'typeorm';
 import { type Clock, delay } from '#machinery';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { PostgresError } from './postgres-error';
+import { useSchema } from './search-path';
 import { type PostgresServer, type ServerAddress } from './server-address';
 
 export interface DatabaseOptions {
@@ -49,24 +51,12 @@ const passing = new Set([
  * @throws PostgresError if the server cannot be used
  */
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {
-  const { server, schema, clock, logger } = options;
+  const { server, schema, logger } = options;
   if (!/^[a-z][a-z0-9_]*$/.test(schema)) throw new Error(`${schema} is not a name for a schema`);
   const address = await server.address();
-  const source = await createDataSource(address, options);
-  for (const deadline = clock.monotonic() + PATIENCE_MS; ; await delay(clock, RETRY_MS, options.signal)) {
-    try {
-      await source.initialize();
-      break;
-    } catch (error) {
-      const { code = '', message } = error as NodeJS.ErrnoException;
-      if (!passing.has(code) || clock.monotonic() > deadline) {
-        throw new PostgresError(`cannot connect to PostgreSQL at ${address.host}: ${message || code}`, {
-          cause: error,
-        });
-      }
-      logger.debug({ code }, 'waiting for PostgreSQL');
-    }
-  }
+  const { alternatives = [], ignoredParameters: parameters = [] } = address;
+  if (parameters.length > 0) logger.warn({ parameters }, 'parameters of the database URL have no effect');
+  const source = await connect([address, ...alternatives], options);
   const stop = async (): Promise<void> => {
     if (source.isInitialized) await source.destroy();
   };
@@ -79,12 +69,37 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   return { name: `database ${schema}`, source, stop };
 }
 
+/** Uses the first address that accepts writes. Later connections go to the same one. */
+async function connect(addresses: readonly ServerAddress[], options: DatabaseOptions): Promise<DataSource> {
+  const { clock, logger, signal } = options;
+  for (const deadline = clock.monotonic() + PATIENCE_MS; ; await delay(clock, RETRY_MS, signal)) {
+    const failures: { readonly address: ServerAddress; readonly error: NodeJS.ErrnoException }[] = [];
+    const passed = () => failures.filter(({ error }) => passing.has(error.code ?? ''));
+    for (const address of addresses) {
+      // A server that is just starting must not make `prefer` give up TLS.
+      if (passed().some(({ address: { host, port } }) => host === address.host && port === address.port)) continue;
+      try {
+        return await connectTo(address, options);
+      } catch (error) {
+        failures.push({ address, error: error as Error });
+      }
+    }
+    const causes = failures.map(({ address, error }) => `${address.host}: ${error.message || error.code}`);
+    if (passed().length === 0 || clock.monotonic() > deadline) {
+      const message = `cannot connect to PostgreSQL at ${[...new Set(causes)].join('; ')}`;
+      throw new PostgresError(message, { cause: failures.at(-1)?.error });
+    }
+    logger.debug({ causes }, 'waiting for PostgreSQL');
+  }
+}
+
 /** Loads TypeORM only now, since this library is also imported for its settings. */
-async function createDataSource(address: ServerAddress, options: DatabaseOptions): Promise<DataSource> {
+async function connectTo(address: ServerAddress, options: DatabaseOptions): Promise<DataSource> {
   const typeorm = await import('typeorm');
   const { schema, logger, maxConnections = DEFAULT_CONNECTIONS } = options;
-  return new typeorm.DataSource({
-    ...address,
+  const { host, port, username, password, database, ssl = false } = address;
+  const source = new typeorm.DataSource({
+    ...{ host, port, username, password, database, ssl },
     type: 'postgres',
     schema,
     entities: [...options.entities],
@@ -94,24 +109,36 @@ async function createDataSource(address: ServerAddress, options: DatabaseOptions
     synchronize: false,
     logging: false,
     poolSize: maxConnections,
-    connectTimeoutMS: CONNECT_MS,
-    applicationName: `nestor ${schema}`,
+    connectTimeoutMS: address.connectTimeoutMs ?? CONNECT_MS,
+    applicationName: address.applicationName ?? `nestor ${schema}`,
     poolErrorHandler: (error: unknown) => logger.warn({ err: error }, 'lost a connection to PostgreSQL'),
-    extra: { idleTimeoutMillis: IDLE_MS, keepAlive: true, options: `-c search_path=${schema}` },
+    extra: {
+      idleTimeoutMillis: IDLE_MS,
+      keepAlive: true,
+      options: address.options,
+      enableChannelBinding: address.usesChannelBinding,
+      onConnect: (client: ClientBase) => useSchema(client, schema),
+    },
   });
+  await source.initialize();
+  try {
+    const [session] = await source.query<{ transaction_read_only: string }[]>('SHOW transaction_read_only');
+    if (session?.transaction_read_only === 'on') throw new Error('the server is read-only');
+    return source;
+  } catch (error) {
+    await source.destroy();
+    throw error;
+  }
 }
 
-/** One replica at a time: the lock belongs to the connection, so it ends with a process that is killed. */
+/** One replica at a time. The lock belongs to a transaction, so it ends with a process that is killed, and it works through a pooler. */
 async function migrate(source: DataSource, schema: string): Promise<void> {
-  const runner = source.createQueryRunner();
-  const lock = `hashtextextended('nestor migrations ${schema}', 0)`;
-  await runner.connect();
-  try {
-    await runner.query(`SELECT pg_advisory_lock(${lock})`);
-    await runner.query(`CREATE SCHEMA IF NOT EXISTS ${schema}`);
+  await source.transaction(async (locked) => {
+    await locked.query('SET LOCAL idle_in_transaction_session_timeout = 0');
+    await locked.query(`SELECT pg_advisory_xact_lock(hashtextextended('nestor migrations ${schema}', 0))`);
+    // `IF NOT EXISTS` needs the right to create schemas even if an administrator has created this one.
+    const found = await source.query<unknown[]>('SELECT FROM pg_namespace WHERE nspname = $1', [schema]);
+    if (found.length === 0) await source.query(`CREATE SCHEMA ${schema}`);
     await source.runMigrations();
-    await runner.query(`SELECT pg_advisory_unlock(${lock})`);
-  } finally {
-    await runner.release();
-  }
+  });
 }

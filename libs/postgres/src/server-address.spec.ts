@@ -2,7 +2,7 @@ import { remoteServer } from './server-address';
 
 it('reads the parts of a URL', async () => {
   const server = remoteServer('postgres://anna:p%40ss@db.example:5433/shop');
-  await expect(server.address()).resolves.toEqual({
+  await expect(server.address()).resolves.toMatchObject({
     host: 'db.example',
     port: 5433,
     username: 'anna',
@@ -17,7 +17,8 @@ it('connects to a Unix socket', async () => {
 });
 
 it.each([
-  ['', undefined, undefined],
+  ['', undefined, false],
+  ['?sslrootcert=system', undefined, true],
   ['?sslmode=require', undefined, false],
   ['?sslmode=require', 'pem', true],
   ['?sslmode=verify-full', undefined, true],
@@ -36,5 +37,31 @@ it.each(['secret', 'http://user:secret@db', 'postgres://user:secret@db:x', 'post
 );
 
 it('rejects an unknown sslmode', () => {
-  expect(() => remoteServer('postgres://db/shop?sslmode=prefer')).toThrow('sslmode must be one of');
+  expect(() => remoteServer('postgres://db/shop?sslmode=maybe')).toThrow('sslmode must be one of');
+});
+
+it.each([
+  ['postgres://db/shop', 'db:5432 tls, db:5432'],
+  ['postgres://db/shop?sslmode=allow', 'db:5432, db:5432 tls'],
+  ['postgresql://a:1,[::1]/shop?ssl=true', 'a:1 tls, ::1:5432 tls'],
+  ['postgres://anna@/shop?host=/run/postgresql&port=5433', '/run/postgresql:5433'],
+  ['postgres://%2Frun%2Fpostgresql/shop', '/run/postgresql:5432'],
+])('tries the addresses of %s in the order of libpq', async (url, expected) => {
+  const first = await remoteServer(url).address();
+  const all = [first, ...(first.alternatives ?? [])];
+  expect(all.map(({ host, port, ssl }) => `${host}:${port}${ssl ? ' tls' : ''}`).join(', ')).toBe(expected);
+});
+
+it('takes credentials from the query, where + is no space', async () => {
+  const server = remoteServer('postgres://db?user=anna&password=a+b&dbname=shop&keepalives=1');
+  const expected = { username: 'anna', password: 'a+b', database: 'shop', ignoredParameters: ['keepalives'] };
+  await expect(server.address()).resolves.toMatchObject(expected);
+});
+
+it.each([
+  ['sslmod=verify-full', 'the parameter sslmod'],
+  ['gssencmode=require', 'the parameter gssencmode'],
+  ['sslrootcert=/no/such/file', "cannot read the database's sslrootcert"],
+])('rejects ?%s', (query, message) => {
+  expect(() => remoteServer(`postgres://db/shop?${query}`)).toThrow(message);
 });

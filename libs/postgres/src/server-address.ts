@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
+import { urlParameters } from './connection-url';
 import { PostgresError } from './postgres-error';
 
 /** How to connect to a server. */
@@ -11,6 +13,15 @@ export interface ServerAddress {
   readonly database: string;
   /** Absent: without TLS. */
   readonly ssl?: TlsSettings;
+  readonly applicationName?: string;
+  readonly connectTimeoutMs?: number;
+  /** Command-line options for the server's process: `-c statement_timeout=5s`. */
+  readonly options?: string;
+  readonly usesChannelBinding?: boolean;
+  /** Tried in turn if this address fails: the same host with or without TLS, and the URL's other hosts. */
+  readonly alternatives?: readonly ServerAddress[];
+  /** Parameters of the URL that have no effect. */
+  readonly ignoredParameters?: readonly string[];
 }
 
 interface TlsSettings {
@@ -19,6 +30,8 @@ interface TlsSettings {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
+  readonly passphrase?: string;
+  readonly crl?: string;
 }
 
 export interface PostgresServer {
@@ -33,67 +46,128 @@ export interface ServerTls {
   readonly keyPem?: string;
 }
 
-const modes = ['disable', 'require', 'verify-ca', 'verify-full'] as const;
-type Mode = (typeof modes)[number];
+type UrlParameters = ReadonlyMap<string, string>;
+
+/** Whether each attempt of a mode uses TLS. */
+const attempts: Readonly<Record<string, readonly boolean[]>> = {
+  disable: [false],
+  allow: [false, true],
+  prefer: [true, false],
+  require: [true],
+  'verify-ca': [true],
+  'verify-full': [true],
+};
+
+/** The parameters of libpq that work, with their valid values. A protection that cannot be given is refused. */
+const supported: Readonly<Record<string, RegExp>> = {
+  ...Object.fromEntries(
+    'host user password dbname options application_name fallback_application_name sslrootcert sslcert sslkey sslpassword sslcrl'
+      .split(' ')
+      .map((name) => [name, /./]),
+  ),
+  port: /^[\d,]+$/,
+  connect_timeout: /^\d{1,6}$/,
+  sslmode: new RegExp(`^(?:${Object.keys(attempts).join('|')})$`),
+  ssl: /^true$/,
+  channel_binding: /^(?:disable|prefer|require)$/,
+  gssencmode: /^(?:disable|prefer)$/,
+  target_session_attrs: /^(?:any|read-write|primary)$/,
+  client_encoding: /^(?:utf-?8|auto)$/i,
+};
+const tuning = /^(?:keepalives\w*|tcp_user_timeout|sslsni|sslcompression|sslnegotiation|load_balance_hosts)$/;
 
 const DEFAULT_PORT = 5432;
 
 /**
  * A server that somebody else runs.
- * @param url `postgres://user:password@host:port/database?sslmode=verify-full`. The modes are libpq's; the default is `verify-full` with an
- *   authority, and otherwise `disable`. `?host=/run/postgresql` connects to a Unix socket.
+ * @param url as for libpq: `postgres://user:password@host:port/database?sslmode=verify-full`. The default mode is `verify-full` with `caPem`,
+ *   and otherwise `prefer`.
  * @throws PostgresError if the URL is invalid. The message does not contain it, because it may have a password.
  */
 export function remoteServer(url: string, tls: ServerTls = {}): PostgresServer {
-  const address = parseUrl(url, tls);
+  const parameters = urlParameters(url);
+  const ignored = checkParameters(parameters);
+  const [first, ...alternatives] = addressesOf(parameters, tls) as [ServerAddress, ...ServerAddress[]];
+  const address = { ...first, alternatives, ignoredParameters: ignored };
   return { address: () => Promise.resolve(address) };
 }
 
-function parseUrl(text: string, tls: ServerTls): ServerAddress {
-  const parsed = /^postgres(?:ql)?:\/\//.test(text) && URL.canParse(text) ? new URL(text) : undefined;
-  if (parsed === undefined) {
-    throw new PostgresError('the URL of the database must have the form postgres://user:password@host:port/database');
+/** @returns the parameters without effect */
+function checkParameters(parameters: UrlParameters): readonly string[] {
+  for (const [name, value] of parameters) {
+    if (tuning.test(name) || (Object.hasOwn(supported, name) && supported[name]?.test(value))) continue;
+    if (name === 'sslmode') throw new PostgresError(`sslmode must be one of ${Object.keys(attempts).join(', ')}`);
+    // An unescaped `?` in a password makes the rest of it look like a parameter.
+    const which = /^[a-z_]+$/.test(name) ? `the parameter ${name}` : 'a parameter';
+    throw new PostgresError(`the URL of the database has ${which}, whose name or value is not supported`);
   }
-  const { searchParams: parameters } = parsed;
-  const host = parameters.get('host') ?? parsed.hostname.replace(/^\[(.*)\]$/, '$1');
-  const password = parsed.password === '' ? undefined : decode(parsed.password);
-  const username = decode(parsed.username) || 'postgres';
-  const ssl = host.startsWith('/') ? undefined : tlsOptions(parameters.get('sslmode'), tls);
-  return {
-    host: host === '' ? 'localhost' : host,
-    port: parsed.port === '' ? DEFAULT_PORT : Number(parsed.port),
+  const ignored = [...parameters.keys()].filter((name) => tuning.test(name));
+  // The driver binds the channel if the server offers it, but cannot insist.
+  return parameters.get('channel_binding') === 'require'
+    ? [...ignored, 'channel_binding=require (treated as prefer)']
+    : ignored;
+}
+
+function addressesOf(parameters: UrlParameters, tls: ServerTls): readonly ServerAddress[] {
+  const username = parameters.get('user') ?? 'postgres';
+  const common = {
     username,
-    database: decode(parsed.pathname.slice(1)) || username,
-    ...(password === undefined ? {} : { password }),
-    ...(ssl === undefined ? {} : { ssl }),
+    password: parameters.get('password'),
+    database: parameters.get('dbname') ?? username,
+    applicationName: parameters.get('application_name'),
+    connectTimeoutMs: Number(parameters.get('connect_timeout')) * 1000 || undefined,
+    options: parameters.get('options'),
+    usesChannelBinding: parameters.get('channel_binding') !== 'disable',
   };
-}
-
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    throw new PostgresError('the URL of the database has a % that is not part of an escape sequence: write it as %25');
+  const hosts = (parameters.get('host') ?? '').split(',');
+  const ports = (parameters.get('port') ?? '').split(',');
+  if (ports.length > 1 && ports.length !== hosts.length) {
+    throw new PostgresError(`the URL of the database has ${ports.length} ports for ${hosts.length} hosts`);
   }
+  const mode = modeOf(parameters, tls);
+  const ssl = mode === 'disable' ? undefined : tlsSettings(mode, parameters, tls);
+  return hosts.flatMap((host, index) => {
+    const port = Number((ports[index] ?? ports[0]) || DEFAULT_PORT);
+    if (port < 1 || port > 65_535) throw new PostgresError(`the URL of the database has the invalid port ${port}`);
+    const usesTls = host.startsWith('/') ? [false] : (attempts[mode] ?? []);
+    return usesTls.map((isTls) => ({ ...common, host: host || 'localhost', port, ...(isTls ? { ssl } : {}) }));
+  });
 }
 
-function tlsOptions(wanted: string | null, tls: ServerTls): TlsSettings | undefined {
-  const { caPem, certificatePem, keyPem } = tls;
-  if ((certificatePem === undefined) !== (keyPem === undefined)) {
+function modeOf(parameters: UrlParameters, { caPem }: ServerTls): string {
+  const verifies = caPem !== undefined || parameters.get('sslrootcert') === 'system';
+  const mode = parameters.get('sslmode') ?? (verifies ? 'verify-full' : parameters.has('ssl') ? 'require' : 'prefer');
+  if (parameters.get('sslrootcert') === 'system' && mode !== 'verify-full') {
+    throw new PostgresError('sslrootcert=system needs sslmode=verify-full');
+  }
+  return mode;
+}
+
+function tlsSettings(mode: string, parameters: UrlParameters, tls: ServerTls): TlsSettings {
+  const ca =
+    parameters.get('sslrootcert') === 'system' ? undefined : (readFile(parameters, 'sslrootcert') ?? tls.caPem);
+  const cert = readFile(parameters, 'sslcert') ?? tls.certificatePem;
+  const key = readFile(parameters, 'sslkey') ?? tls.keyPem;
+  if ((cert === undefined) !== (key === undefined)) {
     throw new PostgresError('a client certificate for the database needs both the certificate and its key');
   }
-  const mode = wanted ?? (caPem === undefined ? 'disable' : 'verify-full');
-  if (!isMode(mode)) throw new PostgresError(`sslmode must be one of ${modes.join(', ')}`);
-  if (mode === 'disable') return undefined;
   return {
-    // As libpq: `require` verifies only with a given authority.
-    rejectUnauthorized: mode !== 'require' || caPem !== undefined,
+    // As libpq: the weaker modes verify only with a given CA.
+    rejectUnauthorized: mode.startsWith('verify') || ca !== undefined,
     checkServerIdentity: mode === 'verify-full' ? checkServerIdentity : () => undefined,
-    ...(caPem === undefined ? {} : { ca: caPem }),
-    ...(certificatePem === undefined ? {} : { cert: certificatePem, key: keyPem }),
+    ca,
+    cert,
+    key,
+    passphrase: parameters.get('sslpassword'),
+    crl: readFile(parameters, 'sslcrl'),
   };
 }
 
-function isMode(text: string): text is Mode {
-  return (modes as readonly string[]).includes(text);
+function readFile(parameters: UrlParameters, name: string): string | undefined {
+  const path = parameters.get(name);
+  try {
+    return path === undefined ? undefined : readFileSync(path, 'utf8');
+  } catch (error) {
+    throw new PostgresError(`cannot read the database's ${name}: ${(error as Error).message}`, { cause: error });
+  }
 }
