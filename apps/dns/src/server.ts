@@ -51,7 +51,11 @@ export class DnsServer {
     for (const one of [tcp, udp]) {
       one.on('error', (error: Error) => this.options.logger.warn({ err: error, address }, 'a DNS listener has failed'));
     }
-    udp.on('message', (message, from) => void this.datagram(udp, message, from, family));
+    udp.on('message', (message, from) => {
+      this.datagram(udp, message, from, family).catch((error: unknown) =>
+        this.options.logger.warn({ err: error }, 'a DNS query was dropped after an error'),
+      );
+    });
     return bound;
   }
 
@@ -112,7 +116,7 @@ export class DnsServer {
     });
   }
 
-  /** The encoded answer, or undefined if the message is to be ignored. Never rejects. */
+  /** The encoded answer, or undefined if the message is to be ignored. A handler's error becomes SERVFAIL. */
   private async answer(
     message: Buffer,
     transport: 'udp' | 'tcp',

@@ -38,7 +38,11 @@ export function createUpstream({ address, port }: UpstreamAddress, clock: Clock)
 function overUdp(query: Buffer, address: string, port: number, clock: Clock): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = dgram.createSocket(net.isIPv6(address) ? 'udp6' : 'udp4');
+    let isClosed = false;
     const end = (finish: () => void): void => {
+      // The callbacks of `connect` and `send` may follow the timeout, and closing twice throws.
+      if (isClosed) return;
+      isClosed = true;
       timer.cancel();
       socket.removeAllListeners();
       socket.on('error', () => undefined);
@@ -54,6 +58,7 @@ function overUdp(query: Buffer, address: string, port: number, clock: Clock): Pr
     });
     socket.connect(port, address, (error?: Error) => {
       if (error != null) return fail(error);
+      if (isClosed) return;
       socket.send(query, (failure) => {
         if (failure !== null) fail(failure);
       });

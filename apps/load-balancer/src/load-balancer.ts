@@ -47,7 +47,10 @@ export async function startLoadBalancer(
 class LoadBalancer {
   private readonly backends: Backends<Address>;
   private readonly server = createServer({ allowHalfOpen: true, pauseOnConnect: true, noDelay: true }, (client) => {
-    void this.serve(client);
+    this.serve(client).catch((error: unknown) => {
+      client.destroy();
+      this.dependencies.logger.error({ err: error }, 'closed a client connection after an error');
+    });
   });
   private readonly clients = new Set<Socket>();
   private readonly upstreams = new Map<Address, Set<Socket>>();
@@ -125,7 +128,7 @@ class LoadBalancer {
     for (const upstream of this.upstreams.get(backend) ?? []) upstream.destroy();
   }
 
-  /** Serves one client connection. Never rejects. */
+  /** Serves one client connection. */
   private async serve(client: Socket): Promise<void> {
     this.clients.add(client);
     client.once('close', () => this.clients.delete(client));

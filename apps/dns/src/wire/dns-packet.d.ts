@@ -13,6 +13,7 @@ declare module 'dns-packet' {
     additionals?: Packet['answers'];
   }
   export function encode(packet: Packet): Buffer;
+  export function streamEncode(packet: Packet): Buffer;
   export function decode(
     message: Buffer,
   ): Packet & Required<Pick<Packet, 'answers' | 'authorities' | 'additionals' | 'questions'>>;

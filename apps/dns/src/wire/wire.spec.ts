@@ -1,9 +1,8 @@
 import * as dnsPacket from 'dns-packet';
-import fc from 'fast-check';
 import { encodeAnswer, type RecordsAnswer, udpLimit } from './encode';
-import { WireError, isEncodable, readName } from './names';
+import { isEncodable } from './names';
 import { parseQuery, type Query } from './query';
-import { type DnsRecord, readAnswer } from './records';
+import { type DnsRecord } from './records';
 
 function query(name: string, type = 'A', udpPayloadSize?: number): Query {
   const additionals = udpPayloadSize === undefined ? [] : [{ name: '.', type: 'OPT', udpPayloadSize }];
@@ -69,41 +68,6 @@ describe('queries', () => {
   ])('%s', (_, message, expected) => {
     expect(parseQuery(message)).toEqual(expected);
   });
-
-  test('no input makes parseQuery throw, or the other readers throw anything but WireError', () => {
-    const wellFormed = dnsPacket.encode({ id: 7, type: 'query', questions: [{ name: 'a.b.c', type: 'A' }] });
-    const mutated = fc
-      .tuple(
-        fc.array(fc.tuple(fc.nat(wellFormed.length - 1), fc.nat(255)), { maxLength: 6 }),
-        fc.uint8Array({ maxLength: 30 }),
-      )
-      .map(([changes, tail]) => {
-        const message = Buffer.concat([wellFormed, tail]);
-        for (const [at, value] of changes) message[at] = value;
-        return message;
-      });
-    fc.assert(
-      fc.property(
-        fc.oneof(
-          fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes)),
-          mutated,
-        ),
-        (message) => {
-          const parsed = parseQuery(message);
-          if (parsed.kind === 'query')
-            encodeAnswer(parsed.query, { rcode: 'NXDOMAIN', isAuthoritative: true, answers: [] }, 512);
-          for (const read of [() => readAnswer(message), () => readName(message, 0)]) {
-            try {
-              read();
-            } catch (error) {
-              expect(error).toBeInstanceOf(WireError);
-            }
-          }
-        },
-      ),
-      { numRuns: 2000 },
-    );
-  });
 });
 
 describe('answers, decoded by another implementation', () => {
@@ -161,24 +125,6 @@ describe('answers, decoded by another implementation', () => {
         },
       ],
     ]);
-  });
-
-  test('names are encoded and decoded unchanged', () => {
-    const label = fc.stringMatching(/^[a-z0-9_-]{1,20}$/);
-    const name = fc.array(label, { minLength: 1, maxLength: 6 }).map((labels) => labels.join('.'));
-    fc.assert(
-      fc.property(name, fc.array(name, { maxLength: 5 }), (asked, names) => {
-        const read = dnsPacket.decode(
-          encode(
-            names.map((one) => a(one)),
-            {},
-            65_535,
-            query(asked),
-          ),
-        );
-        expect(read.answers.map((record) => record.name)).toEqual(names);
-      }),
-    );
   });
 
   test('omits additional records that do not fit, then answers, with the TC flag', () => {

@@ -8,6 +8,7 @@ import {
   writeStatus,
 } from '#controller';
 import { type DeepReadonly, formatTime, hasReason, type KubernetesObject } from '#machinery';
+import { conditionOf, ignoredFieldsCondition, presentFields } from '../rules/gateway/conditions';
 import { gatewayController } from '../rules/gateway/gateway-rules';
 import { supportedFeatures } from '../rules/gateway/supported-features';
 import { type BackendTlsPolicy, type Condition, type GatewayClass, type RouteObject } from '../rules/gateway/types';
@@ -115,8 +116,9 @@ function withOwn<T extends { readonly controllerName: string }>(
 function classStatus(gatewayClass: DeepReadonly<GatewayClass>): object | undefined {
   if (!isOwnClass(gatewayClass)) return undefined;
   const observedGeneration = gatewayClass.metadata?.generation ?? 0;
+  const ignored = ignoredFieldsCondition(presentFields({ 'spec.parametersRef': gatewayClass.spec.parametersRef }));
   return {
-    conditions: [{ type: 'Accepted', status: 'True', reason: 'Accepted', message: '', observedGeneration }],
+    conditions: [conditionOf('Accepted', undefined), ...ignored].map((one) => ({ ...one, observedGeneration })),
     supportedFeatures: supportedFeatures.map((name) => ({ name })),
   };
 }

@@ -1,11 +1,11 @@
 import { type IngressClass, resources } from '#api';
 import { type ControllerDependencies, InjectDependencies, type Lister, Reconciler, type Watches } from '#controller';
-import { hasReason } from '#machinery';
+import { type DeepReadonly, hasReason } from '#machinery';
 import { controllerName, defaultClassAnnotation, isDefaultClass } from '../rules/ingress-classes';
 
 const name = 'nestor';
 
-/** Creates the IngressClass `nestor` when a term begins. It is the default one if there is no other. */
+/** Creates the IngressClass `nestor` when a term begins. It is the default one if there is no other. Reports parameters of classes. */
 @Reconciler({ name: 'ingress_class', workers: 1 })
 export class IngressClassReconciler implements Reconciler {
   private classes!: Lister<IngressClass>;
@@ -14,7 +14,9 @@ export class IngressClassReconciler implements Reconciler {
   constructor(@InjectDependencies() private readonly dependencies: ControllerDependencies) {}
 
   watch(watches: Watches): void {
-    this.classes = watches.mapped(resources.ingressClasses, () => []).lister;
+    const withParameters = ({ metadata, spec }: DeepReadonly<IngressClass>): string[] =>
+      spec?.controller === controllerName && spec.parameters !== undefined ? [metadata?.name ?? ''] : [];
+    this.classes = watches.mapped(resources.ingressClasses, withParameters).lister;
     this.start = () => watches.queue.add(name);
   }
 
@@ -22,8 +24,12 @@ export class IngressClassReconciler implements Reconciler {
     this.start();
   }
 
-  async reconcile(): Promise<void> {
-    if (this.classes.get('', name) !== undefined) return;
+  async reconcile(key: string): Promise<void> {
+    const found = this.classes.get('', key);
+    if (found?.spec?.controller === controllerName && found.spec.parameters !== undefined) {
+      this.dependencies.recorder('ingress').event(found, 'Warning', 'IgnoredField', 'spec.parameters has no effect');
+    }
+    if (key !== name || found !== undefined) return;
     const isDefault = !this.classes.list().some(isDefaultClass);
     const annotations = isDefault ? { annotations: { [defaultClassAnnotation]: 'true' } } : {};
     try {

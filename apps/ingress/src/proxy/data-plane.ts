@@ -106,7 +106,7 @@ export class DataPlane {
       port: this.config.ports?.get(port) ?? port,
       proxy: this.proxy,
       fallback: this.fallback,
-      onError: (error) => this.dependencies.logger.error({ err: error, port }, 'cannot accept a connection'),
+      onError: (error) => this.dependencies.logger.error({ err: error, port }, 'cannot serve a connection'),
     });
     await server.listen();
     this.ports.set(port, server);

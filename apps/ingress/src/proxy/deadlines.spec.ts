@@ -1,9 +1,10 @@
 import { FakeClock } from '#testing';
 import { Deadlines } from './deadlines';
+import { rethrow } from '../testing/proxy-lab';
 
 it('ends what takes too long, with more than the precision of a second', async () => {
   const clock = new FakeClock();
-  const deadlines = new Deadlines(clock);
+  const deadlines = new Deadlines(clock, rethrow);
   const expired: string[] = [];
   const add = (name: string, ms: number) => {
     const member = { deadline: deadlines.after(ms), expire: () => (expired.push(name), deadlines.delete(member)) };
@@ -23,4 +24,16 @@ it('ends what takes too long, with more than the precision of a second', async (
   await clock.advance(50);
   expect(expired).toEqual(['short', 'changed']);
   deadlines.stop();
+});
+
+it('ends the other members if one throws', async () => {
+  const clock = new FakeClock();
+  const seen: unknown[] = [];
+  const deadlines = new Deadlines(clock, (error) => seen.push(error));
+  const broken = new Error('broken');
+  deadlines.add({ deadline: 0, expire: () => rethrow(broken) });
+  deadlines.add({ deadline: 0, expire: () => void seen.push('expired') });
+  await clock.advance(20);
+  deadlines.stop();
+  expect(seen).toEqual([broken, 'expired']);
 });

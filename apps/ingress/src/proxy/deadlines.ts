@@ -19,7 +19,11 @@ export class Deadlines {
   private timer: Timer | undefined;
   private nextCheck = Infinity;
 
-  constructor(private readonly clock: Clock) {}
+  /** @param onError gets what a member throws when it expires. The other members are not affected. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly onError: (error: unknown) => void,
+  ) {}
 
   /** The deadline of something that may take this long from now on. */
   after(milliseconds: number): number {
@@ -51,13 +55,22 @@ export class Deadlines {
     this.timer = this.clock.setTimer(wait, () => this.check());
   }
 
+  private expire(member: Expiring): void {
+    try {
+      member.expire();
+    } catch (error) {
+      this.members.delete(member);
+      this.onError(error);
+    }
+  }
+
   private check(): void {
     this.timer = undefined;
     this.nextCheck = Infinity;
     const now = this.clock.monotonic();
     let earliest = Infinity;
     for (const member of this.members) {
-      if (member.deadline <= now) member.expire();
+      if (member.deadline <= now) this.expire(member);
       else earliest = Math.min(earliest, member.deadline);
     }
     if (this.members.size > 0 && (this.timer === undefined || earliest < this.nextCheck)) this.schedule(earliest);

@@ -29,11 +29,13 @@ export interface ForwardingOptions {
   /** Answers when no endpoint did. */
   readonly onFailure: (failure: UpstreamFailure) => void;
   readonly onUpgrade: (client: Tunnel, backend: Tunnel) => void;
-  /** Called once, unless `onFailure` or `onUpgrade` is. */
+  /** An exception has ended the request. The exchange must be aborted. */
+  readonly onError: (error: unknown) => void;
+  /** Called once, unless one of the three above is. */
   readonly onDone: (status: number) => void;
 }
 
-/** Sends one request to a backend, and its response to the client. */
+/** Sends one request to a backend, and its response to the client. An exception on either side ends only this request. */
 export class Forwarding implements ExchangeListener, UpstreamListener {
   private upstream: UpstreamExchange | undefined;
   private attempts = 0;
@@ -49,8 +51,10 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
     const { transport, backend, position, request } = this.options;
     const endpoint = backend.endpoints[(position + this.attempts) % backend.endpoints.length] as Endpoint;
     this.attempts++;
-    this.upstream = transport.send(endpoint, request, this);
-    if (this.upstream.isReady) this.onReady();
+    this.contain(() => {
+      this.upstream = transport.send(endpoint, request, this);
+      if (this.upstream.isReady) this.onReady();
+    });
   }
 
   onReady(): void {
@@ -67,7 +71,7 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
         this.upstream?.end(trailers);
       },
     };
-    this.options.exchange.receiveBody(body, this.options.request.limits.bodyBytes || Infinity);
+    this.contain(() => this.options.exchange.receiveBody(body, this.options.request.limits.bodyBytes || Infinity));
   }
 
   onUpstreamDrain(): void {
@@ -76,11 +80,13 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
 
   onResponse(status: number, fields: Fields, length: number | undefined): void {
     this.status = status;
-    this.options.exchange.respond(status, this.options.responseFields(fields, status), length);
+    this.contain(() => this.options.exchange.respond(status, this.options.responseFields(fields, status), length));
   }
 
   onData(data: Buffer): void {
-    if (!this.options.exchange.write(data)) this.upstream?.pause();
+    this.contain(() => {
+      if (!this.options.exchange.write(data)) this.upstream?.pause();
+    });
   }
 
   onFlush(): void {
@@ -93,8 +99,10 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
 
   onEnd(trailers?: Fields): void {
     this.close();
-    this.options.exchange.end(trailers);
-    this.options.onDone(this.status);
+    this.contain(() => {
+      this.options.exchange.end(trailers);
+      this.options.onDone(this.status);
+    });
   }
 
   onFailure(failure: UpstreamFailure): void {
@@ -106,13 +114,13 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
     } else if (this.canRetry(failure)) this.start();
     else {
       this.close();
-      this.options.onFailure(failure);
+      this.contain(() => this.options.onFailure(failure));
     }
   }
 
   onUpgrade(fields: Fields, backend: Tunnel): void {
     this.close();
-    this.options.onUpgrade(this.options.exchange.switchProtocols(fields), backend);
+    this.contain(() => this.options.onUpgrade(this.options.exchange.switchProtocols(fields), backend));
   }
 
   onClientClose(): void {
@@ -120,6 +128,17 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
     this.close();
     upstream?.cancel();
     this.options.onDone(this.status === 0 ? clientClosed : this.status);
+  }
+
+  private contain(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      const { upstream } = this;
+      this.close();
+      upstream?.cancel();
+      this.options.onError(error);
+    }
   }
 
   /** A connection is used again as soon as its request has ended, so nothing may refer to it any more. */

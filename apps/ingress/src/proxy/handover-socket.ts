@@ -13,6 +13,7 @@ export interface HandoverOptions {
   /** The port that the client connected to. Its address and server name are in the request. */
   readonly origin: () => Origin;
   readonly handle: (exchange: Exchange) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** Takes requests from a web server in front, over a Unix socket that nobody else can reach. */
@@ -49,6 +50,10 @@ export class HandoverSocket implements ConnectionOwner {
   handle(exchange: Exchange): void {
     exchange.request = originalRequest(exchange.request, this.options.origin());
     this.options.handle(exchange);
+  }
+
+  onError(error: unknown): void {
+    this.options.onError(error);
   }
 
   upgradeToHttp2(socket: Socket, origin: Origin): void {

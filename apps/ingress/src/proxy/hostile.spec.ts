@@ -46,6 +46,8 @@ describe('hostile clients', () => {
     ['a path above the root', 'GET /../x HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['a tunnel', 'CONNECT a:1 HTTP/1.1\r\nHost: a\r\n\r\n'],
     ['a huge field', `GET / HTTP/1.1\r\nHost: a\r\nX: ${'x'.repeat(40_000)}\r\n\r\n`],
+    ['a control character in the path', 'GET /\x01 HTTP/1.0\r\n\r\n'],
+    ['endless empty lines', '\r\n'.repeat(20_000)],
     ['a huge path', `GET /${'x'.repeat(40_000)}`],
   ])('get an error for %s, and the backend gets nothing', async (_, request) => {
     const answer = await lab.raw(request.replace('\r\nHost: a', '\r\nConnection: close\r\nHost: a'));
@@ -98,6 +100,19 @@ describe('hostile clients', () => {
       expect(await statusOf(headers)).not.toBe(200);
     }
     expect(urls).toEqual([]);
+    session.close();
+  });
+
+  it('end only their own request if a response cannot be written in HTTP/2', async () => {
+    const backend = await lab.backend(({ url = '' }, response) => {
+      const fields = ['Content-Type', 'a', 'Content-Type', 'b', 'Constructor', 'c', 'HTTP2-Settings', 'd'];
+      response.writeHead(Number(url.slice(1)), fields).end();
+    });
+    await lab.serve([backend]);
+    const session = connectHttp2(`http://${loopback}:${lab.port}`);
+    const headersOf = (path: string) => once(session.request({ ':path': path }).resume(), 'response');
+    await expect(headersOf('/999')).rejects.toThrow('NGHTTP2_INTERNAL_ERROR');
+    expect((await headersOf('/200'))[0]).toMatchObject({ 'content-type': 'a, b', constructor: 'c' });
     session.close();
   });
 

@@ -6,6 +6,7 @@ import { createAuthority } from '#pki';
 import { loopback } from '../testing/proxy-lab';
 import { Deadlines } from './deadlines';
 import { LocalListener } from './local-listener';
+import { rethrow } from '../testing/proxy-lab';
 
 it('closes TLS connections whose clients have gone without a request', async () => {
   const certificate = { hosts: ['*'], ...(await createAuthority('a.com', Date.now())) };
@@ -15,7 +16,8 @@ it('closes TLS connections whose clients have gone without a request', async () 
     { port: 443, hosts: [], certificates: [certificate] },
     {
       fallback: undefined,
-      deadlines: new Deadlines(systemClock),
+      onError: rethrow,
+      deadlines: new Deadlines(systemClock, rethrow),
       streamRoute: () => undefined,
       forwardStream: () => undefined,
       onConnection: (socket) => onSecured?.(socket),

@@ -26,6 +26,8 @@ interface ListenerOwner {
   /** The route for connections that do not carry HTTP. @param serverName undefined if the port is for any protocol */
   streamRoute(listener: LocalListener, serverName?: string): StreamRoute | undefined;
   forwardStream(route: StreamRoute, client: Tunnel): void;
+  /** An exception has ended a connection. */
+  onError(error: unknown): void;
   /** @param socket that carries HTTP, after the handshake if there is one */
   onConnection(socket: Socket | TLSSocket, listener: LocalListener, verification?: ClientVerification): void;
 }
@@ -73,6 +75,10 @@ export class LocalListener {
   }
 
   accept(socket: Socket): void {
+    this.contain(socket, () => this.classify(socket));
+  }
+
+  private classify(socket: Socket): void {
     const { streams, connections } = this.listener;
     if (connections !== undefined) {
       const route = this.owner.streamRoute(this);
@@ -80,7 +86,19 @@ export class LocalListener {
       if (route === undefined) socket.destroy();
       else this.owner.forwardStream(route, { socket, received: nothing });
     } else if (streams === undefined && !this.isTls) this.owner.onConnection(socket, this);
-    else new PeekedSocket(socket, this.owner.deadlines, (name, tunnel) => this.acceptNamed(name, tunnel));
+    else
+      new PeekedSocket(socket, this.owner.deadlines, (name, tunnel) =>
+        this.contain(socket, () => this.acceptNamed(name, tunnel)),
+      );
+  }
+
+  private contain(socket: Socket, step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      socket.destroy();
+      this.owner.onError(error);
+    }
   }
 
   private acceptNamed(name: string | undefined, tunnel: Tunnel): void {
@@ -102,10 +120,11 @@ export class LocalListener {
     const created = new TlsTerminator({
       ...(isHttp ? { protocols } : {}),
       ...demand,
-      onConnection: (socket) => {
-        if (!isHttp) return this.forwardDecrypted(socket);
-        this.owner.onConnection(socket, this, demand.clientCa && verificationOf(socket, demand.clientCa));
-      },
+      onConnection: (socket) =>
+        this.contain(socket, () => {
+          if (!isHttp) return this.forwardDecrypted(socket);
+          this.owner.onConnection(socket, this, demand.clientCa && verificationOf(socket, demand.clientCa));
+        }),
     });
     created.apply(this.certificates);
     this.terminators.set(key, created);

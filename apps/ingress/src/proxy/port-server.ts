@@ -24,7 +24,7 @@ export interface PortServerOptions {
   readonly proxy: Proxy;
   /** The certificate for clients that send no server name (SNI), or one without a certificate. */
   readonly fallback: Certificate | undefined;
-  readonly onError: (error: Error) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 /** Accepts connections on a port, for the listeners of all its addresses. */
@@ -98,7 +98,12 @@ export class PortServer implements ConnectionOwner {
       const { key = '', isTls = false } = this.listeners.get('') ?? {};
       return { clientAddress: '', listener: key, port: this.boundPort, isTls };
     };
-    const socket = new HandoverSocket({ deadlines: this.deadlines, origin, handle: (one) => this.handle(one) });
+    const socket = new HandoverSocket({
+      deadlines: this.deadlines,
+      origin,
+      handle: (one) => this.handle(one),
+      onError: this.options.onError,
+    });
     await socket.listen(path);
     return socket;
   }
@@ -118,6 +123,10 @@ export class PortServer implements ConnectionOwner {
 
   handle(exchange: Exchange): void {
     this.options.proxy.handle(exchange);
+  }
+
+  onError(error: unknown): void {
+    this.options.onError(error);
   }
 
   upgradeToHttp2(socket: Socket, origin: Origin): void {

@@ -84,7 +84,9 @@ export class Proxy {
     private readonly options: ProxyOptions,
     private readonly dependencies: ProxyDependencies,
   ) {
-    this.deadlines = new Deadlines(dependencies.clock);
+    this.deadlines = new Deadlines(dependencies.clock, (err) =>
+      dependencies.logger.error({ err }, 'cannot end a connection'),
+    );
     this.limiter = new RateLimiter(dependencies.clock);
     this.transports = {
       http: new UpstreamPool(this.deadlines, false),
@@ -223,6 +225,7 @@ export class Proxy {
         responseFields: (received) => received,
         onFailure: ({ message }) => exchange.fail(message),
         onUpgrade: () => undefined,
+        onError: (error) => exchange.fail(String(error)),
         onDone: () => undefined,
       }).start();
     }
@@ -276,6 +279,7 @@ export class Proxy {
         this.countRequest(route.owner, 101);
         this.connectTunnels(client, upstream, limits.readMs, () => routed.release());
       },
+      onError: (error) => this.abort(exchange, routed, error),
       onDone: (status) => this.finish(routed, status),
     }).start();
   }

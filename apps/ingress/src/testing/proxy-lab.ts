@@ -143,3 +143,8 @@ const echo: Parameters<typeof createServer>[1] = (received, response) => {
     response.end(JSON.stringify({ method, url, headers, body } satisfies Echo));
   });
 };
+
+/** For errors that no test expects. */
+export function rethrow(error: unknown): never {
+  throw error;
+}

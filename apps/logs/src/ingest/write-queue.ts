@@ -30,18 +30,21 @@ export class WriteQueue {
   }
 
   private async run(): Promise<void> {
-    while (this.waiting.length > 0) {
-      const taken = this.take();
-      try {
-        const positions = await this.write(taken.flatMap(({ batches }) => batches));
-        let start = 0;
-        for (const { batches, resolve } of taken) resolve(positions.slice(start, (start += batches.length)));
-      } catch (error) {
-        for (const { reject } of taken) reject(error);
-      }
-    }
+    while (this.waiting.length > 0) await this.store(this.take());
     // Must be synchronous with the check above: a request that is added in between would stay in the queue until the next one arrives.
     this.running = undefined;
+  }
+
+  private async store(taken: readonly Waiting[]): Promise<void> {
+    try {
+      const positions = await this.write(taken.flatMap(({ batches }) => batches));
+      let start = 0;
+      for (const { batches, resolve } of taken) resolve(positions.slice(start, (start += batches.length)));
+    } catch (error) {
+      // A request that the database refuses must not fail those of other nodes.
+      if (taken.length > 1 && isDataError(error)) for (const one of taken) await this.store([one]);
+      else for (const { reject } of taken) reject(error);
+    }
   }
 
   private take(): Waiting[] {
@@ -54,4 +57,11 @@ export class WriteQueue {
     }
     return this.waiting.splice(0, count);
   }
+}
+
+/** Whether an error may be caused by what was written. Others, such as a lost connection, would hit each request again. */
+function isDataError(error: unknown): boolean {
+  const { code } = error as { readonly code?: string };
+  // PostgreSQL's classes: data exception, integrity constraint violation, program limit exceeded.
+  return code === undefined || /^(?:22|23|54)/.test(code);
 }

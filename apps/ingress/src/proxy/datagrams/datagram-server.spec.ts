@@ -5,6 +5,7 @@ import { type Endpoint } from '../../table/routing-table';
 import { loopback } from '../../testing/proxy-lab';
 import { Deadlines } from '../deadlines';
 import { DatagramServer } from './datagram-server';
+import { rethrow } from '../../testing/proxy-lab';
 
 const idleMs = 60_000;
 
@@ -17,7 +18,7 @@ describe('a UDP port', () => {
 
   beforeEach(async () => {
     clock = new FakeClock();
-    deadlines = new Deadlines(clock);
+    deadlines = new Deadlines(clock, rethrow);
     backend = createSocket('udp4');
     backend.bind(0, loopback);
     await once(backend, 'listening');

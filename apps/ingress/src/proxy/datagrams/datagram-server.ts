@@ -32,7 +32,13 @@ export class DatagramServer {
 
   constructor(private readonly options: DatagramOptions) {
     this.socket = createSocket(isIPv6(options.host) ? 'udp6' : 'udp4');
-    this.socket.on('message', (data, from) => this.receive(data, from));
+    this.socket.on('message', (data, from) => {
+      try {
+        this.receive(data, from);
+      } catch (error) {
+        options.onError(error as Error);
+      }
+    });
   }
 
   /** The port that it listens on. */

@@ -33,6 +33,8 @@ export interface ConnectionOwner {
   /** False while the data plane stops: each connection ends after its current response. */
   readonly acceptsRequests: boolean;
   handle(exchange: Exchange): void;
+  /** An exception has ended a connection. */
+  onError(error: unknown): void;
   /** The client speaks HTTP/2 without TLS. Data that was read is in the socket again. */
   upgradeToHttp2(socket: Socket, origin: Origin): void;
 }
@@ -70,7 +72,18 @@ export class ClientConnection implements Expiring {
     else this.socket.destroy();
   }
 
-  private readonly onData = (data: Buffer): void => {
+  private readonly onData = (data: Buffer): void => this.contain(() => this.receive(data));
+
+  private contain(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.socket.destroy();
+      this.owner.onError(error);
+    }
+  }
+
+  private receive(data: Buffer): void {
     if (this.isLingering) return;
     const { current } = this;
     if (current?.isReceiving === true) {
@@ -85,7 +98,7 @@ export class ClientConnection implements Expiring {
       return;
     }
     this.next();
-  };
+  }
 
   private readonly onDrain = (): void => {
     if (this.current === undefined) return;
@@ -108,13 +121,13 @@ export class ClientConnection implements Expiring {
   private next(): void {
     const { received } = this;
     let start = 0;
-    // Empty lines before a request are ignored (RFC 9112, section 2.2).
+    // Empty lines before a request are ignored (RFC 9112, section 2.2). They count for the limit, or they could fill the memory.
     while (received[start] === 13 && received[start + 1] === 10) start += 2;
     const end = received.indexOf('\r\n\r\n', Math.max(start, this.searched - 3), 'latin1');
-    if (end < 0 || end - start > maximumHeadBytes) {
+    if (end < 0 || end > maximumHeadBytes) {
       this.searched = received.length;
-      if (received.length - start <= maximumHeadBytes) return;
-      const isLineTooLong = received.indexOf('\r\n', start, 'latin1') < 0;
+      if (end < 0 && received.length < maximumHeadBytes + 4) return;
+      const isLineTooLong = !received.subarray(0, maximumHeadBytes).includes('\r\n', start, 'latin1');
       return this.refuse(new HttpError(isLineTooLong ? 414 : 431, 'the request is too large'));
     }
     this.searched = 0;
@@ -124,7 +137,8 @@ export class ClientConnection implements Expiring {
     try {
       head = parseRequestHead(text);
     } catch (error) {
-      return this.refuse(error as HttpError);
+      if (!(error instanceof HttpError)) throw error;
+      return this.refuse(error);
     }
     this.received = end + 4 === received.length ? nothing : received.subarray(end + 4);
     this.current = new Http1Exchange(this, head);
@@ -161,7 +175,8 @@ export class ClientConnection implements Expiring {
     this.deadline = this.owner.deadlines.after(idleMs);
     if (this.socket.isPaused()) this.socket.resume();
     // Not in this call, or a client with many requests in one packet could exhaust the stack.
-    if (this.received.length > 0) queueMicrotask(() => (this.current === undefined ? this.next() : undefined));
+    if (this.received.length > 0)
+      queueMicrotask(() => this.contain(() => (this.current === undefined ? this.next() : undefined)));
   }
 
   /** Hands the connection over. */

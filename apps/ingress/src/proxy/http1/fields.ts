@@ -31,10 +31,18 @@ export function parseFields(head: string, start: number): string[] {
     if (end < 0) end = head.length;
     const colon = head.indexOf(':', start);
     if (colon < 0 || colon > end) throw new HttpError(400, 'a header field has no colon');
-    fields.push(fieldName(head.slice(start, colon)), head.slice(colon + 1, end).trim());
+    fields.push(fieldName(head.slice(start, colon)), withoutPadding(head, colon + 1, end));
     start = end + 2;
   }
   return fields;
+}
+
+/** Not `trim`, which also removes the byte 0xA0: the end of `à` in UTF-8. */
+function withoutPadding(text: string, start: number, end: number): string {
+  const isPadding = (index: number): boolean => text[index] === ' ' || text[index] === '\t';
+  while (start < end && isPadding(start)) start++;
+  while (end > start && isPadding(end - 1)) end--;
+  return text.slice(start, end);
 }
 
 /** `Content-Length` is a number without sign. Several values, even equal ones, are refused: servers could choose different ones. */

@@ -19,7 +19,7 @@ export interface RequestHead {
   readonly upgrade: string | undefined;
 }
 
-const requestLine = /^([!#$%&'*+\-.^_`|~\w]+) (\S+) HTTP\/1\.([01])$/;
+const requestLine = /^([!#$%&'*+\-.^_`|~\w]+) ([!-~\x80-\xff]+) HTTP\/1\.([01])$/;
 const hostName = /^(?:[\w.-]+|\[[\da-f:.]+\])(?::\d{1,5})?$/i;
 const absolute = /^https?:\/\/([^/?#]+)(.*)$/i;
 

@@ -14,7 +14,7 @@ export interface ResponseHead {
 /** How the end of a body is found: after this many bytes, by its last chunk, or by the end of the connection. */
 export type BodyFraming = number | 'chunked' | 'until-close';
 
-const statusLine = /^HTTP\/1\.([01]) ([1-9]\d\d)(?: |$)/;
+const statusLine = /^HTTP\/1\.([01]) ([1-9]\d\d)(?: |\r\n|$)/;
 
 const endsHere: ReadonlySet<string> = new Set([
   'connection',

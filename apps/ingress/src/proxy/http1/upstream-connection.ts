@@ -127,8 +127,7 @@ export class UpstreamConnection implements Expiring, UpstreamExchange {
       if (this.reader === undefined) this.readHead(data);
       else this.readBody(data);
     } catch (error) {
-      if (!(error instanceof HttpError)) throw error;
-      return this.fail(error.message, 'invalid');
+      return this.fail((error as Error).message, 'invalid');
     }
     listener.onFlush();
   };

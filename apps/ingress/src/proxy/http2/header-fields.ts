@@ -6,6 +6,7 @@ const excluded: ReadonlySet<string> = new Set([
   'connection',
   'expect',
   'host',
+  'http2-settings',
   'keep-alive',
   'proxy-authorization',
   'proxy-connection',
@@ -29,16 +30,17 @@ export function receivedFields(raw: readonly string[], headers: IncomingHttpHead
   return fields;
 }
 
-/** The form that `node:http2` sends. */
+/** The form that `node:http2` sends. It throws if a field such as `content-type` has several values, so they are joined. */
 export function sentHeaders(fields: Fields): OutgoingHttpHeaders {
-  const headers: Record<string, string | string[]> = {};
+  const values = new Map<string, string[]>();
   for (let index = 0; index < fields.length; index += 2) {
     const name = fields[index] as string;
     const value = fields[index + 1] as string;
-    const known = headers[name];
-    if (known === undefined) headers[name] = value;
-    else if (Array.isArray(known)) known.push(value);
-    else headers[name] = [known, value];
+    const known = values.get(name);
+    if (known !== undefined) known.push(value);
+    else if (!excluded.has(name)) values.set(name, [value]);
   }
-  return headers;
+  return Object.fromEntries(
+    [...values].map(([name, all]) => [name, name === 'set-cookie' ? all : all.join(name === 'cookie' ? '; ' : ', ')]),
+  );
 }

@@ -82,7 +82,6 @@ class Http2UpstreamExchange implements UpstreamExchange, Expiring {
   ) {
     const { method, target, authority, fields, bodyLength, limits } = request;
     this.deadline = deadlines.after(session.connecting ? limits.connectMs : limits.readMs);
-    deadlines.add(this);
     this.stream = session.request(
       {
         ...sentHeaders(fields),
@@ -95,6 +94,7 @@ class Http2UpstreamExchange implements UpstreamExchange, Expiring {
       },
       { endStream: bodyLength === 0 },
     );
+    deadlines.add(this);
     if (session.connecting) session.once('connect', this.onConnect);
     this.stream
       .on('response', (headers, flags, raw?: string[]) => this.onResponse(headers, flags, raw ?? []))

@@ -4,7 +4,7 @@ import { backendTls } from '../backend-tls';
 import { type ClusterObjects } from '../cluster-objects';
 import { byAge } from '../ingress-classes';
 import { isConfigMap, readAuthorities } from './authority-refs';
-import { conditionOf, type Outcome } from './conditions';
+import { conditionOf, ignoredFieldsCondition, type Outcome, presentFields } from './conditions';
 import { type AncestorStatus, type BackendTlsPolicy, type Gateway, gatewayGroup } from './types';
 
 /** The Gateway API allows no more. */
@@ -66,7 +66,11 @@ export class BackendTlsPolicies {
     return new Map(
       this.states.map(({ policy, rejected, unresolved, ancestors }) => {
         const observedGeneration = policy.metadata?.generation ?? 0;
-        const conditions = [conditionOf('Accepted', rejected), conditionOf('ResolvedRefs', unresolved)];
+        const conditions = [
+          conditionOf('Accepted', rejected),
+          conditionOf('ResolvedRefs', unresolved),
+          ...ignoredFieldsCondition(presentFields({ 'spec.options': policy.spec.options })),
+        ];
         const statuses = [...ancestors.values()].slice(0, maximumAncestors).map(({ metadata }) => ({
           ancestorRef: {
             group: gatewayGroup,

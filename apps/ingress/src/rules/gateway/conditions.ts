@@ -17,3 +17,8 @@ export function ignoredFieldsCondition(paths: readonly string[]): readonly Condi
   const message = `these fields have no effect: ${paths.join(', ')}`;
   return [{ type: 'nestor.dev/IgnoredFields', status: 'True', reason: 'UnsupportedField', message }];
 }
+
+/** The paths of the fields that are set. */
+export function presentFields(fields: Readonly<Record<string, unknown>>): readonly string[] {
+  return Object.keys(fields).filter((path) => fields[path] !== undefined);
+}

@@ -215,3 +215,10 @@ it('finds the host names that a listener and a route have in common', () => {
   ]);
   expect(commonHosts('x.a.com', ['*.a.com'])).toEqual(['x.a.com']);
 });
+
+it('names the fields of a Gateway and of a listener that have no effect', () => {
+  const main = gateway({ protocol: 'HTTPS', tls: { options: { 'example.com/minimum-version': '1.3' } } });
+  main.spec.infrastructure = { labels: { team: 'a' } };
+  const ignored = { 'nestor.dev/IgnoredFields': 'True UnsupportedField' };
+  expect(compute([main], [])).toMatchObject({ gateway: ignored, listeners: [ignored] });
+});

@@ -1,6 +1,6 @@
 import { type DeepReadonly } from '#machinery';
 import { type GatewayAddresses } from './addresses';
-import { conditionOf, type Outcome } from './conditions';
+import { conditionOf, ignoredFieldsCondition, type Outcome, presentFields } from './conditions';
 import { allowsInsecureClients } from './listener-references';
 import { type ListenerState, parametersProblem } from './listeners';
 import { type Condition, type Gateway, gatewayGroup, type ListenerSet } from './types';
@@ -47,6 +47,13 @@ export function gatewayStatus(gateway: DeepReadonly<Gateway>, facts: GatewayFact
     ...(allowsInsecureClients(gateway)
       ? [conditionOf('InsecureFrontendValidationMode', undefined, 'ConfigurationChanged')]
       : []),
+    ...ignoredFieldsCondition(
+      presentFields({
+        'spec.infrastructure.labels': gateway.spec.infrastructure?.labels,
+        'spec.infrastructure.annotations': gateway.spec.infrastructure?.annotations,
+        'spec.defaultScope': gateway.spec.defaultScope === 'None' ? undefined : gateway.spec.defaultScope,
+      }),
+    ),
   ];
   return {
     addresses: own.length > 0 ? own.map((value) => ({ type: 'IPAddress', value })) : isUsable ? shared : [],
@@ -103,6 +110,7 @@ function listenerStatuses(
         state.conflict === undefined
           ? { type: 'Conflicted', status: 'False' as const, reason: 'NoConflicts', message: '' }
           : { type: 'Conflicted', status: 'True' as const, ...state.conflict },
+        ...ignoredFieldsCondition(presentFields({ 'tls.options': state.listener.tls?.options })),
       ]),
     };
   });

@@ -13,7 +13,7 @@ export interface Condition {
 }
 
 export interface GatewayClass extends KubernetesObject {
-  spec: { controllerName: string };
+  spec: { controllerName: string; parametersRef?: ObjectReference };
   status?: { conditions?: Condition[] };
 }
 
@@ -34,7 +34,11 @@ export interface GatewayListener {
   readonly hostname?: string;
   readonly port: number;
   readonly protocol: string;
-  readonly tls?: { readonly mode?: string; readonly certificateRefs?: readonly ObjectReference[] };
+  readonly tls?: {
+    readonly mode?: string;
+    readonly certificateRefs?: readonly ObjectReference[];
+    readonly options?: object;
+  };
   readonly allowedRoutes?: {
     readonly namespaces?: NamespaceSelection;
     readonly kinds?: readonly { readonly group?: string; readonly kind: string }[];
@@ -59,7 +63,12 @@ export interface Gateway extends KubernetesObject {
       };
     };
     addresses?: { readonly type?: string; readonly value?: string }[];
-    infrastructure?: { readonly parametersRef?: ObjectReference };
+    infrastructure?: {
+      readonly parametersRef?: ObjectReference;
+      readonly labels?: object;
+      readonly annotations?: object;
+    };
+    defaultScope?: string;
   };
   status?: { addresses?: { readonly value: string }[] };
 }
@@ -167,6 +176,7 @@ export interface AncestorStatus {
 export interface BackendTlsPolicy extends KubernetesObject {
   spec: {
     targetRefs: (ObjectReference & { readonly sectionName?: string })[];
+    options?: object;
     validation: {
       caCertificateRefs?: ObjectReference[];
       wellKnownCACertificates?: string;
