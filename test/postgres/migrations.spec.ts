@@ -81,6 +81,24 @@ describeWith(['postgres'], 'migrations', () => {
     });
   });
 
+  it('use a schema that an administrator has created for a user who may not', async () => {
+    await reset('made', 'CREATE ROLE limited; CREATE SCHEMA made AUTHORIZATION limited');
+    const address = async () => ({ ...(await server.address()), options: '-c role=limited' });
+    const { source, stop } = await openDatabase({
+      server: { address },
+      schema: 'made',
+      entities: [],
+      migrations: [],
+      clock,
+      logger,
+    });
+    const rows = await source.query<unknown>(
+      'SELECT current_user::text AS role, count(*)::int AS count FROM migrations',
+    );
+    await stop();
+    expect(rows).toEqual([{ role: 'limited', count: 0 }]);
+  });
+
   it.each(readdirSync(join(dumps, 'logs')))('keep the log lines of %s readable', async (file) => {
     await reset('logs', readFileSync(join(dumps, 'logs', file), 'utf8'));
     const { source, stop } = await open('logs', logs);

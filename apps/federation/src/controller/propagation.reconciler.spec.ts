@@ -94,7 +94,7 @@ describe('a Deployment with a policy', () => {
     const { control } = federation;
     await control.client.delete(propagationPolicies, { namespace: 'default', name: 'web' });
     await run.settled();
-    await run.stop();
+    run.stop();
     run = start();
     await run.settled();
     expect(replicas()).toEqual([2, 1]);

@@ -102,12 +102,7 @@ export function jobEnd({ status }: Pick<DeepReadonly<Job>, 'status'>): DeepReado
 export const jobProgress: Aggregator<JobStatus> = (input) => {
   const old = input.template.status ?? {};
   const statuses = statusesOf(input);
-  const {
-    active = 0,
-    ready = 0,
-    succeeded = 0,
-    failed = 0,
-  } = sums('active', 'ready', 'succeeded', 'failed')(input as Copies<Status>);
+  const { active = 0, ready = 0, succeeded = 0, failed = 0 } = sums('active', 'ready', 'succeeded', 'failed')(input);
   const progress = {
     active,
     ready: Math.min(ready, active),

@@ -57,14 +57,23 @@ export class HostRules {
    */
   addCanary(host: string, path: PathMatch, owner: string, canaryFor: (main: string) => Canary): boolean {
     const routes = this.hosts.get(host);
-    const found = routes?.get(keyOfPath(path));
+    // The main Ingress may have no annotation that makes its path a prefix of characters.
+    const found =
+      routes?.get(keyOfPath(path)) ??
+      (path.type === 'start' ? routes?.get(keyOfPath({ ...path, type: 'prefix' })) : undefined);
     if (found === undefined || found.route.canary !== undefined || !isSameNamespace(found.route.owner, owner))
       return false;
-    routes?.set(keyOfPath(path), { ...found, route: { ...found.route, canary: canaryFor(found.route.owner) } });
+    routes?.set(keyOfPath(found.route.path), {
+      ...found,
+      route: { ...found.route, canary: canaryFor(found.route.owner) },
+    });
     return true;
   }
 
   configure(host: string, owner: string, settings: HostSettings): void {
+    const { isDenied, clientCertificate, aliases, redirectsWww, passesTls } = settings;
+    // Each route is compared with all settings of its host, and most Ingresses have none.
+    if (!isDenied && clientCertificate === undefined && aliases.length === 0 && !redirectsWww && !passesTls) return;
     this.settings.set(host, [...(this.settings.get(host) ?? []), { ...settings, owner }]);
   }
 
@@ -144,8 +153,8 @@ export class HostRules {
    * Ingresses of the same namespace only, so that nobody can change the meaning of another's paths.
    */
   private withExpressions(found: readonly HostRoute[]): readonly Route[] {
-    const owners = found.filter((one) => one.usesExpressions).map(({ route }) => route.owner);
-    const isExpression = ({ route }: HostRoute): boolean => owners.some((owner) => isSameNamespace(owner, route.owner));
+    const namespaces = new Set(found.filter((one) => one.usesExpressions).map(({ route }) => namespaceOf(route.owner)));
+    const isExpression = ({ route }: HostRoute): boolean => namespaces.has(namespaceOf(route.owner));
     const expressions = found
       .filter(isExpression)
       .sort((a, b) => b.route.path.value.length - a.route.path.value.length)
@@ -202,12 +211,16 @@ function wwwPartner(host: string): string {
   return host.startsWith('www.') ? host.slice(4) : `www.${host}`;
 }
 
-/** A prefix with and without a slash at its end is the same. Prefixes of characters share the key, so that one of two rules is reported. */
+/** A prefix of path elements is the same with and without a slash at its end. Both kinds of prefixes conflict with each other. */
 function keyOfPath({ type, value }: PathMatch): string {
   return type === 'exact' ? `exact ${value}` : `prefix ${type === 'start' ? value : value.replace(/\/+$/, '')}`;
 }
 
 /** @param first `namespace/name` */
 function isSameNamespace(first: string | undefined, second: string | undefined): boolean {
-  return first?.split('/')[0] === second?.split('/')[0];
+  return namespaceOf(first) === namespaceOf(second);
+}
+
+function namespaceOf(key: string | undefined): string | undefined {
+  return key?.slice(0, key.indexOf('/'));
 }

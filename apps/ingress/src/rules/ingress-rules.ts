@@ -12,6 +12,10 @@ import { ingressRoute, type IngressPath, pathMatch } from './ingress-route';
 import { httpPort, httpsPort } from './ports';
 import { readCertificate, type TlsPair } from './read-certificate';
 
+/** Each problem of an Ingress becomes an event. */
+const maximumProblems = 40;
+const maximumMessageLength = 1_000;
+
 export interface IngressRules {
   readonly table: RoutingTable;
   /** By `namespace/name` of the Ingress. */
@@ -228,7 +232,11 @@ class Compiler {
   private report(key: string, problem: Problem): void {
     const problems = this.problems.get(key) ?? [];
     this.problems.set(key, problems);
-    if (!problems.some(({ message }) => message === problem.message)) problems.push(problem);
+    const message = problem.message.slice(0, maximumMessageLength);
+    // Why requests are refused matters more than any number of ignored annotations.
+    const limit = problem.reason === 'IgnoredAnnotation' ? maximumProblems / 2 : maximumProblems;
+    if (problems.length < limit && !problems.some((one) => one.message === message))
+      problems.push({ ...problem, message });
   }
 }
 

@@ -124,6 +124,8 @@ describe('annotations of ingress-nginx', () => {
     [{ 'enable-modsecurity': 'false', 'proxy-buffering': 'off', 'cert-manager.io/issuer': 'x' }, 0],
     [{ 'alb.ingress.kubernetes.io/auth-type': 'none' }, 0],
     [{ 'whitelist-source-range': '10.0.0.0/8', 'ingress.kubernetes.io/whitelist-source-range': '10.0.0.0/8' }, 0],
+    [{ 'kubernetes.io/ingress.class': 'nginx', 'kubernetes.io/ingress.allow-http': 'false' }, 1],
+    [{ 'alb.ingress.kubernetes.io/ssl-policy': 'TLS13' }, 1],
     [{ 'auth-url': '' }, 1],
     [{ 'whitelist-source-range': '' }, 1],
     [{ 'proxy-buffer-size': '8k' }, 1],
@@ -152,6 +154,12 @@ describe('annotations of ingress-nginx', () => {
       compile(main, ingress('new', { canary: '1', ...more })).route.canary?.backends;
     expect(backends({})).toEqual([{ name: 'https://default/web:80', weight: 1 }]);
     expect(backends({ 'whitelist-source-range': '10.0.0.0/8' })).toEqual([]);
+  });
+
+  it('add a canary to an ImplementationSpecific path of an Ingress without annotations', () => {
+    const options = { paths: ['/api/'], pathType: 'ImplementationSpecific' };
+    const { hosts } = compile(ingress('main', {}, options), ingress('new', { canary: 'true' }, options));
+    expect(hosts[0]?.routes).toMatchObject([{ owner: 'default/main', canary: { weight: 0 } }]);
   });
 
   it('allow only the valid origins of a list', () => {

@@ -127,7 +127,7 @@ const controllerPrefix = /ingress|nginx|haproxy|traefik|konghq|apisix|contour|hi
 /** Words in the names of annotations that restrict access, or that attach configuration which may do so. */
 const protectionWords = new RegExp(
   [
-    '(?<![a-z])o?auth(?!or)|authoriz|authentic|jwt|oidc|polic(?:y|ies)|allowed_',
+    '(?<![a-z])o?auth(?!or)|authoriz|authentic|jwt|oidc|(?<!ssl-)polic(?:y|ies)|allowed_',
     '(?:allow|white|deny|black|block)[-_]?list|source-range|cidrs|security-groups',
     'rate-?limit|limit-(?:r[ep]|conn)|modsec|waf|app-protect|client-ca',
     'snippet|middlewares|plugin|tls\\.options|config-backend|skipper-(?:filter|predicate)',
@@ -137,7 +137,8 @@ const protectionWords = new RegExp(
 /** What happens to an annotation. Undefined if it is not meant for an ingress controller. */
 export function supportOf(key: string): Support | undefined {
   const [prefix = '', name] = key.split('/');
-  if (name === undefined || !controllerPrefix.test(prefix)) return undefined;
+  const isForGce = prefix === 'kubernetes.io' && /^ingress\.(?!class$)/.test(name ?? '');
+  if (name === undefined || !(isForGce || controllerPrefix.test(prefix))) return undefined;
   const isOwn = key.startsWith(nginxPrefix);
   const known = catalog.get(name);
   if (isOwn && known !== undefined) return known;

@@ -40,6 +40,7 @@ export interface IngressSettings {
   readonly forwardedPrefix?: string;
 }
 
+const maximumAliases = 256;
 const word = /^[^\s\p{Cc}]+$/u;
 const hostName = /^(?:\*\.)?[a-z\d](?:[\w.-]*[a-z\d])?$/;
 
@@ -182,6 +183,10 @@ function readAffinity(reader: AnnotationReader): CookieAffinity | undefined {
 
 function readAliases(reader: AnnotationReader): readonly string[] {
   const aliases = reader.list('server-alias')?.flatMap((item) => item.toLowerCase().split(/\s+/)) ?? [];
+  if (aliases.length > maximumAliases) {
+    reader.invalid('server-alias', `it has more than ${maximumAliases} names`);
+    return [];
+  }
   for (const alias of aliases.filter((one) => !hostName.test(one))) {
     reader.partlyIgnored('server-alias', `${JSON.stringify(alias)} is not a host name, and has no effect`);
   }
