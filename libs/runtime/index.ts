@@ -10,6 +10,7 @@ export {
 } from './src/stats/pod-stats';
 export { createDockerRuntime, type DockerRuntime, type DockerRuntimeOptions } from './src/docker/docker-runtime';
 export { bridgeName, networkName, type PodNetworkConfig } from './src/docker/network';
+export { readFakeAnnotations } from './src/fake/annotations';
 export { createFakeRuntime, type FakeRuntime, type FakeRuntimeOptions } from './src/fake/fake-runtime';
 export { connectToDocker, type DockerConnection } from './src/docker/connection';
 export { type Leftover } from './src/docker/purge-cluster';

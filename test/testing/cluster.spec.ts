@@ -6,7 +6,7 @@ import { readKubeconfig } from '#pki';
 import { silentLogger } from '#telemetry';
 import fc from 'fast-check';
 import { access, readFile } from 'node:fs/promises';
-import { Cluster, type Deployment, type Node, resources } from 'nestor/testing';
+import { Cluster, type Deployment, type Node, type Pod, resources } from 'nestor/testing';
 
 const deployment = (name: string, replicas: number, annotations: Record<string, string> = {}): KubernetesObject => {
   const spec = {
@@ -304,4 +304,67 @@ test('clusters are independent, and can be stopped repeatedly', async () => {
 test('rejects an invalid number of nodes', async () => {
   await expect(Cluster.start({ nodes: -1 })).rejects.toThrow('nodes must be an integer');
   await expect(Cluster.start({ nodes: 1.5 })).rejects.toThrow('nodes must be an integer');
+});
+
+const cakes = (properties: object = {}): object => ({
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'cakes.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { kind: 'Cake', plural: 'cakes' },
+    versions: [
+      { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', properties } } },
+    ],
+  },
+});
+
+test('applies an object right after its CRD was created or changed', async () => {
+  const cake = { apiVersion: 'example.com/v1', kind: 'Cake', metadata: { name: 'a' } };
+  expect(await cluster.apply([cakes(), cake])).toHaveLength(2);
+  const changed = await cluster.apply([cakes({ layers: { type: 'integer' } }), { ...cake, layers: 3 }]);
+  expect(changed[1]).toMatchObject({ layers: 3 });
+});
+
+test('skips an unavailable API group, and names it when a resource is not found', async () => {
+  const service = { name: 'none', namespace: 'default' };
+  const spec = { group: 'x.dev', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, service };
+  await cluster.client.create(resources.apiServices, { metadata: { name: 'v1.x.dev' }, spec });
+  await cluster.advance('5s');
+  expect(await cluster.apply('{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}')).toHaveLength(1);
+  await expect(cluster.waitFor('wish/a', 'Granted')).rejects.toThrow('no resource wish; x.dev/v1 is unavailable');
+});
+
+test('awaits an async predicate, but not beyond the time limit', async () => {
+  const wait = (predicate: () => Promise<boolean>) => cluster.waitFor('ns/default', predicate, { timeoutMs: 50 });
+  await expect(cluster.waitFor('ns/default', async () => true)).resolves.toMatchObject({ kind: 'Namespace' });
+  await expect(wait(async () => false)).rejects.toThrow('after 50 ms');
+  await expect(wait(() => new Promise(() => undefined))).rejects.toThrow('after 50 ms');
+  await expect(wait(() => Promise.reject(new RangeError('of the predicate')))).rejects.toThrow(RangeError);
+});
+
+test('rejects unknown options', async () => {
+  await expect(Cluster.start({ node: 2 } as object)).rejects.toThrow('Cluster.start has no option node, only nodes');
+  await expect(cluster.waitFor('pod/a', 'Ready', { timeout: 5 } as object)).rejects.toThrow('has no option timeout');
+  await expect(cluster.waitFor('pod/a', 'Ready', { timeoutMs: NaN })).rejects.toThrow('timeoutMs must be a number');
+});
+
+test('applies nothing if an annotation for simulated pods would have no effect', async () => {
+  const misplaced = { ...deployment('web', 1), metadata: { name: 'web', annotations: { 'nestor.dev/fake-cpu': '1' } } };
+  for (const [object, message] of [
+    [deployment('web', 1, { 'nestor.dev/fake-exitcode': '1' }), 'unknown annotation nestor.dev/fake-exitcode'],
+    [deployment('web', 1, { 'nestor.dev/fake-exit-after': '10' }), '"10" is not a duration'],
+    [deployment('web', 1, { 'nestor.dev/fake-cpu.mian': '1' }), 'the container mian, which the pod does not have'],
+    [misplaced, 'belong in the metadata of the pod template'],
+  ] as const)
+    await expect(cluster.apply([deployment('first', 1), object])).rejects.toThrow(message);
+  expect((await cluster.client.list(resources.deployments, inDefault)).items).toEqual([]);
+});
+
+test('a pod that another client creates with an invalid annotation does not start, and says why', async () => {
+  const metadata = { ...inDefault, name: 'a', annotations: { 'nestor.dev/fake-memory': 'much' } };
+  const spec = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'nginx' }] };
+  await cluster.client.create(resources.pods, { metadata, spec } as Pod);
+  await cluster.waitFor<Pod>('pod/a', ({ status }) => JSON.stringify(status).includes('is not a quantity'));
 });

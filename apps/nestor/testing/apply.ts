@@ -1,5 +1,6 @@
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, type KubernetesObject, parseYamlDocuments } from '#machinery';
+import { checkAnnotations } from './check-annotations';
 import { type Discovery } from './discovery';
 
 /** The field manager of applied objects. */
@@ -26,22 +27,29 @@ export function flatten(value: unknown, where: string): KubernetesObject[] {
 
 /**
  * Applies the objects in order with server-side apply, and takes over fields of other managers. The default namespace is
- * `default`.
+ * `default`. Checks all of them before it applies the first.
+ * @param untilServed resolves when the API serves the custom resource of this CRD
  */
 export async function applyAll(
   client: ObjectClient,
   discovery: Discovery,
   objects: readonly KubernetesObject[],
+  untilServed: (crdName: string) => Promise<void>,
 ): Promise<DeepReadonly<KubernetesObject>[]> {
+  for (const object of objects) {
+    if (object.metadata?.name == null) throw new Error(`cannot apply a ${object.kind} without metadata.name`);
+    checkAnnotations(object);
+  }
   const applied: DeepReadonly<KubernetesObject>[] = [];
   for (const object of objects) {
-    const { apiVersion, kind = '', metadata } = object;
+    const { apiVersion, kind = '', metadata: { namespace, name = '' } = {} } = object;
     const resource = await discovery.ofKind(kind, apiVersion);
-    if (metadata?.name === undefined) throw new Error(`cannot apply a ${kind} without metadata.name`);
-    const namespace = resource.namespaced ? (metadata.namespace ?? 'default') : '';
-    const key = { namespace, name: metadata.name };
-    const answer = await client.patch(resource, key, 'apply', object, { fieldManager: FIELD_MANAGER, force: true });
-    applied.push(answer);
+    const key = { namespace: resource.namespaced ? namespace || 'default' : '', name };
+    applied.push(await client.patch(resource, key, 'apply', object, { fieldManager: FIELD_MANAGER, force: true }));
+    if (resource.group === 'apiextensions.k8s.io') {
+      await untilServed(name);
+      discovery.invalidate();
+    }
   }
   return applied;
 }

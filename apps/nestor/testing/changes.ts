@@ -1,4 +1,5 @@
 import { type KeyValueStore } from '#store';
+import { timerMs } from './duration';
 
 /** Notifies about changes of the store. */
 export class Changes {
@@ -36,7 +37,7 @@ export class Changes {
         resolve(hasChanged);
       };
       const wake = (): void => end(true);
-      const limit = setTimeout(() => end(false), Math.max(0, ms));
+      const limit = setTimeout(() => end(false), timerMs(ms));
       this.waiting.add(wake);
     });
   }

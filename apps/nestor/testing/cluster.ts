@@ -19,6 +19,8 @@ export interface WaitOptions {
   readonly timeoutMs?: number;
 }
 
+type Predicate<T> = (object: DeepReadonly<T>) => boolean | Promise<boolean>;
+
 /**
  * A Kubernetes cluster for tests that runs in this process: all components of Nestor and simulated nodes. It serves the API on a
  * port of 127.0.0.1 and writes nothing to disk. Several clusters can run at the same time, independently of each other.
@@ -45,6 +47,7 @@ export class Cluster {
 
   /** Starts a cluster. Resolves when it is ready to run pods. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
+    checkOptions('Cluster.start', options, ['nodes']);
     const { nodes = 1 } = options;
     if (!Number.isInteger(nodes) || nodes < 0) throw new TypeError('nodes must be an integer of at least 0');
     return new Cluster(await loadHost().startHost({ nodes }));
@@ -53,7 +56,7 @@ export class Cluster {
   /**
    * Applies manifests in order: a YAML or JSON text with any number of documents, an object, or an array of objects. Uses
    * server-side apply with the field manager `nestor-testing`, and takes over fields of other managers. Resolves with the stored
-   * objects. Rejects with the first `ApiError`.
+   * objects. After a CRD it waits until the API serves its resource. Rejects with the first `ApiError`.
    */
   apply<T extends KubernetesObject = KubernetesObject>(
     manifests: string | object | readonly object[],
@@ -65,26 +68,31 @@ export class Cluster {
    * Resolves with the object as soon as it meets the condition. Rejects after `timeoutMs` with the object's conditions and latest
    * events.
    * @param ref `'deployment/web'`, also with kubectl's short names and groups, or `{ kind, name, namespace, apiVersion }`
-   * @param condition `'Available'` (the status condition is `True`), `'Ready=False'`, `'deleted'`, or a predicate. An error in
-   * the predicate
-   *   ends the wait.
+   * @param condition `'Available'` (the status condition is `True`), `'Ready=False'`, `'deleted'`, or a predicate, which
+   *   may be async. An error in the predicate ends the wait.
    */
   async waitFor(ref: ObjectRef, condition: 'deleted', options?: WaitOptions): Promise<undefined>;
   async waitFor<T extends KubernetesObject = KubernetesObject>(
     ref: ObjectRef,
-    condition: string | ((object: DeepReadonly<T>) => boolean),
+    condition: string | Predicate<T>,
     options?: WaitOptions,
   ): Promise<DeepReadonly<T>>;
   async waitFor<T extends KubernetesObject>(
     ref: ObjectRef,
-    condition: string | ((object: DeepReadonly<T>) => boolean),
+    condition: string | Predicate<T>,
     options: WaitOptions = {},
   ): Promise<DeepReadonly<T> | undefined> {
+    checkOptions('waitFor', options, ['namespace', 'timeoutMs']);
+    if (typeof ref !== 'string')
+      checkOptions('the object of waitFor', ref, ['apiVersion', 'kind', 'namespace', 'name']);
+    const { timeoutMs = 0 } = options;
+    if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0))
+      throw new TypeError('timeoutMs must be a number of at least 0');
     if (typeof condition === 'string') return take(this.host.waitFor(ref, condition, options));
     const thrown: unknown[] = [];
-    const judge = (json: string): boolean => {
+    const judge = async (json: string): Promise<boolean> => {
       try {
-        return condition(decodeJson(json) as DeepReadonly<T>);
+        return await condition(decodeJson(json) as DeepReadonly<T>);
       } catch (error) {
         thrown.push(error);
         return true;
@@ -119,6 +127,14 @@ export class Cluster {
   stop(): Promise<void> {
     return take(this.host.stop());
   }
+}
+
+/** JavaScript callers have no compiler that would report a misspelt option. */
+function checkOptions(owner: string, options: unknown, known: readonly string[]): void {
+  if (typeof options !== 'object' || options === null)
+    throw new TypeError(`${owner} takes an object with ${known.join(', ')}, not ${String(options)}`);
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new TypeError(`${owner} has no option ${unknown}, only ${known.join(', ')}`);
 }
 
 /** Parses the answer in the test's own context, and throws errors there. */

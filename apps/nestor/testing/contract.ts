@@ -18,7 +18,7 @@ export interface Host {
   /** @param condition a predicate is called with the object as JSON */
   waitFor(
     ref: ObjectRef,
-    condition: string | ((json: string) => boolean),
+    condition: string | ((json: string) => Promise<boolean>),
     options: { readonly namespace?: string; readonly timeoutMs?: number },
   ): Promise<string>;
   advance(duration: number | string): Promise<string>;

@@ -1,8 +1,14 @@
 import { formatGroupVersion, parseGroupVersion, type Resource } from '#api';
 import { type ObjectClient } from '#client';
-import { type KubernetesObject } from '#machinery';
+import { ApiError, type KubernetesObject } from '#machinery';
 
-type Found = Resource<KubernetesObject>;
+type ServedResource = Resource<KubernetesObject>;
+
+interface Catalog {
+  readonly resources: readonly ServedResource[];
+  /** A message for each group version whose discovery failed. */
+  readonly failures: readonly string[];
+}
 
 interface ApiResource {
   readonly name: string;
@@ -13,15 +19,16 @@ interface ApiResource {
 }
 
 /**
- * The cluster's resources. Loaded on first use, and again if a resource is not found, because definitions may have been added.
+ * The cluster's resources. Loaded on first use, and again if a resource is not found, because CRDs may have been added. Like
+ * kubectl, it skips API groups that are unavailable.
  */
 export class Discovery {
-  private known: Promise<readonly Found[]> | undefined;
+  private cached: Catalog | undefined;
 
   constructor(private readonly client: ObjectClient) {}
 
   /** Finds the resource of a kind. @param apiVersion default: the first group with this kind */
-  ofKind(kind: string, apiVersion?: string): Promise<Found> {
+  ofKind(kind: string, apiVersion?: string): Promise<ServedResource> {
     return this.find(
       apiVersion === undefined ? kind : `${apiVersion} ${kind}`,
       (resource) =>
@@ -34,7 +41,7 @@ export class Discovery {
    * Finds a resource by any name that kubectl accepts: `deployment`, `deployments`, `deploy`, `Deployment`, or
    * `deployments.apps`.
    */
-  byName(name: string): Promise<Found> {
+  byName(name: string): Promise<ServedResource> {
     const wanted = name.toLowerCase();
     return this.find(name, ({ plural, singular, shortNames, kind, group }) =>
       [plural, singular, kind.toLowerCase(), ...shortNames].some(
@@ -43,24 +50,35 @@ export class Discovery {
     );
   }
 
-  private async find(what: string, isMeant: (resource: Found) => boolean): Promise<Found> {
-    const isFresh = this.known === undefined;
-    const found = (await (this.known ??= this.load())).find(isMeant);
-    if (found !== undefined) return found;
-    this.known = undefined;
-    if (isFresh) throw new Error(`the cluster has no resource ${what}`);
-    return this.find(what, isMeant);
+  invalidate(): void {
+    this.cached = undefined;
+  }
+
+  private async find(what: string, isMeant: (resource: ServedResource) => boolean): Promise<ServedResource> {
+    const cached = this.cached?.resources.find(isMeant);
+    if (cached !== undefined) return cached;
+    const { resources, failures } = (this.cached = await this.load());
+    const found = resources.find(isMeant);
+    if (found === undefined) throw new Error([`the cluster has no resource ${what}`, ...failures].join('; '));
+    return found;
   }
 
   /** Loads the resources in the cluster's order of groups, which begins with the core group. */
-  private async load(): Promise<readonly Found[]> {
+  private async load(): Promise<Catalog> {
     const { groups } = await this.get<{ groups: { versions: { groupVersion: string }[] }[] }>('/apis');
     const versions = groups.flatMap((group) => group.versions.map(({ groupVersion }) => groupVersion));
-    const lists = await Promise.all(['v1', ...versions].map((version) => this.resourcesOf(version)));
-    return lists.flat();
+    const failures: string[] = [];
+    const lists = ['v1', ...versions].map((version) =>
+      this.resourcesOf(version).catch((error: unknown) => {
+        if (!(error instanceof ApiError)) throw error;
+        failures.push(`${version} is unavailable: ${error.message}`);
+        return [];
+      }),
+    );
+    return { resources: (await Promise.all(lists)).flat(), failures };
   }
 
-  private async resourcesOf(groupVersion: string): Promise<readonly Found[]> {
+  private async resourcesOf(groupVersion: string): Promise<readonly ServedResource[]> {
     const { group, version } = parseGroupVersion(groupVersion);
     const { resources } = await this.get<{ resources: ApiResource[] }>(
       group === '' ? `/api/${version}` : `/apis/${groupVersion}`,

@@ -19,3 +19,8 @@ export function durationMs(duration: number | string): number {
     `${JSON.stringify(duration)} is not a valid duration: use milliseconds, or text such as '500ms', '10m', '1h30m', '3d'`,
   );
 }
+
+/** Limits a delay to what `setTimeout` accepts. It would fire at once for a longer one, such as `Infinity`. */
+export function timerMs(ms: number): number {
+  return Math.min(Math.max(0, ms), 2 ** 31 - 1);
+}

@@ -12,6 +12,7 @@ import { type RunningCluster, startCluster } from '../src/cluster';
 import { administratorKubeconfig, type ClusterPki } from '../src/cluster-state';
 import { applyAll, flatten, readManifests } from './apply';
 import { Changes } from './changes';
+import { hasCondition, parseCondition } from './conditions';
 import { type Host, type HostOptions, type Outcome } from './contract';
 import { Discovery } from './discovery';
 import { durationMs } from './duration';
@@ -112,8 +113,21 @@ class ClusterHost implements Host {
         typeof manifests === 'string'
           ? readManifests(manifests)
           : [copy(manifests)].flat().flatMap((object, index) => flatten(object, `object ${index + 1}`));
-      return applyAll(client, this.discovery, objects);
+      return applyAll(client, this.discovery, objects, (name) => this.untilServed(name));
     });
+  }
+
+  /** Waits until a CRD is established with its current schemas, or is known to conflict with the names of another. */
+  private async untilServed(name: string): Promise<void> {
+    const { client, changes, quiescence } = this.parts;
+    const outcomes = ['Established', 'NamesAccepted=False'].map(parseCondition);
+    await waitFor(client, this.discovery, changes, {
+      ref: `customresourcedefinitions.apiextensions.k8s.io/${name}`,
+      condition: (crd) => outcomes.some((outcome) => hasCondition(crd, outcome)),
+      namespace: '',
+      timeoutMs: WAIT_MS,
+    });
+    await quiescence.settle();
   }
 
   waitFor: Host['waitFor'] = (ref, condition, { namespace = 'default', timeoutMs = WAIT_MS }) => {

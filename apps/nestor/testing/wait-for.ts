@@ -4,9 +4,10 @@ import { type DeepReadonly, formatKey, hasReason, type KubernetesObject, type Ob
 import { type Changes } from './changes';
 import { conditionLines, hasCondition, parseCondition } from './conditions';
 import { type Discovery } from './discovery';
+import { timerMs } from './duration';
 import { type ObjectRef } from './object-ref';
 
-type Predicate = (object: DeepReadonly<KubernetesObject>) => boolean;
+type Predicate = (object: DeepReadonly<KubernetesObject>) => boolean | Promise<boolean>;
 
 export interface Wait {
   readonly ref: ObjectRef;
@@ -34,15 +35,31 @@ export async function waitFor(
   for (;;) {
     const { revision } = changes;
     const object = await getOrNothing(client, resource, key);
-    if (isMet(object)) return object;
-    if (await changes.after(revision, deadline - performance.now())) continue;
+    const isLastCheck = performance.now() >= deadline;
+    if (await falseAfter(deadline, isMet(object))) return object;
+    if (!isLastCheck && (await changes.after(revision, deadline - performance.now()))) continue;
     const wanted = typeof condition === 'string' ? condition : 'as the predicate wants it';
     const headline = `${resource.singular} ${formatKey(key.namespace, key.name)} is not ${wanted} after ${timeoutMs} ms`;
     throw new Error([headline, ...(await explain(client, resource, key, object))].join('\n'));
   }
 }
 
-function judge(condition: string | Predicate): (object: DeepReadonly<KubernetesObject> | undefined) => boolean {
+/** The result of a predicate, or false if it is still pending at the deadline. */
+async function falseAfter(deadline: number, result: boolean | Promise<boolean>): Promise<boolean> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<boolean>(
+    (resolve) => (timer = setTimeout(resolve, timerMs(deadline - performance.now()), false)),
+  );
+  try {
+    return await Promise.race([result, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function judge(
+  condition: string | Predicate,
+): (object: DeepReadonly<KubernetesObject> | undefined) => boolean | Promise<boolean> {
   if (typeof condition === 'function') return (object) => object !== undefined && condition(object);
   if (condition === 'deleted') return (object) => object === undefined;
   const wanted = parseCondition(condition);

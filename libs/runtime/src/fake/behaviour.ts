@@ -1,43 +1,5 @@
-import { milliValue, parseQuantity, QuantityError, wholeValue } from '#machinery';
 import { type ContainerConfig } from '../container-runtime';
-
-/** The behaviour of a simulated container. */
-export interface Behaviour {
-  /** The duration of the start, in milliseconds. */
-  readonly startDelayMs: number;
-  /** The start fails with this message. */
-  readonly startError?: string;
-  /** Milliseconds after the start. Absent or `Infinity`: the container runs until it is stopped. */
-  readonly exitAfterMs?: number;
-  readonly exitCode: number;
-  readonly isOutOfMemory: boolean;
-  /** Lines that the container writes when it starts. */
-  readonly output: readonly string[];
-  /** How long the container takes to end after SIGTERM. */
-  readonly terminationDelayMs: number;
-  readonly cpuMilli: number;
-  readonly memoryBytes: number;
-}
-
-const prefix = 'nestor.dev/fake-';
-
-type Setting = (value: string) => Partial<Behaviour>;
-
-/**
- * The pod annotations `nestor.dev/fake-<key>`, by key. With the suffix `.<container>` an annotation applies to that container
- * only. Invalid values are ignored, since the simulation has no way to reject a pod.
- */
-const settings: Readonly<Record<string, Setting>> = {
-  'start-delay': (value) => ({ startDelayMs: milliseconds(value) ?? 0 }),
-  'start-error': (value) => ({ startError: value }),
-  'exit-after': (value) => ({ exitAfterMs: milliseconds(value) ?? 0 }),
-  'exit-code': (value) => ({ exitCode: Number.parseInt(value, 10) || 0 }),
-  'exit-reason': (value) => ({ isOutOfMemory: value === 'OOMKilled' }),
-  output: (value) => ({ output: value.split('\n') }),
-  'termination-delay': (value) => ({ terminationDelayMs: milliseconds(value) ?? 0 }),
-  cpu: (value) => ({ cpuMilli: quantity(value, milliValue) }),
-  memory: (value) => ({ memoryBytes: quantity(value, wholeValue) }),
-};
+import { type Behaviour, readFakeAnnotations } from './annotations';
 
 const idle: Behaviour = {
   startDelayMs: 0,
@@ -51,7 +13,8 @@ const idle: Behaviour = {
 
 /**
  * The behaviour of a container: that of its command, as far as the simulation knows it, overridden by the pod's annotations. An
- * init container whose command is unknown completes at once, since it would block its pod otherwise.
+ * init container whose command is unknown completes at once, since it would block its pod otherwise. With an invalid annotation the
+ * container fails to start.
  */
 export function behaviourOf(
   annotations: Readonly<Record<string, string>>,
@@ -68,12 +31,10 @@ export function behaviourOf(
     ...(isInit ? { exitAfterMs: 0 } : {}),
     ...(words.length === 0 ? {} : simulateCommand(words)),
   };
-  for (const key in annotations) {
-    if (!key.startsWith(prefix)) continue;
-    const [name = '', only] = split(key.slice(prefix.length));
-    const value = annotations[key];
-    if (value === undefined || (only !== undefined && only !== container)) continue;
-    behaviour = { ...behaviour, ...settings[name]?.(value) };
+  const { settings, problems } = readFakeAnnotations(annotations);
+  if (problems.length > 0) return { ...idle, startError: problems.join('; ') };
+  for (const { container: only, effect } of settings) {
+    if (only === undefined || only === container) behaviour = { ...behaviour, ...effect };
   }
   // With an exit code but no time, the container ends at once.
   if (behaviour.exitAfterMs === undefined && (behaviour.exitCode !== 0 || behaviour.isOutOfMemory)) {
@@ -141,25 +102,4 @@ function simulateScript(script: string): CommandResult {
 
 function unquote(word: string): string {
   return /^(["']).*\1$/.test(word) ? word.slice(1, -1) : word;
-}
-
-function split(name: string): [string, string | undefined] {
-  const dot = name.indexOf('.');
-  return dot < 0 ? [name, undefined] : [name.slice(0, dot), name.slice(dot + 1)];
-}
-
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-
-function milliseconds(text: string): number | undefined {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text);
-  return match === null ? undefined : Number(match[1]) * (units[match[2] ?? ''] ?? 0);
-}
-
-function quantity(text: string, read: (value: ReturnType<typeof parseQuantity>) => bigint | number): number {
-  try {
-    return Number(read(parseQuantity(text)));
-  } catch (error) {
-    if (error instanceof QuantityError) return 0;
-    throw error;
-  }
 }

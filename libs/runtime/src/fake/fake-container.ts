@@ -7,7 +7,8 @@ import {
   RuntimeError,
   type SandboxConfig,
 } from '../container-runtime';
-import { type Behaviour, behaviourOf } from './behaviour';
+import { type Behaviour } from './annotations';
+import { behaviourOf } from './behaviour';
 import { FakeLog } from './fake-log';
 
 type State = Pick<ContainerStatus, 'state' | 'startedAt' | 'finishedAt' | 'exitCode' | 'reason' | 'message'>;
