@@ -126,8 +126,8 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    // Another project's.
-    exclude: { path: '^test/package/consumer/' },
+    // Projects of their own.
+    exclude: { path: '^test/(package/consumer|real-software/pepr)/' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {

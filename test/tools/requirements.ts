@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync } from 'node:fs';
+import { accessSync, existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 
 /** Programs, services and rights that a test may need. Each check throws if its subject is missing. */
@@ -35,6 +35,9 @@ const checks = {
     for (const program of ['prometheus', 'promtool', 'prometheus-alertmanager'])
       execFileSync(program, ['--version'], { stdio: 'pipe' });
   },
+  traefik: () => execFileSync('which', ['traefik', 'openssl'], { stdio: 'pipe' }),
+  /** Installed by `npm install --ignore-scripts` in test/real-software/pepr. */
+  pepr: () => accessSync(path.join(__dirname, '../real-software/pepr/node_modules/pepr')),
   attr: () => execFileSync('setfattr', ['--version'], { stdio: 'pipe' }),
   /** Real containers: with Docker, as root, or in a user namespace. */
   containers: () => {
