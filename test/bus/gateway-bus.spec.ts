@@ -6,7 +6,7 @@ import { createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
 import { apiServerRequest, createSigningKey } from '#pki';
 import { createMemoryStore } from '#store';
-import { silentLogger } from '#telemetry';
+import { createLogger, silentLogger } from '#telemetry';
 import { createGateway, gatewayBusIdentity } from '../../apps/gateway';
 import { eventually } from '../tools/eventually';
 import { hasNatsServer } from './nats-server';
@@ -96,24 +96,27 @@ suite('a gateway on a bus with identities', () => {
       userAgent: 'test/1',
       deadlineMs: 200,
     });
-    await expect(admin.list<Pod>(resources.pods)).rejects.toThrow();
+    await expect(admin.list<Pod>(resources.pods)).rejects.toThrow('Permissions Violation for Publish');
   });
 
-  it('issues no credentials to clients without a valid certificate', async () => {
+  it('issues no credentials to an administrator, who is not a component', async () => {
     const stranger = await nats.certificate({
       commonName: 'kubernetes-admin',
       organizations: ['system:masters'],
       usages: ['client'],
     });
-    const patience = AbortSignal.timeout(1500);
+    // The client would try for ever. It logs each failure.
+    const firstFailure = new AbortController();
+    const destination = { write: (line: string) => firstFailure.abort(new Error(line)) };
     const asked = obtainBusIdentity({
       ...common,
       servers: [server],
       tls: () => ({ caPem: nats.ca.certificatePem, ...stranger }),
       user: scheduler,
       userAgent: 'test/1',
-      signal: patience,
+      logger: createLogger('test', { level: 'warn', destination }),
+      signal: firstFailure.signal,
     });
-    await expect(asked).rejects.toThrow();
+    await expect(asked).rejects.toThrow('is no component of this cluster');
   });
 });

@@ -73,7 +73,9 @@ suite('identities on the bus', () => {
     witness.subscribe('>', (message) => void heard.push(message));
     await witness.flush();
     const client = await open('one', component('one'));
-    await expect(client.request(subject, { forged: true }, { deadlineMs: 500 })).rejects.toThrow();
+    await expect(client.request(subject, { forged: true }, { deadlineMs: 500 })).rejects.toThrow(
+      'Permissions Violation for Publish',
+    );
     client.publish(subject, { forged: true });
     await client.flush();
     witness.publish('end', {});
@@ -141,10 +143,15 @@ suite('identities on the bus', () => {
   });
 
   describe('are needed to connect', () => {
-    const refused = async (options: Partial<Parameters<typeof connect>[0]>): Promise<void> => {
-      await expect(connect({ servers: nats.url, reconnect: false, ...options })).rejects.toThrow();
+    const refused = async (
+      options: Partial<Parameters<typeof connect>[0]>,
+      reason = /Authorization Violation/,
+    ): Promise<void> => {
+      await expect(connect({ servers: nats.url, reconnect: false, ...options })).rejects.toThrow(reason);
     };
-    it('without a client certificate', () => refused({ tls: { ca: nats.ca.certificatePem } }));
+    // With TLS 1.3 the client's first write may meet a closed connection before it has read the alert.
+    const tlsAlert = /bad certificate|certificate required|unknown ca|EPIPE|ECONNRESET/;
+    it('without a client certificate', () => refused({ tls: { ca: nats.ca.certificatePem } }, tlsAlert));
     it('with a certificate of another authority', async () => {
       const other = await createAuthority('other', Date.now());
       const { certificatePem: cert, keyPem: key } = await issueCertificate(
@@ -152,7 +159,7 @@ suite('identities on the bus', () => {
         { commonName: 'one', usages: ['client'] },
         Date.now(),
       );
-      await refused({ tls: { ca: nats.ca.certificatePem, cert, key } });
+      await refused({ tls: { ca: nats.ca.certificatePem, cert, key } }, tlsAlert);
     });
     it.each<[string, () => Promise<{ token: string; seed: string }>]>([
       [
@@ -222,7 +229,8 @@ suite('identities on the bus', () => {
     await eventually(works);
     // Without renewal the broker closes the connection, and refuses new ones until the credentials are renewed.
     await eventually(
-      async () => expect(bus.request(apiSubject('one'), {}, { deadlineMs: 200 })).rejects.toThrow(),
+      async () =>
+        expect(bus.request(apiSubject('one'), {}, { deadlineMs: 200 })).rejects.toThrow('not connected to NATS'),
       15_000,
     );
     token = await issue(60);

@@ -134,6 +134,6 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     expect(user.processes()).toEqual([]);
     expect(readdirSync(user.home)).not.toContain('cluster');
     expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(user.home);
-    await expect(ask('127.0.0.1')).rejects.toThrow();
+    await expect(ask('127.0.0.1')).rejects.toThrow('fetch failed');
   });
 });

@@ -248,7 +248,7 @@ describeWith(['etcd'], 'the JSON gateway', () => {
       ask(pair.ours, { path: '/v3/kv/range', body: { key: base64('d/'), range_end: base64('d0'), count_only: true } });
     await eventually(async () => expect(await keys()).toContain('"count":"2"'));
     abort.abort();
-    await expect(waiting).rejects.toThrow();
+    await expect(waiting).rejects.toThrow('aborted');
     await eventually(async () => expect(await keys()).toContain('"count":"1"'));
   });
 });

@@ -265,7 +265,7 @@ describe('a snapshot', () => {
     await expect(a.transport.sendSnapshot(message(a, b), broken())).rejects.toThrow('a read error');
 
     const sent = a.transport.sendSnapshot(message(a, b), endless());
-    const failed = expect(sent).rejects.toThrow();
+    const failed = expect(sent).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE/);
     await eventually(() => expect(b.listener.snapshotBytes).toBeGreaterThan(64 * 1024));
     await b.transport.close();
     await failed;
@@ -296,8 +296,8 @@ describe('peer authentication', () => {
     const { authority } = await makeCertificates();
     const [a, b] = [await member(1, CLUSTER, authority), await member(2)];
     connectPeers(a, b);
-    await expect(a.transport.request(b.id, Buffer.from('hello'), 5_000)).rejects.toThrow();
-    await expect(a.transport.discover(b.url, 5_000)).rejects.toThrow();
+    await expect(a.transport.request(b.id, Buffer.from('hello'), 5_000)).rejects.toThrow('self-signed certificate');
+    await expect(a.transport.discover(b.url, 5_000)).rejects.toThrow('self-signed certificate');
     expect(b.listener.received).toEqual([]);
   });
 

@@ -29,7 +29,7 @@ it('a gateway leaves default/kubernetes, then stops publishing events, and answe
   expect(endpoints.body.subsets).toHaveLength(1);
   await Promise.all([gateway.stop(), gateway.stop()]);
   expect(seen).toEqual([[], 500, 200]);
-  await expect(call('GET', '/livez')).rejects.toThrow();
+  await expect(call('GET', '/livez')).rejects.toThrow('ECONNREFUSED');
   await set.stop();
 });
 

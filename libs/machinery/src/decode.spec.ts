@@ -91,7 +91,7 @@ describe('decodeBody', () => {
     expect(object.data).toEqual({ a: 'x', b: 'yes' });
     expect(warnings).toEqual(['line 4: key "a" already set in map']);
     expect(() => body('data:\n  a: yes\n', 'Warn', 'yaml')).toThrow('cannot unmarshal bool into Go struct field');
-    expect(() => body('data:\n  a: 1\n  a: 1\n', 'Strict', 'yaml')).toThrow();
+    expect(() => body('data:\n  a: x\n  a: x\n', 'Strict', 'yaml')).toThrow('key "a" already set in map');
     expect(() => body('a: [', 'Warn', 'yaml')).toThrow(
       `${unrecognised}yaml: line 1: did not find expected node content (613a205b)`,
     );

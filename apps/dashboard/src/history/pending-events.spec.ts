@@ -33,7 +33,9 @@ describe('PendingEvents', () => {
     await expect(pending.drain(fail)).rejects.toThrow('the database is away');
     // It fails again when the first ones are stored.
     let calls = 0;
-    await expect(pending.drain((batch) => (calls++ === 2 ? fail() : store(batch)))).rejects.toThrow();
+    await expect(pending.drain((batch) => (calls++ === 2 ? fail() : store(batch)))).rejects.toThrow(
+      'the database is away',
+    );
     await pending.drain(async (batch) => {
       await store(batch);
       if (known.size === 999) for (const uid of ['e5', 'n1', 'n2', 'n3', 'n4']) add(event(uid, 2));

@@ -38,7 +38,10 @@ describe.each(['aescbc', 'aesgcm', 'secretbox'] as const)('%s', (name) => {
     expect(attempt([identity], stored)).toThrow('no matching prefix found');
     expect(attempt([provider(name, ['key1', 7])], stored.subarray(0, 30))).toThrow(/shorter than the required size/);
     // AES-CBC has no authentication, so that another key is only noticed by the padding.
-    if (name !== 'aescbc') expect(attempt([provider(name, ['key1', 8])], stored)).toThrow();
+    if (name !== 'aescbc')
+      expect(attempt([provider(name, ['key1', 8])], stored)).toThrow(
+        /message authentication failed|output array was not large enough/,
+      );
   });
 
   it('recognises values that have to be written again', () => {

@@ -75,15 +75,19 @@ describe('subPath', () => {
     ['a dangling link', '../nowhere'],
   ])('refuses %s', async (_, destination) => {
     await fs.symlink(destination, path.join(volume, 'evil'));
-    await expect(prepareSubPath(volume, 'evil', target())).rejects.toThrow();
-    await expect(prepareSubPath(volume, 'evil/more', target())).rejects.toThrow();
-    await expect(fs.stat(path.join(base, 'nowhere'))).rejects.toThrow();
+    await expect(prepareSubPath(volume, 'evil', target())).rejects.toThrow(
+      /leads out of its volume|dangling symbolic link/,
+    );
+    await expect(prepareSubPath(volume, 'evil/more', target())).rejects.toThrow(
+      /leads out of its volume|dangling symbolic link/,
+    );
+    await expect(fs.stat(path.join(base, 'nowhere'))).rejects.toThrow('ENOENT');
   });
 
   it('does not follow a link that replaces a directory after the check', async () => {
     await fs.symlink('..', path.join(volume, 'dir/up'));
     await expect(openInside(volume, 'dir/up')).rejects.toThrow('symbolic link');
-    await expect(openInside(volume, 'dir/up/secret')).rejects.toThrow();
+    await expect(openInside(volume, 'dir/up/secret')).rejects.toThrow('symbolic link');
     await expect(openInside(volume, '../secret')).rejects.toThrow('out of its volume');
   });
 

@@ -47,15 +47,15 @@ it('evicts the oldest fields when the dynamic table is full or shrinks', () => {
 });
 
 it.each([
-  ['index 0', '80'],
-  ['a dynamic table over the limit', '3fe2 1f'],
-  ['an unterminated integer', 'ffff ffff ffff ffff'],
-  ['a truncated string', '0005 61'],
-  ['an end-of-string code within a string', '0084 ffff ffff 00'],
-  ['Huffman padding with zeros', '0081 0000'],
-  ['a table size update after a field', '8220'],
-])('rejects %s', (_, hex) => {
-  expect(() => new HpackDecoder().decode(bytes(hex), LIMIT)).toThrow();
+  ['index 0', '80', 'no header field has index 0'],
+  ['a dynamic table over the limit', '3fe2 1f', 'table size is over the limit'],
+  ['an unterminated integer', 'ffff ffff ffff ffff', 'integer is too large'],
+  ['a truncated string', '0005 61', 'truncated string'],
+  ['an end-of-string code within a string', '0084 ffff ffff 00', 'end-of-string code'],
+  ['Huffman padding with zeros', '0081 0000', 'invalid Huffman padding'],
+  ['a table size update after a field', '8220', 'must precede all fields'],
+])('rejects %s', (_, hex, message) => {
+  expect(() => new HpackDecoder().decode(bytes(hex), LIMIT)).toThrow(message);
 });
 
 it('rejects header fields over the size limit, and throws only HTTP/2 errors for random input', () => {

@@ -103,7 +103,7 @@ describe('TLS connections for a backend', () => {
 
   it('are refused for other names if the port serves nothing else', async () => {
     await serve({});
-    await expect(dial('b.com')).rejects.toThrow();
+    await expect(dial('b.com')).rejects.toThrow(/socket disconnected before secure TLS|ECONNRESET/);
     const plain = connect({ host: loopback, port: lab.plane.portOf(443) ?? 0 }).on('error', () => undefined);
     plain.write('GET / HTTP/1.1\r\n\r\n');
     await once(plain, 'close');
