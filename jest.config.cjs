@@ -1,4 +1,12 @@
 'use strict';
+const { randomInt } = require('node:crypto');
+
+// jest's workers and the tests inherit the seed.
+if (process.env.NESTOR_SEED === undefined) {
+  process.env.NESTOR_SEED = String(randomInt(2 ** 31));
+  process.stderr.write(`NESTOR_SEED=${process.env.NESTOR_SEED}\n`);
+}
+if (!/^\d+$/.test(process.env.NESTOR_SEED)) throw new Error('NESTOR_SEED must be a whole number');
 
 const swc = (parser, transform, lazy) => [
   '@swc/jest',
@@ -27,12 +35,13 @@ const shared = {
   rootDir: __dirname,
   testEnvironment: '<rootDir>/tools/jest/node-environment.cjs',
   testEnvironmentOptions: { customExportConditions: ['nestor-source', 'node', 'require', 'default'] },
+  setupFilesAfterEnv: ['<rootDir>/tools/jest/seed.cjs'],
   transform: transforms({ lazy: false }),
   // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands.
   moduleNameMapper: { '^(\\./index)\\.js$': '$1' },
   // Published as ESM only; jest's module loader needs CommonJS.
   transformIgnorePatterns: ['/node_modules/(?!(?:jose|re2js|parse5[^/]*|entities)/)'],
-  modulePathIgnorePatterns: ['<rootDir>/dist/'],
+  modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/test/real-software/pepr/'],
 };
 
 module.exports = {
@@ -48,9 +57,9 @@ module.exports = {
       ...shared,
       displayName: 'e2e',
       testMatch: ['<rootDir>/test/**/*.spec.ts'],
-      setupFilesAfterEnv: ['<rootDir>/test/tools/patience.ts'],
+      setupFilesAfterEnv: [...shared.setupFilesAfterEnv, '<rootDir>/test/tools/patience.ts'],
     },
-    // Tests that take hours: `npm run endurance`.
+    // Suites that only `npm run test:long` runs.
     { ...shared, displayName: 'long', testMatch: ['<rootDir>/test/**/*.long.ts'] },
   ],
   // Workers keep memory of every suite they have run. A new one starts before that slows them down.

@@ -1,4 +1,5 @@
-// Summarizes test suites for `npm test` and `npm run test:all`.
+// Collects and prints the results of scripts/test.mjs.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 
@@ -8,10 +9,15 @@ const ESSENCE_LENGTH = 240;
 /** How many of the slowest suites the summary names. */
 const SLOWEST = 12;
 
-/** Converts jest's report to a result for each suite. A suite that fails to load has one failure, named after the suite. */
-export function suiteResults({ testResults }, root) {
+/**
+ * Converts jest's report to a result for each suite. A suite that fails to load has one failure, named after the suite.
+ * @param label replaces the suite's path
+ */
+export function suiteResults(report, root, label) {
+  if (report === undefined || !existsSync(report)) return [];
+  const { testResults } = JSON.parse(readFileSync(report, 'utf8'));
   return testResults.map(({ name, startTime, endTime, message, assertionResults }) => {
-    const path = relative(root, name);
+    const path = label ?? relative(root, name);
     const of = (...wanted) => assertionResults.filter(({ status }) => wanted.includes(status));
     const failures = of('failed').map(({ fullName, failureMessages }) => ({
       name: `${path} > ${fullName}`,
@@ -23,48 +29,44 @@ export function suiteResults({ testResults }, root) {
   });
 }
 
-export class TestSummary {
-  suites = [];
-  flaky = [];
-
-  add(suites) {
-    this.suites.push(...suites);
-  }
-
-  /** Adds failures of a suite that passed when it was run again alone. They are listed, but do not fail the run. */
-  addFlaky(failures) {
-    this.flaky.push(...failures);
-  }
-
-  /** Prints the summary. Returns whether all tests passed. */
-  print() {
-    const { suites } = this;
-    const count = (number) => suites.reduce((sum, suite) => sum + number(suite), 0);
-    const failures = suites.flatMap((suite) => suite.failures);
-    const passed = count((suite) => suite.passed);
-    const skipped = count((suite) => suite.skipped);
-    let failed = failures.length;
-    for (const { path, seconds } of suites.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST))
-      say(`${seconds.toFixed(0).padStart(5)} s  ${path}`);
-    const listed = [
-      ...this.flaky.map((failure) => ({ ...failure, label: 'flaky (passed alone)' })),
-      ...failures.map((failure) => ({ ...failure, label: 'failed' })),
-    ];
-    for (const { label, name, message } of listed) say(`${label}: ${name}\n${excerpt(message)}`);
-    // Again, one line each, so that the end of the output names every failure.
-    for (const { label, name, message } of listed) say(`${label}: ${name}: ${essence(message)}`);
-    if (process.env.CI && skipped > 0) {
-      say(`${skipped} tests were skipped, which is a failure in CI`);
-      failed += skipped;
-    }
-    if (skipped > 0) say(`${skipped} skipped: this machine lacks what they need (see SKIPPED above)`);
-    say(`tests: ${passed} passed, ${failed} failed`);
-    return failed === 0 && passed > 0;
-  }
+/** The result of a whole process, which counts as one test. It has passed if there is no message. */
+export function singleResult(name, seconds, message) {
+  const failures = message === undefined ? [] : [{ name, message }];
+  return { path: name, seconds, passed: 1 - failures.length, skipped: 0, failures };
 }
 
-function say(line) {
+export function writeReport(file, seed, suites) {
+  writeFileSync(file, `${JSON.stringify({ seed, suites: slowestFirst(suites) }, undefined, 2)}\n`);
+}
+
+/** Returns whether all tests passed. */
+export function printSummary(suites, seed) {
+  const count = (field) => suites.reduce((sum, suite) => sum + suite[field], 0);
+  const failures = suites.flatMap((suite) => suite.failures);
+  const [passed, skipped] = [count('passed'), count('skipped')];
+  let failed = failures.length;
+  say('\nThe slowest suites (all of them are in test-results/report.json):');
+  for (const { path, seconds } of slowestFirst(suites).slice(0, SLOWEST))
+    say(`${seconds.toFixed(0).padStart(5)} s  ${path}`);
+  for (const { name, message } of failures) say(`failed: ${name}\n${excerpt(message)}`);
+  // Again, one line each, so that the end of the output names every failure.
+  for (const { name, message } of failures) say(`failed: ${name}: ${essence(message)}`);
+  if (process.env.CI && skipped > 0) {
+    say(`${skipped} tests were skipped, which is a failure in CI`);
+    failed += skipped;
+  }
+  if (skipped > 0) say(`${skipped} skipped: this machine lacks what they need (see SKIPPED above)`);
+  say(`NESTOR_SEED=${seed} repeats the random choices of this run`);
+  say(`tests: ${passed} passed, ${failed} failed`);
+  return failed === 0 && passed > 0;
+}
+
+export function say(line) {
   process.stdout.write(`${line}\n`);
+}
+
+function slowestFirst(suites) {
+  return suites.toSorted((a, b) => b.seconds - a.seconds);
 }
 
 /** The message without colors, empty lines and stack frames of dependencies. */

@@ -1,140 +1,204 @@
-// Runs tests and prints one closing line that counts them.
+// Runs tests and prints one closing line that counts them. CONTRIBUTING.md describes the three levels.
 //
-//   node scripts/test.mjs          `npm test`: unit tests, and end-to-end tests that need only Node and npm
-//   node scripts/test.mjs --all    `npm run test:all`: everything
-//   … --check                      also runs the linters, and counts them as a test
+//   node scripts/test.mjs [--all | --long] [--check] [-t <test name>] [<path pattern> …]
 //
-// Other arguments go to jest. Suites that need Docker run one after the other. The linters and all other suites run beside them.
-import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { constants, setPriority, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+// `--check` also runs the linters, and counts each as a test. Nothing runs twice: the first result counts.
+import { spawn, spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { suiteResults, TestSummary } from './test-summary.mjs';
+import { parseArgs } from 'node:util';
+import { printSummary, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
-const scratch = mkdtempSync(join(tmpdir(), 'nestor-test-'));
+const results = join(root, 'test-results');
+const jest = join(root, 'node_modules/jest/bin/jest.js');
 
-/** How long one jest process may run before it counts as failed. */
-const LIMIT_MS = 70 * 60_000;
-/** How long jest may take to exit after its report. A handle that a test has left open must not block the run. */
+/** End-to-end suites of `npm test`. They need only Node and npm. */
+const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|testing|upgrade)/;
+/** Suites that use this machine's Docker, whose networks and ports they share. They run one after the other. */
+const DOCKER =
+  /^test\/(compose\/compose|e2e\/(main-job-docker|docker-away)|(network|runtime)\/docker|runtime\/images)\./;
+/** Suites that run their pods on the native runtime, and with `--long` on Docker as well. */
+const ANY_RUNTIME =
+  /^test\/(e2e\/(pod-|services|cluster-dns|postgres|autoscaling)|cluster\/(identities|rolling-update))/;
+/** Suites that install packages, and so need this machine's network. */
+const ONLINE = /^test\/package\//;
+/** Suites that start dozens of processes. */
+const HEAVY = /^test\/(cluster|compose\/compose|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
+const CHECKS = ['format', 'layers', 'lint', 'types', 'unused'];
+
+/** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one. */
+const SLOTS = 2 * Math.max(2, availableParallelism());
+/** jest keeps memory of every suite that it has run, so a new process takes over after this many unit suites. */
+const UNIT_SUITES_PER_JOB = 50;
+/** How long jest may take to exit after its report. */
 const EXIT_MS = 20_000;
-/**
- * Up to this many failed suites are run again, alone, to tell flaky tests from broken ones. More failures have a common cause.
- */
-const MAX_RETRIES = 4;
-
-/** End-to-end suites with simulated pods, or without a cluster. */
-const SIMULATED = [
-  ...['bad-input', 'bundle', 'clients', 'data-directory', 'fake-cluster', 'federation', 'gateway-workers'],
-  ...['ingress', 'nats', 'node-identity', 'rootless', 'scheduling', 'three-members'],
-].join('|');
-/** Suites that use fixed node ports, or choose address ranges for containers. They run one after the other. */
-const ENGINE = `test/(e2e/(?!${SIMULATED})|network|runtime/(docker|leaks)|cluster/(identities|rolling-update))`;
-
-/** Suites that follow those of `ENGINE`, so that both sequences end at about the same time. */
-const LATE = 'test/(bus|chaos|cluster/(?!identities|rolling-update))';
 
 /**
- * End-to-end suites of `npm test`: one for real containers with a test of each component, one for kubectl and Helm, one for
- * `nestor/testing`, and one for data of older versions.
+ * Runs a command in new network and mount namespaces, so that suites can use the same ports and address ranges at the same time. The
+ * namespace has an address and a default route, but no way out. Docker is hidden, because its networks are outside.
  */
-const QUICK = String.raw`test/(e2e/(main-job-auto|fake-cluster)|testing|upgrade)`;
+const ISOLATE = [
+  ...['unshare', '--net', '--mount', '--propagation', 'slave', 'sh', '-ec'],
+  `ip link set lo up
+   ip link add eth0 up type veth peer name nowhere
+   ip link set nowhere up
+   ip address add 203.0.113.2/24 dev eth0
+   ip route add default via 203.0.113.1
+   mount --make-rshared /
+   for socket in /run/docker.sock /var/run/docker.sock; do [ ! -S $socket ] || mount --bind /dev/null $socket; done
+   exec "$@"`,
+  'isolate',
+];
 
-/**
- * Runs a jest project, or a part of it. Resolves with a result for each suite, and one for the jest process if that itself
- * failed.
- */
-async function jest(project, args, part = project) {
-  const report = join(scratch, `${part}.json`);
-  const script = join(root, 'node_modules/jest/bin/jest.js');
-  const options = ['--selectProjects', project, '--passWithNoTests', '--json', `--outputFile=${report}`];
-  const child = spawn(process.execPath, [script, ...options, ...args], {
-    cwd: root,
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
-  // End-to-end tests wait for processes, and have time limits. The workers inherit the priority.
-  if (project === 'unit' && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
-  const status = await ended(child, report);
-  const whole = (message) => ({ path: part, seconds: 0, passed: 0, skipped: 0, failures: [{ name: part, message }] });
-  const content = readReport(report);
-  if (content === undefined) return [whole('jest wrote no report: it failed to start, or exceeded the time limit')];
-  const suites = suiteResults(content, root);
-  const isExplained = status === 0 || suites.some(({ failures }) => failures.length > 0);
-  return isExplained ? suites : [...suites, whole(`jest ended with ${status}`)];
+const flag = { type: 'boolean', default: false };
+const { values: options, positionals: patterns } = parseArgs({
+  options: { all: flag, long: flag, check: flag, testNamePattern: { type: 'string', short: 't' } },
+  allowPositionals: true,
+});
+const seed = process.env.NESTOR_SEED ?? String(randomInt(2 ** 31));
+const environment = {
+  ...process.env,
+  NESTOR_SEED: seed,
+  NESTOR_TEST_LONG: String(options.long),
+  NESTOR_FUZZ_SECONDS: '0',
+};
+/** Ends a job that hangs. */
+const limitMs = (options.long ? 180 : 20) * 60_000;
+
+function isSelected(path) {
+  return patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));
 }
 
-/** Runs `npm run check`, with its output in the log. Resolves with a result like that of a suite. */
-function check() {
+/** The paths of a jest project's suites that match the command line. */
+function suitesOf(project) {
+  const { status, stdout } = spawnSync(process.execPath, [jest, '--listTests', '--json', '--selectProjects', project], {
+    cwd: root,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
+  if (status !== 0) throw new Error(`jest cannot list the suites of the project ${project}`);
+  return JSON.parse(stdout)
+    .map((path) => relative(root, path))
+    .filter(isSelected)
+    .sort();
+}
+
+/** All jobs, the longest kinds first. */
+function planJobs() {
+  const canIsolate = spawnSync(ISOLATE[0], [...ISOLATE.slice(1), 'true']).status === 0;
+  const endToEnd = [...suitesOf('e2e'), ...(options.long ? suitesOf('long') : [])]
+    .filter((path) => options.all || options.long || QUICK.test(path))
+    .flatMap((path) => {
+      const project = path.endsWith('.long.ts') ? 'long' : 'e2e';
+      const job = { name: path, project, paths: [path], slots: HEAVY.test(path) ? 2 : 1 };
+      if (DOCKER.test(path)) return [{ ...job, usesDocker: true }];
+      const onDocker = { ...job, name: `${path} on Docker`, usesDocker: true, env: { NESTOR_TEST_RUNTIME: 'docker' } };
+      const prefix = canIsolate && !ONLINE.test(path) ? ISOLATE : [];
+      return [{ ...job, prefix }, ...(options.long && ANY_RUNTIME.test(path) ? [onDocker] : [])];
+    })
+    .sort((a, b) => Number(b.usesDocker ?? false) - Number(a.usesDocker ?? false) || b.slots - a.slots);
+  const unitPaths = suitesOf('unit');
+  const unit = Array.from({ length: Math.ceil(unitPaths.length / UNIT_SUITES_PER_JOB) }, (_, index) => {
+    const paths = unitPaths.slice(index * UNIT_SUITES_PER_JOB, (index + 1) * UNIT_SUITES_PER_JOB);
+    return { name: `unit tests from ${dirname(paths[0])} (${index + 1})`, project: 'unit', paths, slots: 2 };
+  });
+  const fuzzers = unitPaths.filter((path) => options.long && path.includes('.fuzz.')).map(fuzzingJob);
+  const checks = (options.check ? CHECKS : []).map((name) => ({
+    name: `check:${name}`,
+    command: ['npm', 'run', '--silent', `check:${name}`],
+    slots: 2,
+  }));
+  // Both variants use one directory, so each runs alone.
+  const machines = (options.long ? [[], ['--vm']] : [])
+    .map((args) => ['test/fresh-machine/run.mjs', ...args])
+    .filter(([path]) => isSelected(path))
+    .map((args) => ({ name: args.join(' '), command: [process.execPath, ...args], slots: SLOTS }));
+  return [...endToEnd, ...checks, ...unit, ...fuzzers, ...machines];
+}
+
+/** Runs a fuzzer guided by the coverage of its folder (tools/jest/guided-fuzzing.cjs). */
+function fuzzingJob(path) {
+  const coverage = ['--coverage', '--coverageReporters=none', `--collectCoverageFrom=${dirname(path)}/**/*.ts`];
+  const env = { NESTOR_TEST_LONG: 'false', NESTOR_FUZZ_SECONDS: process.env.NESTOR_FUZZ_SECONDS ?? '20' };
+  const args = [...coverage, `--testTimeout=${limitMs}`];
+  return { name: `${path} with coverage guidance`, project: 'unit', paths: [path], slots: 2, env, args };
+}
+
+/** Runs a command with its output in `log`. Resolves with the reason why it failed, or undefined. */
+function execute([program, ...args], { env, log, report }) {
+  const output = openSync(log, 'w');
+  const child = spawn(program, args, { cwd: root, env: { ...environment, ...env }, stdio: ['ignore', output, output] });
+  closeSync(output);
   return new Promise((resolve) => {
-    const start = Date.now();
-    const child = spawn('npm', ['run', '--silent', 'check'], { cwd: root, stdio: 'inherit' });
-    if (child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_BELOW_NORMAL);
-    const end = (failure) => {
-      const failures = failure === undefined ? [] : [{ name: 'npm run check', message: failure }];
-      const passed = failure === undefined ? 1 : 0;
-      resolve({ path: 'npm run check', seconds: (Date.now() - start) / 1000, passed, skipped: 0, failures });
+    const start = performance.now();
+    let reportedAt = Infinity;
+    let killReason;
+    const watchdog = setInterval(() => {
+      const now = performance.now();
+      if (report !== undefined && existsSync(report)) reportedAt = Math.min(reportedAt, now);
+      if (now - reportedAt > EXIT_MS) killReason = 'jest did not exit after its report: a test has left a handle open';
+      else if (now - start > limitMs) killReason = `not finished after ${limitMs / 60_000} minutes`;
+      if (killReason !== undefined) child.kill('SIGKILL');
+    }, 1000);
+    const end = (reason) => {
+      clearInterval(watchdog);
+      resolve(reason);
     };
     child.once('error', (error) => end(error.message));
-    child.once('exit', (code) =>
-      end(code === 0 ? undefined : `ended with ${code}; its output is further up in the log`),
-    );
+    child.once('exit', (code, signal) => end(killReason ?? (code === 0 ? undefined : `ended with ${code ?? signal}`)));
   });
 }
 
-function readReport(file) {
-  try {
-    return JSON.parse(readFileSync(file, 'utf8'));
-  } catch {
-    return undefined;
+/** Resolves with a result for each suite of the job, and one for its process if that failed for another reason. */
+async function runJob({ name, command, project, paths, prefix = [], args = [], env }) {
+  const base = join(results, name.replace(/[^\w.]+/g, '-'));
+  const log = `${base}.log`;
+  const report = project === undefined ? undefined : `${base}.json`;
+  const filter = options.testNamePattern === undefined ? [] : ['-t', options.testNamePattern];
+  const jestOptions = ['--selectProjects', project, '--runInBand', '--json', `--outputFile=${report}`, ...filter];
+  const jestCommand = () => [...prefix, process.execPath, jest, ...jestOptions, ...args, '--runTestsByPath', ...paths];
+  const start = performance.now();
+  const failure = await execute(command ?? jestCommand(), { env, log, report });
+  const seconds = (performance.now() - start) / 1000;
+  const output = readFileSync(log, 'utf8');
+  const suites = suiteResults(report, root, paths?.length === 1 && name.startsWith(paths[0]) ? name : undefined);
+  const hasFailedTests = suites.some(({ failures }) => failures.length > 0);
+  if (project === undefined || (failure !== undefined && !hasFailedTests))
+    suites.push(singleResult(name, seconds, failure));
+  say(`${failure === undefined ? 'ok  ' : 'FAIL'} ${seconds.toFixed(0).padStart(4)} s  ${name}`);
+  for (const line of output.trimEnd().split('\n')) if (failure !== undefined || line.startsWith('SKIPPED')) say(line);
+  return suites;
+}
+
+/** Starts the jobs in order, as slots become free. A job that waits for Docker lets later ones pass. */
+async function runJobs(jobs) {
+  const waiting = [...jobs];
+  const running = new Map();
+  const suites = [];
+  while (waiting.length + running.size > 0) {
+    const active = [...running.keys()];
+    const next = waiting.find(({ usesDocker }) => !usesDocker || !active.some((job) => job.usesDocker));
+    if (next === undefined || active.reduce((sum, job) => sum + job.slots, next.slots) > SLOTS) {
+      await Promise.race(running.values());
+      continue;
+    }
+    waiting.splice(waiting.indexOf(next), 1);
+    const finish = (finished) => {
+      suites.push(...finished);
+      running.delete(next);
+    };
+    running.set(next, runJob(next).then(finish));
   }
+  return suites;
 }
 
-/** Resolves with the exit code. If jest hangs after writing its report, kills it and resolves with 0: the report decides. */
-function ended(child, report) {
-  return new Promise((resolve) => {
-    const limit = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
-    let hangTimer;
-    const watch = setInterval(() => {
-      if (!existsSync(report) || hangTimer !== undefined) return;
-      hangTimer = setTimeout(() => {
-        process.stdout.write('jest did not exit after its report: a test has left a handle open\n');
-        child.kill('SIGKILL');
-      }, EXIT_MS);
-    }, 1000);
-    child.once('exit', (code) => {
-      clearTimeout(limit);
-      clearTimeout(hangTimer);
-      clearInterval(watch);
-      resolve(hangTimer === undefined ? (code ?? 1) : 0);
-    });
-  });
-}
-
-const all = process.argv.includes('--all');
-const extra = process.argv.slice(2).filter((argument) => !['--all', '--check'].includes(argument));
-const summary = new TestSummary();
-const endToEnd = (workers, part, ...options) => jest('e2e', [`--maxWorkers=${workers}`, ...options, ...extra], part);
-const oneByOne = async () => [
-  ...(await endToEnd(1, 'engine', '--testPathPatterns', ENGINE)),
-  ...(await endToEnd(1, 'late', '--testPathPatterns', LATE)),
-];
-const sequence = all ? oneByOne() : [];
-const checks = process.argv.includes('--check') ? [await check()] : [];
-const unit = await jest('unit', ['--maxWorkers=2', ...extra]);
-const others = all
-  ? endToEnd(2, 'processes', '--testPathIgnorePatterns', `${ENGINE}|${LATE}`)
-  : endToEnd(3, 'quick', '--testPathPatterns', QUICK);
-const suites = [checks, unit, ...(await Promise.all([sequence, others]))].flat();
-// Three suites on two processors can starve a test. One that passes alone is reported as flaky.
-const failed = suites.filter(({ path, failures }) => failures.length > 0 && existsSync(join(root, path)));
-for (const [index, first] of (failed.length <= MAX_RETRIES ? failed : []).entries()) {
-  const project = first.path.startsWith('test/') ? 'e2e' : 'unit';
-  const [second] = await jest(project, ['--runInBand', '--runTestsByPath', first.path, ...extra], `again-${index}`);
-  if (second.failures.length > 0) continue;
-  summary.addFlaky(first.failures);
-  suites[suites.indexOf(first)] = second;
-}
-summary.add(suites);
-rmSync(scratch, { recursive: true, force: true });
-process.exit(summary.print() ? 0 : 1);
+rmSync(results, { recursive: true, force: true });
+mkdirSync(results);
+say(`NESTOR_SEED=${seed}`);
+const suites = await runJobs(planJobs());
+writeReport(join(results, 'report.json'), seed, suites);
+process.exitCode = printSummary(suites, seed) ? 0 : 1;

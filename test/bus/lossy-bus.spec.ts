@@ -12,7 +12,7 @@ import { createGateway } from '../../apps/gateway';
 import { apiDigests } from '../tools/api-digests';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { seedOr } from '../tools/seed';
+import { seed } from '../tools/run-settings';
 import { churn } from './churn';
 import { forgetful, type ForgetfulStore } from './forgetful-store';
 import { LossyProxy } from './lossy-proxy';
@@ -23,7 +23,6 @@ const CHURN_MS = 60_000;
 const FORGET_MS = 20_000;
 /** Over the bus. */
 const WRITERS = 3;
-const seed = seedOr(20);
 const random = seededRandom(seed);
 const common = { clock: systemClock, random, logger: silentLogger() };
 const nodes = ['node-0', 'node-1'];
@@ -63,7 +62,7 @@ function follow(informer: Informer<KubernetesObject>, contradictions: string[]):
   });
 }
 
-describeWith(['nats'], `informers on a bus that loses messages (NESTOR_SEED=${seed})`, () => {
+describeWith(['nats'], 'informers on a bus that loses messages', () => {
   jest.setTimeout(CHURN_MS + 90_000);
   const stops: (() => Promise<void> | void)[] = [];
   const components: Component[] = [];

@@ -1,4 +1,5 @@
 import { describeWith } from '../tools/requirements';
+import { isLong, seed as runSeed } from '../tools/run-settings';
 import { runChaos } from './chaos';
 import { etcdMembers, nestorMembers } from './member-kind';
 import { faults, nestorFaults } from './nemesis';
@@ -6,9 +7,9 @@ import { faults, nestorFaults } from './nemesis';
 const env = (name: string, otherwise: number): number => Number(process.env[name] ?? otherwise);
 
 /** `npm run chaos -- --help` lists the options. */
-const minutes = env('CHAOS_MINUTES', 0.5);
-const seed = env('CHAOS_SEED', Math.floor(Math.random() * 2 ** 31));
-const sizes = (process.env['CHAOS_MEMBERS'] ?? '3').split(',').map(Number);
+const minutes = env('CHAOS_MINUTES', isLong ? 5 : 0.5);
+const seed = env('CHAOS_SEED', runSeed);
+const sizes = (process.env['CHAOS_MEMBERS'] ?? (isLong ? '3,5' : '3')).split(',').map(Number);
 const isEtcd = process.env['CHAOS_STORE'] === 'etcd';
 const faultPattern = new RegExp(process.env['CHAOS_FAULTS'] ?? '');
 const selectedFaults = Object.entries(isEtcd ? faults : { ...faults, ...nestorFaults }).filter(([name]) =>

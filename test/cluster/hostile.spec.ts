@@ -392,7 +392,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       await expect(open(good, anotherSeed, '_INBOX')).rejects.toThrow(/authorization/i);
       await expect(
         connectToNats({ servers: natsUrl(), tls: { ca: pem('scheduler/ca.crt') }, reconnect: false }),
-      ).rejects.toThrow();
+      ).rejects.toThrow(/bad certificate|certificate required|EPIPE|ECONNRESET/);
     });
 
     it('keeps informers correct despite invalid events that are signed with a gateway’s key', async () => {

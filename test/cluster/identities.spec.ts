@@ -6,11 +6,10 @@ import { type DeepReadonly } from '#machinery';
 import { Random } from '#testing';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith, type Requirement } from '../tools/requirements';
-import { seedOr } from '../tools/seed';
+import { describeWith } from '../tools/requirements';
+import { isLong, podRuntime, podRuntimeNeeds, seed } from '../tools/run-settings';
 import { electedApps, ProcessCluster } from './process-cluster';
 
-const seed = seedOr(5);
 const largest = 3;
 
 /**
@@ -104,7 +103,7 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
   process.stdout.write(`killed: ${killed.join(', ')}\n`);
 }
 
-describeWith(['docker', 'root', 'nats'], `a StatefulSet while processes are killed (NESTOR_SEED=${seed})`, () => {
+describeWith([...podRuntimeNeeds, 'nats'], 'a StatefulSet while processes are killed', () => {
   let cluster: ProcessCluster;
   const controllers = [
     'scheduler',
@@ -115,7 +114,7 @@ describeWith(['docker', 'root', 'nats'], `a StatefulSet while processes are kill
   ];
   beforeAll(async () => {
     cluster = await ProcessCluster.start({
-      runtime: 'docker',
+      runtime: podRuntime,
       replicas: {
         dns: 0,
         gateway: 1,
@@ -140,29 +139,22 @@ describeWith(['docker', 'root', 'nats'], `a StatefulSet while processes are kill
       return victim;
     };
     const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
-    await runThroughKills({ directory: cluster.directory, kubectl, restart }, 10);
+    await runThroughKills({ directory: cluster.directory, kubectl, restart }, isLong ? 20 : 4);
   });
 });
 
-const runtimes: readonly { runtime: 'docker' | 'native'; needs: readonly Requirement[] }[] = [
-  { runtime: 'docker', needs: ['docker', 'root'] },
-  { runtime: 'native', needs: ['root', 'ip', 'nft'] },
-];
+describeWith(podRuntimeNeeds, 'a StatefulSet while its cluster is killed', () => {
+  const cluster = new NestorCluster();
+  beforeAll(() => cluster.up());
+  afterAll(() => cluster.purge());
 
-describe.each(runtimes)('on the runtime $runtime', ({ runtime, needs }) => {
-  describeWith(needs, `a StatefulSet while its cluster is killed (NESTOR_SEED=${seed})`, () => {
-    const cluster = new NestorCluster({ runtime });
-    beforeAll(() => cluster.up());
-    afterAll(() => cluster.purge());
-
-    it('never runs two pods of one identity, and keeps their data', async () => {
-      const restart = async (): Promise<string> => {
-        process.kill(cluster.pid, 'SIGKILL');
-        await cluster.up();
-        return 'all';
-      };
-      const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
-      await runThroughKills({ directory: cluster.home, kubectl, restart }, 4);
-    });
+  it('never runs two pods of one identity, and keeps their data', async () => {
+    const restart = async (): Promise<string> => {
+      process.kill(cluster.pid, 'SIGKILL');
+      await cluster.up();
+      return 'all';
+    };
+    const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
+    await runThroughKills({ directory: cluster.home, kubectl, restart }, isLong ? 8 : 3);
   });
 });

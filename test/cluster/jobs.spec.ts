@@ -7,10 +7,9 @@ import { seededRandom } from '#testing';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
-import { seedOr } from '../tools/seed';
+import { isLong, seed } from '../tools/run-settings';
 import { electedApps, ProcessCluster } from './process-cluster';
 
-const seed = seedOr(3);
 const completions = 60;
 const indexKey = 'batch.kubernetes.io/job-completion-index';
 
@@ -75,7 +74,7 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
   process.stdout.write(`${kills} kills: ${succeeded.length} pods succeeded, ${status?.failed ?? 0} failed\n`);
 }
 
-describeWith(['nats'], `a Job whose controller is killed (NESTOR_SEED=${seed})`, () => {
+describeWith(['nats'], 'a Job whose controller is killed', () => {
   let cluster: ProcessCluster;
   beforeAll(async () => {
     const needed = ['gateway', 'scheduler', 'resource-controller', 'node-controller'];
@@ -95,11 +94,11 @@ describeWith(['nats'], `a Job whose controller is killed (NESTOR_SEED=${seed})`,
   it('counts each pod once, and runs no index twice', async () => {
     const restart = async (): Promise<void> => cluster.restart(await cluster.leaderOf('job-controller'));
     const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
-    await runThroughKills({ directory: cluster.directory, kubectl, restart }, 5);
+    await runThroughKills({ directory: cluster.directory, kubectl, restart }, isLong ? 10 : 3);
   });
 });
 
-describe(`a Job whose cluster is killed (NESTOR_SEED=${seed})`, () => {
+describe('a Job whose cluster is killed', () => {
   const cluster = new NestorCluster({ runtime: 'fake', nodes: 2 });
   beforeAll(() => cluster.up());
   afterAll(() => cluster.purge());
@@ -110,6 +109,6 @@ describe(`a Job whose cluster is killed (NESTOR_SEED=${seed})`, () => {
       await cluster.up();
     };
     const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
-    await runThroughKills({ directory: cluster.home, kubectl, restart }, 3);
+    await runThroughKills({ directory: cluster.home, kubectl, restart }, isLong ? 6 : 2);
   });
 });

@@ -4,7 +4,7 @@ import { type ClosableObjectClient } from '#client';
 import { seededRandom } from '#testing';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { seedOr } from '../tools/seed';
+import { seed } from '../tools/run-settings';
 import { informersAgree } from './agreement';
 import { ClusterLoad, deploymentOf, type LoadReport } from './load';
 import { ProcessCluster } from './process-cluster';
@@ -12,7 +12,6 @@ import { isWhole } from './wholeness';
 
 /** Longer than the leases of leaders and of the event publisher, but shorter than the grace period of nodes. */
 const PAUSE_MS = 20_000;
-const seed = seedOr(7);
 
 /** Processes that are paused together. Each has another replica, or is not needed in the meantime. `leader:` is the current leader of an app. */
 const groups: readonly (readonly string[])[] = [
@@ -27,7 +26,7 @@ const groups: readonly (readonly string[])[] = [
   ],
   ['nats'],
 ];
-describeWith(['nats'], `a cluster of which processes stand still for a while (NESTOR_SEED=${seed})`, () => {
+describeWith(['nats'], 'a cluster of which processes stand still for a while', () => {
   jest.setTimeout(240_000);
   const deployments = ['a', 'b', 'c'];
   const written: string[] = [];

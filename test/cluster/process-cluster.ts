@@ -208,7 +208,11 @@ export class ProcessCluster {
       await docker.purgeCluster(this.clusterName).finally(() => docker.close());
     }
     for (const directory of this.dataDirectories) {
-      await purgeNative({ directory: join(directory, 'native'), cluster: this.clusterName, clock: systemClock });
+      const options = { directory: join(directory, 'native'), cluster: this.clusterName, clock: systemClock };
+      await purgeNative(options).catch((error: NodeJS.ErrnoException) => {
+        // The agents share the cluster's cgroup, which only the last purge can remove.
+        if (error.code !== 'EBUSY' || directory === this.dataDirectories.at(-1)) throw error;
+      });
     }
     const mounts = readFileSync('/proc/self/mounts', 'utf8').split('\n');
     const own = mounts.map((line) => line.split(' ')[1] ?? '').filter((path) => path.startsWith(`${this.directory}/`));

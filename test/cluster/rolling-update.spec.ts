@@ -5,6 +5,7 @@ import { type ClosableObjectClient } from '#client';
 import { hostAddresses } from '#process';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
+import { isLong, podRuntime, podRuntimeNeeds } from '../tools/run-settings';
 import { Traffic } from '../tools/traffic';
 import { electedApps, ProcessCluster } from './process-cluster';
 import { isWhole } from './wholeness';
@@ -27,7 +28,7 @@ const victims = [
   ['leader:service-controller', 'gateway-1', 10],
 ] as const;
 
-describeWith(['docker', 'root', 'nats'], 'a rolling update by many processes, on Docker', () => {
+describeWith([...podRuntimeNeeds, 'nats'], 'a rolling update by many processes', () => {
   jest.setTimeout(240_000);
   let cluster: ProcessCluster;
   let api: ClosableObjectClient;
@@ -69,7 +70,7 @@ describeWith(['docker', 'root', 'nats'], 'a rolling update by many processes, on
 
   beforeAll(async () => {
     cluster = await ProcessCluster.start({
-      runtime: 'docker',
+      runtime: podRuntime,
       loadBalancer: true,
       replicas: { dns: 0, 'resource-controller': 1, 'node-controller': 1 },
       env: {
@@ -103,7 +104,7 @@ describeWith(['docker', 'root', 'nats'], 'a rolling update by many processes, on
     await ends('undisturbed');
   });
 
-  it.each(victims)(
+  it.each(isLong ? victims : victims.slice(0, 1))(
     'completes without duplicate pods or failed requests when %s and %s are killed',
     async (first, second, seconds) => {
       await update(seconds);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { RawApi } from '../tools/raw-api';
 import { describeWith } from '../tools/requirements';
+import { itLong } from '../tools/run-settings';
 import { ComposeProject } from './compose-project';
 
 const NODE_PORT = 30_961;
@@ -167,47 +168,51 @@ describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compos
     await scale(3);
   });
 
-  it('pods stay reachable while any service of the control plane is killed and restarted', async () => {
-    const api = new RawApi(project.kubeconfig);
-    try {
-      for (const service of [
-        'gateway-0',
-        // The next test kills the leader of the store.
-        'store-0',
-        'nats',
-        'deployment-controller',
-        'scheduler',
-        'api',
-      ]) {
-        const before = await project.state(service);
-        const pods = poll(hello);
-        const requests = poll(async () => {
-          const { code, text } = await api.request('GET', '/api/v1/nodes');
-          if (code !== 200) throw new Error(`${code} ${text}`);
-        });
-        await project.kill(service);
-        await eventually(async () => {
-          const { pid, restarts } = await project.state(service);
-          expect(restarts).toBe(before.restarts + 1);
-          expect(pid).not.toBe(0);
-        }, 30_000);
-        await scale(4);
-        const seen = await requests.stop();
-        const data = await pods.stop();
-        process.stdout.write(
-          `bench: compose, ${service} killed: ${seen.failures.length} of ${seen.answers + seen.failures.length} API requests failed, longest gap ${seen.gapMs} ms\n`,
-        );
-        expect({ service, failures: data.failures }).toEqual({ service, failures: [] });
-        expect(seen.gapMs).toBeLessThan(30_000);
-        await scale(3);
-        await eventually(async () => expect((await project.state(service)).health).not.toBe('unhealthy'), 60_000);
+  itLong(
+    'pods stay reachable while any service of the control plane is killed and restarted',
+    async () => {
+      const api = new RawApi(project.kubeconfig);
+      try {
+        for (const service of [
+          'gateway-0',
+          // The next test kills the leader of the store.
+          'store-0',
+          'nats',
+          'deployment-controller',
+          'scheduler',
+          'api',
+        ]) {
+          const before = await project.state(service);
+          const pods = poll(hello);
+          const requests = poll(async () => {
+            const { code, text } = await api.request('GET', '/api/v1/nodes');
+            if (code !== 200) throw new Error(`${code} ${text}`);
+          });
+          await project.kill(service);
+          await eventually(async () => {
+            const { pid, restarts } = await project.state(service);
+            expect(restarts).toBe(before.restarts + 1);
+            expect(pid).not.toBe(0);
+          }, 30_000);
+          await scale(4);
+          const seen = await requests.stop();
+          const data = await pods.stop();
+          process.stdout.write(
+            `bench: compose, ${service} killed: ${seen.failures.length} of ${seen.answers + seen.failures.length} API requests failed, longest gap ${seen.gapMs} ms\n`,
+          );
+          expect({ service, failures: data.failures }).toEqual({ service, failures: [] });
+          expect(seen.gapMs).toBeLessThan(30_000);
+          await scale(3);
+          await eventually(async () => expect((await project.state(service)).health).not.toBe('unhealthy'), 60_000);
+        }
+      } finally {
+        api.close();
       }
-    } finally {
-      api.close();
-    }
-  }, 600_000);
+    },
+    600_000,
+  );
 
-  it('stays available while the leader of the store is killed repeatedly', async () => {
+  itLong('stays available while the leader of the store is killed repeatedly', async () => {
     const api = new RawApi(project.kubeconfig);
     let changes = 0;
     const writes = poll(async () => {
@@ -253,6 +258,6 @@ describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compos
     expect(project.leftovers()).not.toEqual([]);
     await project.remove();
     expect(project.leftovers()).toEqual([]);
-    await expect(hello()).rejects.toThrow();
+    await expect(hello()).rejects.toThrow('fetch failed');
   });
 });

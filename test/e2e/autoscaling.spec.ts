@@ -1,7 +1,8 @@
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { container } from '../tools/pod-lab';
-import { describeWith, has } from '../tools/requirements';
+import { describeWith } from '../tools/requirements';
+import { podRuntimeNeeds } from '../tools/run-settings';
 
 /** Uses a fifth of a CPU until /tmp/idle exists. */
 const load = `const { existsSync } = require('node:fs');
@@ -32,19 +33,12 @@ function manifests(): object {
   return { apiVersion: 'v1', kind: 'List', items };
 }
 
-const runtimes = has('docker') ? (['docker', 'native'] as const) : (['native'] as const);
+describeWith(podRuntimeNeeds, 'a HorizontalPodAutoscaler', () => {
+  const cluster = new NestorCluster();
+  beforeAll(() => cluster.up());
+  afterAll(() => cluster.purge());
 
-describeWith(['root', 'ip', 'nft'], `a HorizontalPodAutoscaler, on the runtimes ${runtimes.join(', ')}`, () => {
-  const clusters = runtimes.map((runtime) => new NestorCluster({ runtime }));
-
-  beforeAll(async () => {
-    // One after the other, because each takes a free address range.
-    for (const cluster of clusters) await cluster.up();
-  });
-  afterAll(() => Promise.all(clusters.map((cluster) => cluster.purge())));
-
-  /** Waits for metrics most of the time. */
-  const scaleUpAndDown = async (cluster: NestorCluster): Promise<void> => {
+  it('adds a replica under load, and removes it afterwards', async () => {
     const kubectl = (command: string): Promise<string> => cluster.kubectl(...command.split(' '));
     const replicas = (): Promise<string> => kubectl('get deployment busy -o jsonpath={.spec.replicas}');
     await cluster.kubectlWith(JSON.stringify(manifests()), 'apply', '-f', '-');
@@ -58,9 +52,5 @@ describeWith(['root', 'ip', 'nft'], `a HorizontalPodAutoscaler, on the runtimes 
     const events = await kubectl('events --for=hpa/busy');
     expect(events).toContain('New size: 2; reason: cpu resource utilization (percentage of request) above target');
     expect(events).toContain('New size: 1; reason: All metrics below target');
-  };
-
-  it('adds a replica under load, and removes it afterwards', async () => {
-    await Promise.all(clusters.map(scaleUpAndDown));
   });
 });

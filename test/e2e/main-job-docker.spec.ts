@@ -6,14 +6,17 @@ import { dockerMachine } from './machines';
 import { describeMainJob } from './main-job';
 
 describeWith(['docker', 'root'], 'a Deployment from apply to purge, on Docker', () => {
-  const cluster = new NestorCluster();
+  const cluster = new NestorCluster({ runtime: 'docker' });
 
   describe('the examples', () => describeExamples(cluster));
 
   it('lists its resources, and enforces RBAC', async () => {
     expect(await cluster.kubectl('api-resources')).toMatch(/deployments +deploy +apps\/v1 +true +Deployment/);
     expect(await cluster.kubectl('auth', 'can-i', 'create', 'pods')).toBe('yes\n');
-    await expect(cluster.kubectl('auth', 'can-i', 'create', 'pods', '--as', 'nobody')).rejects.toThrow();
+    await expect(cluster.kubectl('auth', 'can-i', 'create', 'pods', '--as', 'nobody')).rejects.toMatchObject({
+      code: 1,
+      stdout: 'no\n',
+    });
     await expect(cluster.kubectl('get', 'pods', '--as', 'nobody')).rejects.toThrow(
       'User "nobody" cannot list resource "pods"',
     );

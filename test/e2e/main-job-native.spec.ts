@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { NestorCluster } from '../tools/nestor';
 import { linkPrograms } from '../tools/programs';
 import { describeWith, type Requirement } from '../tools/requirements';
+import { isLong } from '../tools/run-settings';
 import { describeBadPods } from './bad-pods';
 import { describeExamples } from './examples';
 import { nativeMachine } from './machines';
@@ -23,7 +24,8 @@ const machines: readonly { id: string; name: string; needs: readonly Requirement
     },
   ];
 
-describe.each(machines)('with $name', ({ id, needs, missing, made }) => {
+// Other suites run their pods on crun or runc.
+describe.each(machines.filter(({ id }) => isLong || id === 'own'))('with $name', ({ id, needs, missing, made }) => {
   describeWith(['root', 'ip', 'nft', ...needs], 'a Deployment from apply to purge, on the native runtime', () => {
     const programs = join(tmpdir(), `nestor-programs-${process.pid}-${id}`);
     const cluster = new NestorCluster({ runtime: 'native', env: { PATH: programs } }, 'v36');

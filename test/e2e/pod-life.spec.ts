@@ -4,12 +4,13 @@ import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
 import { describeWith } from '../tools/requirements';
+import { podRuntimeNeeds } from '../tools/run-settings';
 
 const first = (statuses: readonly ContainerStatus[] | undefined): ContainerStatus => statuses?.[0] as ContainerStatus;
 const never = { restartPolicy: 'Never' };
 const secondly = { periodSeconds: 1, failureThreshold: 1 };
 
-describeWith(['docker', 'root'], 'pod lifecycle, on Docker', () => {
+describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
   const cluster = new NestorCluster();
   let api: KubernetesApi;
   let lab: PodLab;

@@ -4,11 +4,12 @@ import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
 import { describeWith } from '../tools/requirements';
+import { podRuntimeNeeds } from '../tools/run-settings';
 
 const never = { restartPolicy: 'Never' };
 const HOST_PORT = 30_190;
 
-describeWith(['docker', 'root'], 'environment, volumes and security context of pods, on Docker', () => {
+describeWith(podRuntimeNeeds, 'environment, volumes and security context of pods', () => {
   const cluster = new NestorCluster({}, 'v36');
   let api: KubernetesApi;
   let lab: PodLab;
@@ -252,7 +253,9 @@ describeWith(['docker', 'root'], 'environment, volumes and security context of p
     expect(mounts()).toEqual(before);
     await cluster.kubectl('delete', 'pod', 'volumes', '--timeout=30s');
     await eventually(() => expect(mounts().filter((point) => point.includes(uid))).toEqual([]));
-    expect(mounts().length).toBe(before.length - 5);
+    // Paths of volumes contain a pod's UID. The native runtime has other mounts, too.
+    const isVolume = (point: string): boolean => /[0-9a-f]{8}-[0-9a-f]{4}-/.test(point);
+    expect(mounts().filter(isVolume)).toEqual(before.filter((point) => isVolume(point) && !point.includes(uid)));
   });
 });
 

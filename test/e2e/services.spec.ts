@@ -6,6 +6,7 @@ import { NestorCluster } from '../tools/nestor';
 import { OutsideMachine } from '../tools/outside-machine';
 import { Probe, ProbePods } from '../tools/probe-pods';
 import { describeWith } from '../tools/requirements';
+import { podRuntimeNeeds } from '../tools/run-settings';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 const WEB_PODS = '/api/v1/namespaces/default/pods?labelSelector=app=web';
@@ -19,7 +20,7 @@ const who = (answers: readonly string[]): string[] =>
   [...new Set(answers.map((text) => text.split(' ')[0] ?? ''))].sort();
 const addressesOf = ({ spec }: Service): (string | undefined)[] => [spec?.clusterIP];
 
-describeWith(['docker', 'root', 'nft', 'ip'], 'services, on Docker', () => {
+describeWith(podRuntimeNeeds, 'services', () => {
   const cluster = new NestorCluster();
   let outside: OutsideMachine;
   let api: KubernetesApi;
@@ -156,7 +157,7 @@ describeWith(['docker', 'root', 'nft', 'ip'], 'services, on Docker', () => {
       await eventually(async () => expect(who(await fetched('http://127.0.0.1:30102'))).toHaveLength(1));
       await remove('short');
       await eventually(async () => expect(await outside.get(`http://${outside.hostAddress}:30102`)).toEqual(REFUSED));
-      await eventually(() => expect(fetched('http://127.0.0.1:30102')).rejects.toThrow());
+      await eventually(() => expect(fetched('http://127.0.0.1:30102')).rejects.toThrow(/fetch failed|timeout/));
       await eventually(async () =>
         expect(who(await client.get(`http://${clusterIP}`))).not.toEqual([expect.stringMatching(/^web-/)]),
       );
@@ -290,8 +291,8 @@ describeWith(['docker', 'root', 'nft', 'ip'], 'services, on Docker', () => {
       });
       await isAnsweredBy(webIp, REFUSED);
       expect(await outside.get(`http://${outside.hostAddress}:${NODE_PORT}`)).toEqual(REFUSED);
-      await expect(fetched(`http://${webIp}`)).rejects.toThrow();
-      await expect(fetched(`http://127.0.0.1:${NODE_PORT}`)).rejects.toThrow();
+      await expect(fetched(`http://${webIp}`)).rejects.toThrow(/fetch failed|timeout/);
+      await expect(fetched(`http://127.0.0.1:${NODE_PORT}`)).rejects.toThrow(/fetch failed|timeout/);
       expect(await client.udp(webIp, 80)).toBe('ECONNREFUSED');
       await scale(2);
       await eventually(async () => {

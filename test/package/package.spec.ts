@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { components } from '../../apps/components';
+import { isLong } from '../tools/run-settings';
 
 const run = promisify(execFile);
 const root = join(__dirname, '../..');
@@ -37,9 +38,17 @@ beforeAll(async () => {
   await cp(join(__dirname, 'consumer'), project, { recursive: true });
   // Otherwise npm would compile parts of ssh2 for minutes, which nothing uses.
   const noCompiler = { NODE_GYP_FORCE_PYTHON: 'none' };
-  // npm clones the last commit, installs its dependencies, builds it and packs it as it does for its registry.
-  await inProject('npm', ['install', ...quiet, `git+file://${root}`, VITEST], noCompiler);
+  // From git, npm clones the last commit, installs its dependencies and builds it, which takes minutes.
+  const source = isLong ? `git+file://${root}` : await packCheckout();
+  await inProject('npm', ['install', ...quiet, source, VITEST], noCompiler);
 });
+
+/** Packs what this checkout has built, with the type declarations. Resolves with the path of the archive. */
+async function packCheckout(): Promise<string> {
+  await inProject(process.execPath, [join(root, 'scripts/declarations.mjs')]);
+  const output = await inProject('npm', ['pack', '--silent', '--ignore-scripts', root]);
+  return join(project, /^nestor-.*\.tgz$/m.exec(output)?.[0] ?? output);
+}
 
 afterAll(() => rm(project, { recursive: true, force: true }));
 

@@ -1,12 +1,13 @@
 import { describeWith } from '../tools/requirements';
+import { isLong, seed as runSeed } from '../tools/run-settings';
 import { runLeaks } from './leaks/leaks';
 
 const env = (name: string, otherwise: number): number => Number(process.env[name] ?? otherwise);
 
 /** To run it longer or with the same seed, see `npm run leaks -- --help`. */
-const minutes = env('LEAKS_MINUTES', 0.25);
-const pods = env('LEAKS_PODS', 25);
-const seed = env('LEAKS_SEED', Math.floor(Math.random() * 2 ** 31));
+const minutes = env('LEAKS_MINUTES', isLong ? 5 : 0.25);
+const pods = env('LEAKS_PODS', isLong ? 100 : 25);
+const seed = env('LEAKS_SEED', runSeed);
 
 describeWith(
   ['runc', 'root', 'ip', 'nft', 'nats'],

@@ -17,6 +17,7 @@ import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
 import { silentLogger } from '#telemetry';
 import { describeWith, type Requirement } from '../tools/requirements';
+import { isLong } from '../tools/run-settings';
 import { describeCni } from './cni.contract';
 import { Collector, containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
 import { describePods, Pods, until } from './pods.contract';
@@ -112,7 +113,10 @@ describeWith(['root', 'ip', 'nft', 'cni'], 'pods connected by CNI plugins', () =
   });
 });
 
-describe.each(combinations)('with $name', ({ name, needs, subnet, wanted }) => {
+// Other suites run their pods on crun or runc.
+const selected = combinations.filter(({ wanted }) => isLong || wanted.runtime === 'launcher');
+
+describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
   describeWith([...needs, 'root', 'ip', 'nft'], 'the native runtime implements the contract', () => {
     describeContainerRuntime(
       async () => {

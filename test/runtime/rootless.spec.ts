@@ -52,7 +52,7 @@ describeWith(['root', 'ip', 'nft'], 'the native runtime without root', () => {
     const jest = [
       ...[process.execPath, join(root, 'node_modules/jest/bin/jest.js'), '--selectProjects', 'e2e', '--runInBand'],
       ...['--testPathPatterns', 'test/runtime/native.spec', '-t', pattern, '--json', `--outputFile=${report}`],
-      ...['--cacheDirectory', join(user.home, 'jest'), '--forceExit'],
+      ...['--cacheDirectory', join(user.home, 'jest')],
     ];
     const inside = await namespace('ensure');
     await run(program, [...asUser, ...inside, 'ip', 'link', 'set', 'lo', 'up'], { env });

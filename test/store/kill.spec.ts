@@ -6,9 +6,10 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { systemClock } from '#machinery';
 import { openStore } from '#store';
+import { isLong } from '../tools/run-settings';
 
 const ROOT = path.resolve(__dirname, '../..');
-const KILLS = 100;
+const KILLS = isLong ? 200 : 20;
 /** How many keys the writer uses. */
 const KEYS = 500;
 

@@ -4,7 +4,7 @@ import { etcdserverpb, healthService, kvService, leaseService, maintenanceServic
 import { Random } from '#testing';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { seedOr } from '../tools/seed';
+import { seed } from '../tools/run-settings';
 import { expectSame, type Pair, startPair } from './etcdctl';
 import { RandomRequests } from './random-requests';
 import { ask, bytes, plain, withClient } from './raw-client';
@@ -253,7 +253,7 @@ describeWith(['etcd'], 'gRPC responses', () => {
 
   it('rejects invalid input with the codes and messages of etcd', () => expectSame(pair, badInput));
 
-  it('responds to random requests as etcd does', () => expectSame(pair, randomRequests(seedOr(261126603))));
+  it('responds to random requests as etcd does', () => expectSame(pair, randomRequests(seed)));
 
   it('streams a watch as etcd does', () => expectSame(pair, watchMessages));
   it('splits a large revision as etcd does', () => expectSame(pair, fragments));

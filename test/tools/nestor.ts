@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { kubectlPath, type KubectlVersion } from './kubernetes-clients';
+import { podRuntime } from './run-settings';
 
 const run = promisify(execFile);
 /** NESTOR_BIN runs the tests with another build. */
@@ -70,7 +71,7 @@ export class NestorCluster {
   /** `nestor up --detach` on a free port. */
   async up(): Promise<Result> {
     const {
-      runtime = 'docker',
+      runtime = podRuntime,
       nodes = 1,
       bus,
       ha = false,

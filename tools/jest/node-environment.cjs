@@ -18,4 +18,16 @@ vm.compileFunction = (code, parameters, options) => {
   return result;
 };
 
-module.exports = TestEnvironment;
+/**
+ * In a `vm` context each read of a global goes through an interceptor, which V8 cannot optimize. Constants of the same names
+ * avoid that. Tests cannot replace these globals, only their members.
+ */
+const CONSTANT_GLOBALS = `Array, ArrayBuffer, BigInt, Boolean, Buffer, DataView, Error, JSON, Map, Math, Number, Object, Promise,
+  RegExp, Set, String, Symbol, Uint8Array, WeakMap, WeakSet`;
+
+module.exports = class extends TestEnvironment {
+  async setup() {
+    await super.setup();
+    vm.runInContext(`const { ${CONSTANT_GLOBALS} } = globalThis;`, this.getVmContext());
+  }
+};

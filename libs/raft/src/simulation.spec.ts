@@ -2,7 +2,7 @@ import { RaftNode } from './node';
 import { runSchedule } from './testing/schedule.fixture';
 
 /** `RAFT_SCHEDULES=100000` runs longer, `RAFT_SEED=…` sets the first seed. */
-const SCHEDULES = Number(process.env.RAFT_SCHEDULES ?? 2_000);
+const SCHEDULES = Number(process.env.RAFT_SCHEDULES ?? (process.env.NESTOR_TEST_LONG === 'true' ? 20_000 : 400));
 const FIRST_SEED = Number(process.env.RAFT_SEED ?? 1);
 
 describe('random faults', () => {

@@ -28,7 +28,7 @@ test.each([
       request({ host: '127.0.0.1', port, method, agent: false }, resolve).on('error', reject).end();
     });
     expect(response.headers).toMatchObject({ 'content-length': String(length), 'x-first': 'a' });
-    expect(await buffer(response)).toEqual(Buffer.alloc(received, 'x'));
+    expect(String(await buffer(response))).toBe('x'.repeat(received));
   } finally {
     server.close();
   }

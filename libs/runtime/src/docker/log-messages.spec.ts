@@ -49,6 +49,6 @@ test.each([
       }
       expect(found.map(String)).toEqual(sent.map(String));
     }),
-    { numRuns: 50 },
+    { numRuns: process.env.NESTOR_TEST_LONG === 'true' ? 200 : 20 },
   );
 });

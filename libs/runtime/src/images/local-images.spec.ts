@@ -61,7 +61,8 @@ test('an archive contains a layer, a configuration with its digest, and a manife
 });
 
 test('the same content gives the same archive', async () => {
-  expect(await buffer(dockerArchive(image))).toEqual(await buffer(dockerArchive(image)));
+  const [first, second] = [await buffer(dockerArchive(image)), await buffer(dockerArchive(image))];
+  expect(first.equals(second)).toBe(true);
 });
 
 test('fails if a file shrinks meanwhile', async () => {

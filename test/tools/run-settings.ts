@@ -1,0 +1,19 @@
+import { type Requirement } from './requirements';
+
+/** The seed of this run, which jest.config.cjs has drawn unless `NESTOR_SEED` was set. */
+export const seed = Number(process.env['NESTOR_SEED']);
+
+/** Whether this is `npm run test:long`: tests repeat more often, and run in every variant. */
+export const isLong = process.env['NESTOR_TEST_LONG'] === 'true';
+
+/** The runtime for suites that work on any real runtime. `npm run test:long` runs them on both. */
+export const podRuntime = process.env['NESTOR_TEST_RUNTIME'] === 'docker' ? 'docker' : 'native';
+
+/** What a cluster on `podRuntime` needs. */
+export const podRuntimeNeeds: readonly Requirement[] =
+  podRuntime === 'docker' ? ['docker', 'root', 'ip', 'nft'] : ['root', 'ip', 'nft'];
+
+/** Declares a test that only `npm run test:long` runs. */
+export function itLong(name: string, test: () => Promise<void>, timeoutMs?: number): void {
+  if (isLong) it(name, test, timeoutMs);
+}
