@@ -137,6 +137,8 @@ describe('hostile clients', () => {
 
   it.each([
     ['an invalid status line', 'HTTP/1.1 OK\r\n\r\n'],
+    ['a bare carriage return in its only line', 'HTTP/1.1 200 OK\r\rX: 1\r\n\r\n'],
+    ['two encodings', `HTTP/1.1 200 OK\r\n${'Transfer-Encoding: chunked\r\n'.repeat(2)}\r\n0\r\n\r\n`],
     ['an invalid field', 'HTTP/1.1 200 OK\r\nX : 1\r\n\r\n'],
     ['two lengths', 'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxx'],
     ['a switch of protocols that nobody asked for', 'HTTP/1.1 101 Switching Protocols\r\n\r\n'],

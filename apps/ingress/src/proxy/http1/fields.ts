@@ -20,7 +20,7 @@ function fieldName(received: string): string {
 }
 
 /**
- * Parses the lines after the first one. Folded lines are invalid, since servers disagree about them.
+ * Parses the lines after the first one, and checks all for control characters. Folded lines are invalid, since servers disagree about them.
  * @param start index of the first field
  */
 export function parseFields(head: string, start: number): string[] {

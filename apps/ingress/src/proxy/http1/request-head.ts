@@ -57,7 +57,7 @@ export function parseRequestHead(head: string): RequestHead {
   const line = requestLine.exec(lineEnd < 0 ? head : head.slice(0, lineEnd));
   if (line === null) throw new HttpError(400, 'invalid request line');
   const [, method = '', requested = '', minor] = line;
-  const received = lineEnd < 0 ? [] : parseFields(head, lineEnd + 2);
+  const received = parseFields(head, lineEnd < 0 ? head.length : lineEnd + 2);
   const isHttp10 = minor === '0';
 
   let host: string | undefined;

@@ -31,7 +31,7 @@ export function parseResponseHead(head: string, method: string): ResponseHead {
   const line = statusLine.exec(head);
   if (line === null) throw new HttpError(502, 'invalid status line');
   const status = Number(line[2]);
-  const received = lineEnd < 0 ? [] : parseFields(head, lineEnd + 2);
+  const received = parseFields(head, lineEnd < 0 ? head.length : lineEnd + 2);
   let length: number | undefined;
   let isChunked = false;
   let options: readonly string[] = [];
@@ -47,7 +47,7 @@ export function parseResponseHead(head: string, method: string): ResponseHead {
     } else if (!endsHere.has(name)) fields.push(name, value);
     else if (name === 'connection') options = connectionOptions(value);
     else if (name === 'transfer-encoding') {
-      if (value.toLowerCase() !== 'chunked') throw new HttpError(502, 'unknown transfer-encoding');
+      if (isChunked || value.toLowerCase() !== 'chunked') throw new HttpError(502, 'unknown transfer-encoding');
       isChunked = true;
     }
   }
