@@ -156,12 +156,12 @@ export const beyondLimits: readonly CostlyRequest[] = [
     () => yaml(`a: &a ${'x'.repeat(1e6)}\nb: [${'*a,'.repeat(90)}]`),
     /^400 .*excessive aliasing/,
   ),
-  get('too many requirements', `${pods}?labelSelector=${times(101, String).join()}`, /^400 .*limit is 100$/),
+  get('too many requirements', `${pods}?labelSelector=${times(101, (id) => `a!=${id}`).join()}`, /^400 .*limit is 100/),
   patch(
     'copies that double a list',
     `${configMaps}/small`,
     'json-patch+json',
     () => [{ op: 'add', path: '/x', value: [1] }, ...times(40, () => ({ op: 'copy', from: '/x', path: '/x/-' }))],
-    tooManyValues,
+    /^422/,
   ),
 ];

@@ -1,4 +1,4 @@
-import { maximumValues, sizeOf, tooManyValues } from './body-limits';
+import { maximumValues, sizeOf } from './body-limits';
 import { badRequest, genericServerResponse, requestEntityTooLarge } from './errors';
 import { goJsonKind } from './go-types';
 import { encodeJson, type ParsedText } from './json-text';
@@ -146,7 +146,7 @@ function apply(root: JsonValue, { op, path, from, value = null }: Operation, bud
     case 'copy': {
       const source = locate(root, from);
       if (source === undefined || (Array.isArray(source.parent) && read(source) === undefined)) return false;
-      if ((budget.values += sizeOf(read(source)).values) > maximumValues) throw tooManyValues();
+      if ((budget.values += sizeOf(read(source)).values) > maximumValues) return false;
       const copied = copyJson(read(source) ?? null);
       budget.copied += encodeJson(copied).length;
       return budget.copied <= maximumCopiedLength && insert(target, copied);

@@ -55,7 +55,30 @@ export function parseLabelSelector(text: string): LabelMatcher {
   const requirements = parseRequirements(text);
   return requirements.length === 0
     ? matchEverything
-    : matcher(requirements.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)));
+    : (requirements.length > maximumPerKey ? indexedMatcher : matcher)(
+        requirements.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)),
+      );
+}
+
+const maximumPerKey = 100;
+
+/** For selectors with thousands of requirements. Its time depends on the number of an object's labels. */
+function indexedMatcher(requirements: readonly LabelRequirement[]): LabelMatcher {
+  const byKey = new Map<string, LabelRequirement[]>();
+  for (const requirement of requirements) {
+    const ofKey = byKey.get(requirement.key) ?? [];
+    byKey.set(requirement.key, ofKey);
+    if (ofKey.push(requirement) > maximumPerKey) {
+      throw new SelectorError(`too many requirements for the label ${requirement.key}: limit is ${maximumPerKey}`);
+    }
+  }
+  const needed = requirements.filter((requirement) => !requirementMatches(requirement, noLabels));
+  return {
+    ...matcher(requirements),
+    matches: (labels = noLabels) =>
+      needed.every(({ key }) => Object.hasOwn(labels, key)) &&
+      Object.keys(labels).every((key) => byKey.get(key)?.every((one) => requirementMatches(one, labels)) ?? true),
+  };
 }
 
 const operatorsOfKind: Readonly<Record<string, LabelOperator>> = {

@@ -15,8 +15,8 @@ import { type ServedResource } from '../resources/served-resource';
 
 const noLabels = {};
 /** Each requirement is checked for each object of a list, and for each event of a watch. */
-const maximumRequirements = 100;
-const maximumSelectorLength = 128 * 1024;
+const maximumFieldRequirements = 100;
+const maximumSelectorLength = 256 * 1024;
 
 /** The objects that a list, watch or deletion selects. */
 export interface Selection {
@@ -33,8 +33,8 @@ export function parseSelection(
   fieldSelector: string,
   name = '',
 ): Selection {
-  checkSize('labelSelector', labelSelector);
-  checkSize('fieldSelector', fieldSelector);
+  checkLength('labelSelector', labelSelector);
+  checkLength('fieldSelector', fieldSelector);
   try {
     const labels = labelSelector === '' ? matchEverything : parseLabelSelector(labelSelector);
     const fields = [
@@ -42,6 +42,9 @@ export function parseSelection(
       ...(fieldSelector === '' ? [] : parseFieldSelector(fieldSelector).filter(({ field }) => field !== '')),
       ...(name === '' ? [] : [{ field: 'metadata.name', negated: false, value: name }]),
     ];
+    if (fields.length > maximumFieldRequirements) {
+      throw badRequest(`fieldSelector has too many requirements: limit is ${maximumFieldRequirements}`);
+    }
     for (const { field } of fields) requireKnown(resource, field);
     const selectsLabels = labelSelector !== '' && labels !== matchEverything;
     return {
@@ -58,16 +61,9 @@ export function parseSelection(
   }
 }
 
-function checkSize(parameter: string, selector: string): void {
-  if (selector.length <= maximumRequirements) return;
-  if (selector.length > maximumSelectorLength) {
-    throw badRequest(`${parameter} is too long: limit is ${maximumSelectorLength} characters`);
-  }
-  // Commas in parentheses separate values. Field selectors have no such lists.
-  const requirements = parameter === 'labelSelector' ? selector.replace(/\([^()]*\)/g, '') : selector;
-  if (requirements.split(',').length > maximumRequirements) {
-    throw badRequest(`${parameter} has too many requirements: limit is ${maximumRequirements}`);
-  }
+function checkLength(parameter: string, selector: string): void {
+  if (selector.length <= maximumSelectorLength) return;
+  throw badRequest(`${parameter} is too long: limit is ${maximumSelectorLength} characters`);
 }
 
 function requireKnown(resource: ServedResource, field: string): void {
