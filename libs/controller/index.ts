@@ -30,3 +30,4 @@ export { type ControllerOptions, startController } from './src/start-controller'
 export { type KeySink, type TemporaryWatches, type UpdateFilter, Watches } from './src/watches';
 export { writeStatus } from './src/write-status';
 export { WorkQueue, type WorkQueueOptions } from './src/work-queue';
+export { Supervisor } from './src/supervisor';

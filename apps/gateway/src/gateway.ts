@@ -2,11 +2,12 @@ import { NestFactory } from '@nestjs/core';
 import { type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { type Bus } from '#bus';
 import { type ObjectClient } from '#client';
-import { type LeaderElector } from '#controller';
+import { type LeaderElector, Supervisor } from '#controller';
 import { type Clock, systemClock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger, type Registry, type RunningComponent } from '#telemetry';
 import type * as audit from './audit';
+import { CacheFeed } from './cache/cache-feed';
 import { type GatewayConfig } from './config';
 import type * as encryptionAtRest from './encryption';
 import type * as workers from './workers';
@@ -73,6 +74,7 @@ export async function createGateway(given: GatewayConfig, deps: GatewayDependenc
     url: `https://${config.host}:${port}`,
     port,
     metrics,
+    problems: () => [...app.get(CacheFeed).problems(), ...app.get(Supervisor).problems()],
     // All processes refuse new connections and finish their requests at the same time.
     stop: () => (stopped ??= Promise.all([app.close(), pool?.stop()]).then(() => undefined)),
   };

@@ -84,13 +84,14 @@ class InProcessBus implements Bus {
 
       const message: Message = { subject, payload: deepFreeze(this.travel(payload)) };
       for (const { handler } of servers) {
-        answer(handler, message).then(
-          (reply) => {
-            settle();
+        answer(handler, message)
+          .then((reply) => {
             resolve(deepFreeze(this.travel(reply)));
-          },
-          (error: unknown) => fail(new BusError('remote', error instanceof Error ? error.message : String(error))),
-        );
+            settle();
+          })
+          .catch((error: unknown) =>
+            fail(new BusError('remote', error instanceof Error ? error.message : String(error))),
+          );
       }
     });
   }

@@ -64,6 +64,8 @@ export class SubscriptionQueue {
         if (pending !== undefined) await pending;
       } catch (error) {
         this.logger.error({ err: error, subject: message.subject }, 'message handler failed');
+        // The subscriber has missed this message, or a part of it.
+        this.gap();
       }
     }
     this.isDraining = false;

@@ -46,6 +46,8 @@ export interface BusInformerOptions {
 const staleMs = 5000;
 const firstDelayMs = 20;
 const longestDelayMs = 5000;
+/** About 15 s of attempts. Fewer failures are normal while gateways start. */
+const failuresBeforeWarning = 10;
 
 /**
  * An informer that follows the bus: it subscribes and buffers events, lists at revision R, applies the buffered events after R, and then
@@ -182,7 +184,8 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
       } catch (error) {
         if (signal.aborted) return;
         failures++;
-        logger.debug({ err: error, resource: this.resource.plural, failures }, 'informer cannot catch up yet');
+        const level = failures === failuresBeforeWarning ? 'warn' : 'debug';
+        logger[level]({ err: error, resource: this.resource.plural, failures }, 'informer cannot catch up yet');
       }
       const wait = Math.min(longestDelayMs, firstDelayMs * 2 ** Math.min(failures, 16)) * (0.5 + random() / 2);
       await delay(clock, wait, signal).catch(() => undefined);

@@ -37,3 +37,16 @@ describe('ObjectCache', () => {
     expect({ early, late }).toEqual({ early: ['a'], late: ['a', 'b'] });
   });
 });
+
+it('keeps an object for which an index function throws, and the objects after it', () => {
+  const onError = jest.fn();
+  const cache = new ObjectCache(onError);
+  cache.addIndex('name', ({ metadata }) => {
+    if (metadata?.name === 'odd') throw new Error('injected');
+    return [metadata?.name ?? ''];
+  });
+  cache.replace([{ metadata: { name: 'odd' } }, { metadata: { name: 'plain' } }]);
+  expect(cache.list()).toHaveLength(2);
+  expect(cache.byIndex('name', 'plain')).toHaveLength(1);
+  expect(onError).toHaveBeenCalledWith(new Error('injected'));
+});

@@ -53,9 +53,18 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
   /** Does nothing if there is an index of that name. */
   addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void {
     if (this.indexes.has(name)) return;
-    const index: Index<T> = { values, buckets: new Map(), handlers: new Map() };
+    // An object for which the function throws is left out of this index. It must not keep the others out of the cache.
+    const contained = (object: DeepReadonly<T>): readonly string[] => {
+      try {
+        return values(object);
+      } catch (error) {
+        this.onHandlerError(error);
+        return [];
+      }
+    };
+    const index: Index<T> = { values: contained, buckets: new Map(), handlers: new Map() };
     this.indexes.set(name, index);
-    for (const [key, object] of this.objects) insert(index, key, object, values(object));
+    for (const [key, object] of this.objects) insert(index, key, object, contained(object));
   }
 
   addHandler(handler: InformerHandler<T>, only?: Selection): () => void {

@@ -8,6 +8,7 @@ import { type ControllerDependencies } from './dependencies';
 import { type Informer, type InformerFactory } from './informer';
 import { type Reconciler, type ReconcilerOptions, reconcilerOptions } from './reconciler';
 import { runReconciler } from './run-reconciler';
+import { Supervisor } from './supervisor';
 import { Watches } from './watches';
 import { WorkQueue } from './work-queue';
 import { workQueueMetrics } from './work-queue-metrics';
@@ -39,6 +40,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
     connect(reconciler, settings, dependencies, informers),
   );
 
+  const supervisor = new Supervisor(dependencies);
   const leading = dependencies.elector.run(async (signal, since) => {
     // With older caches the reconcilers would repeat writes of the previous leader.
     await untilAborted(informers.synced(since), signal);
@@ -46,7 +48,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
     dependencies.logger.info({ controller: name }, 'leading');
     // A server without reconcilers would otherwise give up its lease, and acquire it again at once.
     if (parts.length === 0) await untilAborted(new Promise(() => undefined), signal);
-    await Promise.all(parts.map((part) => part.lead(signal)));
+    await Promise.all(parts.map((part) => supervisor.run(`controller ${part.name}`, signal, part.lead)));
   });
   leading.catch((error: unknown) =>
     dependencies.logger.error({ controller: name, err: error }, 'leader election ended'),
@@ -63,7 +65,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
     await context.close();
   };
   const isIdle = (): boolean => parts.every((part) => part.isIdle());
-  return { name, isIdle, stop: () => (stopped ??= stop()) };
+  return { name, isIdle, problems: () => supervisor.problems(), stop: () => (stopped ??= stop()) };
 }
 
 async function createContext(
@@ -77,6 +79,7 @@ async function createContext(
 }
 
 interface Part {
+  readonly name: string;
   readonly watches: Watches;
   /** Runs the reconciler until the signal aborts and the last call has returned. */
   readonly lead: (signal: AbortSignal) => Promise<void>;
@@ -107,6 +110,8 @@ function connect(
     queue = undefined;
   };
   const lead = async (signal: AbortSignal): Promise<void> => {
+    // A run that has thrown leaves its queue.
+    close();
     const own = (queue = new WorkQueue({ clock, random, metrics, baseDelayMs: settings.retryDelayMs }));
     reconciler.lead?.(signal);
     watches.replay();
@@ -114,7 +119,7 @@ function connect(
     await runReconciler({ reconciler, queue: own, workers, logger: logger.child({ controller: name }) }, signal);
     close();
   };
-  return { watches, lead, close, isIdle: () => queue?.idle ?? true };
+  return { name: settings.name, watches, lead, close, isIdle: () => queue?.idle ?? true };
 }
 
 function findReconcilers(

@@ -73,6 +73,7 @@ class Life<T extends SettingsTable> {
     this.checks = [
       { name: 'ping', on: ['healthz', 'livez', 'readyz'], check: () => undefined },
       { name: 'started', on: ['readyz'], check: () => this.mustHaveStarted() },
+      { name: 'components', on: ['readyz'], check: () => this.mustHaveNoProblems() },
       { name: 'shutdown', on: ['readyz'], check: () => this.stopping.signal.throwIfAborted() },
     ];
   }
@@ -188,6 +189,11 @@ class Life<T extends SettingsTable> {
     this.hasEnded = true;
     this.logger[code === 0 ? 'info' : 'error']({ code }, message);
     this.host.exit(code);
+  }
+
+  private mustHaveNoProblems(): void {
+    const problems = this.components.flatMap((component) => component.problems?.() ?? []);
+    if (problems.length > 0) throw new Error(problems.join('; '));
   }
 
   private mustHaveStarted(): void {

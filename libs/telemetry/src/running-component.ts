@@ -8,4 +8,6 @@ export interface RunningComponent {
   stop(): Promise<void>;
   /** Whether the component will do nothing until time passes or it gets new work. Absent if the component does not know. */
   isIdle?(): boolean;
+  /** What keeps the component from doing its work now, for `/readyz` and `nestor status`. Empty or absent if nothing does. */
+  problems?(): readonly string[];
 }

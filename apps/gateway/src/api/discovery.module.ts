@@ -1,4 +1,5 @@
 import { Module } from '@nestjs/common';
+import { Supervisor } from '#controller';
 import { type KeyValueStore } from '#store';
 import { type HealthCheck } from '#telemetry';
 import { AggregationModule } from '../aggregation/aggregation.module';
@@ -24,11 +25,11 @@ const HEALTH_CHECKS = Symbol('health checks');
   providers: [
     {
       provide: HEALTH_CHECKS,
-      inject: [STORE, CacheFeed, GatewayStatus],
-      useFactory: (store: KeyValueStore, feed: CacheFeed, status: GatewayStatus) =>
+      inject: [STORE, CacheFeed, Supervisor, GatewayStatus],
+      useFactory: (store: KeyValueStore, feed: CacheFeed, supervisor: Supervisor, status: GatewayStatus) =>
         healthChecks({
           storeCheck: async () => void (await store.range({ key: '/registry/', limit: 1, countOnly: true })),
-          cacheProblem: () => feed.problem,
+          problems: () => [...feed.problems(), ...supervisor.problems()],
           isStopping: () => status.isStopping,
         }),
     },

@@ -1,7 +1,7 @@
 import { answerHealth } from '#telemetry';
 import { healthChecks, type HealthSources } from './health';
 
-const healthy = { storeCheck: () => Promise.resolve(), cacheProblem: () => undefined, isStopping: () => false };
+const healthy = { storeCheck: () => Promise.resolve(), problems: () => [], isStopping: () => false };
 
 async function status(path: string, sources: Partial<HealthSources>, query = ''): Promise<number | undefined> {
   return (await answerHealth(healthChecks({ ...healthy, ...sources }), path, new URLSearchParams(query)))?.status;
@@ -15,7 +15,7 @@ it('is not ready without the store, unless its checks are excluded', async () =>
 });
 
 it('is alive but not ready while the caches do not follow the store', async () => {
-  const cacheProblem = (): string => 'the watch has ended';
-  expect(await status('/readyz', { cacheProblem })).toBe(500);
-  expect(await status('/livez', { cacheProblem })).toBe(200);
+  const problems = (): string[] => ['the watch has ended'];
+  expect(await status('/readyz', { problems })).toBe(500);
+  expect(await status('/livez', { problems })).toBe(200);
 });

@@ -41,13 +41,13 @@ const hooks = [
 export interface HealthSources {
   /** Rejects if the store cannot be read. */
   readonly storeCheck: () => Promise<void>;
-  /** Why the watch caches are outdated, if they are. */
-  readonly cacheProblem: () => string | undefined;
+  /** Why the watch caches are outdated, or their events are not published. */
+  readonly problems: () => readonly string[];
   readonly isStopping: () => boolean;
 }
 
 /** The health checks, in the order in which `?verbose` prints them. */
-export function healthChecks({ storeCheck, cacheProblem, isStopping }: HealthSources): HealthCheck[] {
+export function healthChecks({ storeCheck, problems, isStopping }: HealthSources): HealthCheck[] {
   const plain = (name: string, on: HealthCheck['on'] = everywhere): HealthCheck => ({ name, on, check: always });
   return [
     plain('ping'),
@@ -59,7 +59,7 @@ export function healthChecks({ storeCheck, cacheProblem, isStopping }: HealthSou
       name: 'informer-sync',
       on: ['readyz'],
       check: () => {
-        const problem = cacheProblem();
+        const [problem] = problems();
         if (problem !== undefined) throw new Error(problem);
       },
     },

@@ -17,8 +17,8 @@ import { Keeper } from './keeper';
 import { ensureKubernetesService, isReachable } from './kubernetes-service';
 import { ensureLegacyTokenTracking } from './legacy-token-tracking';
 import { LiveGateways } from './live-gateways';
-import { retryWhileStoreUnavailable } from './retry-while-store-unavailable';
 import { repairServiceAddresses } from './service-addresses';
+import { writeAtStart } from './write-at-start';
 
 interface Running {
   readonly gateways: LiveGateways;
@@ -30,6 +30,7 @@ interface Running {
 @Injectable()
 export class ClusterObjectsService implements OnApplicationBootstrap, BeforeApplicationShutdown {
   private running: Running | undefined;
+  private hasWrittenAll = false;
   private readonly keeper: Keeper;
 
   constructor(
@@ -44,7 +45,7 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
-    this.keeper = new Keeper(() => this.ensure(false), clock, logger);
+    this.keeper = new Keeper(() => this.ensure(), clock, logger);
   }
 
   async onApplicationBootstrap(): Promise<void> {
@@ -59,7 +60,7 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
       }),
       port: own.port,
     };
-    await retryWhileStoreUnavailable(() => this.ensure(true), { clock, random, logger });
+    await writeAtStart(() => this.ensure(), { clock, random, logger });
     this.keeper.start();
   }
 
@@ -75,19 +76,20 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
       );
   }
 
-  private async ensure(isStart: boolean): Promise<void> {
+  private async ensure(): Promise<void> {
     const { running, bootstrap, config, clock } = this;
     if (running === undefined) return;
     await running.gateways.renew();
     await bootstrap.ensureNamespaces();
     await this.ensureService(running);
     await Promise.all([
-      running.clusterInfo.ensure(bootstrap, isStart),
+      running.clusterInfo.ensure(bootstrap, !this.hasWrittenAll),
       ensureExtensionAuthentication(bootstrap, config, clock.now()),
       ensureLegacyTokenTracking(bootstrap, clock.now()),
     ]);
     await ensureDefaultServiceCidr(this.client, this.table, config.serviceCidrs);
     await repairServiceAddresses(this.client, this.table, clock.now());
+    this.hasWrittenAll = true;
   }
 
   private async ensureService({ gateways, port }: Running): Promise<void> {

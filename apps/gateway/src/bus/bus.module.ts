@@ -1,7 +1,7 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { type Bus } from '#bus';
 import { type ObjectClient } from '#client';
-import { alwaysLeader, type LeaderElector } from '#controller';
+import { alwaysLeader, type LeaderElector, Supervisor } from '#controller';
 import { type Clock } from '#machinery';
 import { CacheFeed } from '../cache/cache-feed';
 import { BUS, CLIENT, CLOCK } from '../core/core.module';
@@ -21,9 +21,15 @@ export class BusModule {
       providers: [
         {
           provide: EventPublisher,
-          inject: [BUS, CacheFeed, ResourceTable, CLOCK, CLIENT],
-          useFactory: (bus: Bus, feed: CacheFeed, table: ResourceTable, clock: Clock, client: ObjectClient) =>
-            new EventPublisher(bus, feed, table, clock, electorOf(client)),
+          inject: [BUS, CacheFeed, ResourceTable, CLOCK, CLIENT, Supervisor],
+          useFactory: (
+            bus: Bus,
+            feed: CacheFeed,
+            table: ResourceTable,
+            clock: Clock,
+            client: ObjectClient,
+            supervisor: Supervisor,
+          ) => new EventPublisher(bus, feed, table, clock, electorOf(client), supervisor),
         },
       ],
       exports: [BusRequestsModule],

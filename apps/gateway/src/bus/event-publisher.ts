@@ -13,8 +13,8 @@ import {
   isEventMessage,
 } from '#bus';
 import { resources } from '#api';
-import { type LeaderElector } from '#controller';
-import { type Clock, type Timer } from '#machinery';
+import { type LeaderElector, type Supervisor } from '#controller';
+import { type Clock, delay } from '#machinery';
 import { type ResourceTable } from '../resources/resource-table';
 import { type CacheFeed } from '../cache/cache-feed';
 import { type CacheEvent } from '../cache/resource-cache';
@@ -54,7 +54,6 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private listening: BusSubscription | undefined;
   private empty: EventMessage = { prev: 0, rev: 0, events: [] };
   private isStopped = false;
-  private timer: Timer | undefined;
   private publishing: Promise<void> = Promise.resolve();
 
   constructor(
@@ -63,12 +62,15 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     private readonly table: ResourceTable,
     private readonly clock: Clock,
     private readonly elector: LeaderElector,
+    private readonly supervisor: Supervisor,
   ) {}
 
   /** Starts on standby. */
   onApplicationBootstrap(): void {
     this.listen();
-    this.publishing = this.elector.run((signal) => this.publish(signal));
+    this.publishing = this.elector.run((term) =>
+      this.supervisor.run('the event publisher', term, (signal) => this.publish(signal)),
+    );
   }
 
   /** The next publisher may start before the last events of this one arrive, which does no harm. */
@@ -86,15 +88,20 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private async publish(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     this.listening?.close();
-    this.takeOver();
     const endFollowing = this.table.onChange(() => this.followTable());
-    this.beat();
-    await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
-    this.timer?.cancel();
-    endFollowing();
-    for (const { unsubscribe } of this.streams.splice(0)) unsubscribe();
-    this.nodeStreams.clear();
-    if (!this.isStopped) this.listen();
+    try {
+      this.takeOver();
+      for (;;) {
+        await delay(this.clock, heartbeatMs, signal).catch(() => undefined);
+        if (signal.aborted) return;
+        this.beat();
+      }
+    } finally {
+      endFollowing();
+      for (const { unsubscribe } of this.streams.splice(0)) unsubscribe();
+      this.nodeStreams.clear();
+      if (!this.isStopped) this.listen();
+    }
   }
 
   private listen(): void {
@@ -187,12 +194,9 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private beat(): void {
-    this.timer = this.clock.setTimer(heartbeatMs, () => {
-      for (const { stream } of this.streams) this.send(stream, []);
-      this.followNodes();
-      for (const stream of this.nodeStreams.values()) this.send(stream, []);
-      this.beat();
-    });
+    for (const { stream } of this.streams) this.send(stream, []);
+    this.followNodes();
+    for (const stream of this.nodeStreams.values()) this.send(stream, []);
   }
 
   /** Keeps a stream for each node, even if nothing happens to its pods. */

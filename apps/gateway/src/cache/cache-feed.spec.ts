@@ -106,20 +106,20 @@ describe('CacheFeed', () => {
 
   it('reports a problem from the end of the watch until a new one works', async () => {
     cut(new Error('connection lost'));
-    expect(feed.problem).toBe('the watch on the store has ended: connection lost');
+    expect(feed.problems()).toEqual(['the watch on the store has ended: connection lost']);
     await clock.advance(2000);
-    expect(feed.problem).toBeUndefined();
+    expect(feed.problems()).toEqual([]);
   });
 
   it('reloads the caches after an exception in the middle of a batch', async () => {
     const seen = recorder();
     jest.spyOn(feed.cache(prefix), 'put').mockImplementationOnce(fail);
     const { revision } = await put('b');
-    expect(feed.problem).toMatch(/injected/);
+    expect(feed.problems().join()).toMatch(/injected/);
     await clock.advance(1000);
     await put('c');
     expect(seen).toEqual([`reset to a,b at ${revision}`, 'ADDED c']);
-    expect(feed.problem).toBeUndefined();
+    expect(feed.problems()).toEqual([]);
   });
 
   it('resets a subscriber that throws, and goes on serving the others', async () => {
@@ -131,7 +131,7 @@ describe('CacheFeed', () => {
     await put('c');
     expect(seen).toEqual(['ADDED b', 'ADDED c']);
     expect(onReset).toHaveBeenCalledTimes(1);
-    expect(feed.problem).toBeUndefined();
+    expect(feed.problems()).toEqual([]);
   });
 
   it('reports a subscriber that cannot start over, and retries until it can', async () => {
@@ -140,11 +140,11 @@ describe('CacheFeed', () => {
     await put('b');
     await put('c');
     await clock.advance(5000);
-    expect(feed.problem).toBe(`a subscriber to ${prefix} keeps failing`);
+    expect(feed.problems()).toEqual([`a subscriber to ${prefix} keeps failing`]);
     expect(subscriber.onEvents).toHaveBeenCalledTimes(1);
     subscriber.onReset.mockReset();
     await clock.advance(10_000);
-    expect(feed.problem).toBeUndefined();
+    expect(feed.problems()).toEqual([]);
   });
 
   it('starts although a stored value is no object', async () => {

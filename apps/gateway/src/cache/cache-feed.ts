@@ -54,11 +54,10 @@ export class CacheFeed {
     return this.compacted;
   }
 
-  /** Why the caches, or what is derived from them, may be outdated. Undefined if they follow the store. */
-  get problem(): string | undefined {
-    if (this.lost !== undefined) return `the watch on the store has ended: ${this.lost.error.message}`;
-    const [cache] = this.failing;
-    return cache && `a subscriber to ${cache.prefix} keeps failing`;
+  /** Why the caches, or what is derived from them, may be outdated. Empty if they follow the store. */
+  problems(): string[] {
+    const lost = this.lost === undefined ? [] : [`the watch on the store has ended: ${this.lost.error.message}`];
+    return [...lost, ...[...this.failing].map(({ prefix }) => `a subscriber to ${prefix} keeps failing`)];
   }
 
   /** Loads all objects. Rejects if the store cannot be read. */

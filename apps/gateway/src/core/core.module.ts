@@ -1,5 +1,6 @@
 import { type DynamicModule, Global, Module } from '@nestjs/common';
 import { type Bus } from '#bus';
+import { Supervisor } from '#controller';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
@@ -37,6 +38,7 @@ export class CoreModule {
       { provide: LOGGER, useValue: logger },
       { provide: CLOCK, useValue: clock },
       { provide: RANDOM, useValue: random },
+      { provide: Supervisor, useValue: new Supervisor({ clock, random, logger }) },
       GatewayStatus,
     ];
     return { module: CoreModule, providers, exports: providers };

@@ -1,4 +1,6 @@
 import { Inject, Module, type OnApplicationShutdown } from '@nestjs/common';
+import { type Logger } from '#telemetry';
+import { LOGGER } from '../core/core.module';
 import { ProxyModule } from '../proxy/proxy.module';
 import { WebhookCaller } from '../proxy/webhook-caller';
 import { ResourceTable } from '../resources/resource-table';
@@ -11,8 +13,9 @@ import { DefinitionController } from './definition-controller';
   providers: [
     {
       provide: CustomResources,
-      inject: [ResourceTable, WebhookCaller],
-      useFactory: (table: ResourceTable, webhooks: WebhookCaller) => new CustomResources(table, webhooks),
+      inject: [ResourceTable, WebhookCaller, LOGGER],
+      useFactory: (table: ResourceTable, webhooks: WebhookCaller, logger: Logger) =>
+        new CustomResources(table, webhooks, logger),
     },
     DefinitionController,
   ],

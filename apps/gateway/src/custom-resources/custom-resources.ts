@@ -1,5 +1,6 @@
 import { customResources, type CustomResourceDefinition, resources, storedVersion } from '#api';
 import { type DeepReadonly, jsonEquals } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type ResourceTable } from '../resources/resource-table';
 import { type CacheEvent } from '../cache/resource-cache';
 import { type WebhookCaller } from '../proxy/webhook-caller';
@@ -24,6 +25,7 @@ export class CustomResources {
   constructor(
     private readonly table: ResourceTable,
     private readonly webhooks: WebhookCaller,
+    private readonly logger: Logger,
   ) {
     const { cache } = table.require(resources.customResourceDefinitions);
     this.end = cache.subscribe({
@@ -51,8 +53,18 @@ export class CustomResources {
     else this.serve(definition);
   }
 
+  /** A CRD that cannot be served must not keep the API from starting, or it could never be deleted. */
   private serve(definition: Definition): void {
     const name = definition.metadata?.name ?? '';
+    try {
+      this.replace(name, definition);
+    } catch (error) {
+      this.logger.error({ err: error, name }, 'cannot serve a CRD; correct or delete it');
+      this.remove(name);
+    }
+  }
+
+  private replace(name: string, definition: Definition): void {
     const old = this.served.get(name);
     if (old !== undefined && isSame(old, definition)) return;
     const served = customResources(definition);
