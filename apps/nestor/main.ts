@@ -2,11 +2,11 @@ import { runCli } from './src/cli';
 
 const EXIT_GRACE_MS = 2_000;
 
-// Keep running when the reader of the output exits, as in `nestor up | head`.
-for (const stream of [process.stdout, process.stderr]) stream.on('error', ignoreClosedPipe);
+// Keep running when the reader of the output exits, as in `nestor up | head`, or the output is a file on a full disk.
+for (const stream of [process.stdout, process.stderr]) stream.on('error', ignoreLostOutput);
 
-function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'EPIPE') throw error;
+function ignoreLostOutput(error: NodeJS.ErrnoException): void {
+  if (!['EPIPE', 'ENOSPC', 'EDQUOT'].includes(error.code ?? '')) throw error;
 }
 
 void runCli(process.argv).then((exitCode) => {

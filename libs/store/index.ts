@@ -55,7 +55,7 @@ export {
 export { snapshotStatus, type SnapshotStatus } from './src/snapshot/snapshot-status';
 export { type MemoryStoreOptions, createMemoryStore } from './src/memory-store';
 export { type DiskStore, type DiskStoreOptions, openStore } from './src/open-store';
-export { type FileSystem, type StoreFile } from './src/files';
+export { type FileSystem, isNoSpace, nodeFileSystem, type StoreFile } from './src/files';
 export { type ClusterOptions } from './src/replication/bootstrap';
 export { parseInitialCluster } from './src/replication/initial-cluster';
 export { type ClusterAdministration } from './src/replication/cluster-administration';

@@ -9,6 +9,7 @@ import {
   kubeletClientRequest,
   type KeptPki,
   nodeRequest,
+  readPrivateFile,
   type SignedRequest,
   writeFileAtomically,
 } from '#pki';
@@ -49,18 +50,28 @@ export interface ClusterState {
 }
 
 /** Stores the state in a data directory. */
-export function stateOnDisk(directory: DataDirectory, onStore?: (store: LocalStore) => void): ClusterState {
+export function stateOnDisk(
+  directory: DataDirectory,
+  {
+    onStore,
+    ...disk
+  }: Pick<DiskStoreOptions, 'files' | 'onFailure'> & { readonly onStore?: (store: LocalStore) => void } = {},
+): ClusterState {
   return {
     root: directory.root,
     identity: (nodes) => ensureIdentity(directory, nodes),
     pki: (plan, nodeName, process) =>
       keepPki(directory.pki, { certificates: certificateRequests(plan, nodeName), ...process }),
     openStore: async (options) => {
-      const store = await openStore({ directory: directory.store, sharesValues: true, ...options });
+      const store = await openStore({ directory: directory.store, sharesValues: true, ...disk, ...options });
       onStore?.(store);
       return { store, close: () => store.close() };
     },
-    announce: (pki, server) => writeFileAtomically(directory.kubeconfig, administratorKubeconfig(pki, server)),
+    announce: async (pki, server) => {
+      const text = administratorKubeconfig(pki, server);
+      // Most starts change nothing, and then need no space on the disk.
+      if ((await readPrivateFile(directory.kubeconfig)) !== text) await writeFileAtomically(directory.kubeconfig, text);
+    },
   };
 }
 

@@ -30,6 +30,7 @@ import { type ClusterOptions } from './composition/cluster-options';
 import { gatewayConfigOf } from './composition/gateway-config';
 import { type IngressPorts, startIngress } from './composition/start-ingress';
 import { type NetworkHooks, overlayBackend, startNetwork } from './composition/start-network';
+import { stopComponents } from './composition/stop-components';
 import { freePort } from './free-ports';
 import { type NetworkPlan, networkPlan } from './network-plan';
 import { chooseRuntime, type RuntimeChoice } from './runtime-choice';
@@ -52,6 +53,11 @@ export interface RunningCluster extends RunningComponent {
   readonly informers: BusInformerFactory;
   /** Whether no component has pending work; see `RunningComponent`. */
   isIdle(): boolean;
+  /** The machine's address that nodes, endpoints and certificates have. */
+  readonly hostIp: string;
+  problems(): readonly string[];
+  /** The writes that components are retrying, with the reasons. */
+  refusedWrites(): readonly string[];
   /** Starts the log service, if it does not run yet. */
   startLogs(): Promise<void>;
   /** Starts the ingress. Resolves with its ports. */
@@ -61,6 +67,7 @@ export interface RunningCluster extends RunningComponent {
 }
 
 const READY_TIMEOUT_MS = 30_000;
+const REFUSED_TIMEOUT_MS = 2_000;
 const POLL_MS = 10;
 const DNS_PORT = 53;
 /** How many node agents start at a time: each waits for several answers of the API. */
@@ -70,19 +77,13 @@ const DASHBOARD_PORT = 8443;
 
 /**
  * The composition root: starts every component in one process, dependencies first, and stops them in reverse order.
- * Resolves when the cluster can run pods. Without a container runtime it resolves too, and `notes` has the reason.
+ * Resolves when the cluster can run pods. It also resolves if it cannot, as long as the API serves: `notes`, `problems` and
+ * `refusedWrites` then have the reasons.
  */
 export async function startCluster(options: ClusterOptions): Promise<RunningCluster> {
   const components: RunningComponent[] = [];
-  const stop = async (): Promise<void> => {
-    for (const component of components.splice(0).reverse()) {
-      try {
-        await component.stop();
-      } catch (error) {
-        options.logger.error({ err: error, component: component.name }, 'a component did not stop cleanly');
-      }
-    }
-  };
+  // In real time: the clock of a test may stand still.
+  const stop = (): Promise<void> => stopComponents(components, systemClock, options.logger);
   try {
     const started = await new Composition(options, components).start();
     const isIdle = (): boolean => components.every((component) => component.isIdle?.() !== false);
@@ -113,6 +114,7 @@ class Composition {
   /** Why pods cannot reach other networks. Only set without root, when the node has a network namespace. */
   private networkProblem: string | undefined;
   private readonly notes: string[] = [];
+  private isDnsPending = false;
   /** Absent until the log service is wanted. */
   private logs: Promise<void> | undefined;
 
@@ -186,7 +188,8 @@ class Composition {
     if (choice.hasRealPods) await this.startDns(plan, dependencies);
     const hooks = choice.hasRealPods ? await this.startNetwork(identity, plan, dependencies, networkError) : {};
     await this.startAgents(plan, pki, dependencies, choice, hooks);
-    await this.waitUntilReady(clients, choice);
+    const missing = this.followReadiness(informers, choice);
+    await this.waitUntilReady(missing, clients);
     const startLogs = (): Promise<void> => this.startLogs(known, dependencies);
     if (await hasLogs(clients)) {
       startLogs().catch((error: unknown) => logger.error({ err: error }, 'the log service does not start'));
@@ -199,6 +202,9 @@ class Composition {
       server,
       runtime: choice.name,
       notes: this.notes,
+      hostIp: this.hostIp,
+      problems: () => [...this.components.flatMap((component) => component.problems?.() ?? []), ...missing()],
+      refusedWrites: () => clients.refusedWrites.list(),
       agents: this.agents,
       informers,
       startLogs,
@@ -336,8 +342,24 @@ class Composition {
     const options = { listen, zone: plan.clusterDomain, ...upstreams };
     const dns = await createDns(options, dependencies.as(users.informers, 'dns'));
     this.add(dns);
+    this.isDnsPending = true;
     const announced = { clusterIp: plan.dnsService, endpoints: dns.addresses, replica: machineName(0) };
-    this.add(await announceDns(announced, dependencies.as(users.dns, 'dns')));
+    // Not awaited: a webhook or a quota may refuse the writes, which are retried.
+    const stopping = new AbortController();
+    const { signal } = stopping;
+    const announcing = announceDns(announced, { ...dependencies.as(users.dns, 'dns'), signal }).catch(
+      (error: unknown) => {
+        if (!signal.aborted) throw error;
+      },
+    );
+    this.add({
+      name: 'DNS announcer',
+      stop: async () => {
+        stopping.abort();
+        await (await announcing)?.stop();
+      },
+    });
+    void announcing.then(() => (this.isDnsPending = false));
   }
 
   /** @returns the container runtime, and the reason if the service proxy cannot use nftables */
@@ -439,29 +461,32 @@ class Composition {
     });
   }
 
-  /** Waits until pods can be created and run: the default ServiceAccount exists, and a node is ready. */
-  private async waitUntilReady(clients: ClientFactory, choice: RuntimeChoice): Promise<void> {
-    const client = clients.as(users.addons, 'nestor');
-    const isReady = async (): Promise<boolean> => {
-      const accounts = await client.list(resources.serviceAccounts, {
-        namespace: 'default',
-        fieldSelector: 'metadata.name=default',
-      });
-      if (accounts.items.length === 0) return false;
-      const nodes = await client.list(resources.nodes);
-      return (
-        !choice.isAvailable ||
-        this.nodeNames.length === 0 ||
-        nodes.items.some(({ status }) =>
-          status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
-        )
-      );
-    };
-    for (const deadline = this.clock.monotonic() + READY_TIMEOUT_MS; !(await isReady());) {
-      if (this.clock.monotonic() > deadline)
-        throw new Error(`the cluster was not ready within ${READY_TIMEOUT_MS / 1000} s; look at the log`);
+  /**
+   * Waits until pods can be created and run. Gives up early if the API refuses the components' writes: the user then needs the API to
+   * remove the cause.
+   */
+  private async waitUntilReady(missing: () => readonly string[], clients: ClientFactory): Promise<void> {
+    const start = this.clock.monotonic();
+    while (missing().length > 0) {
+      const limitMs = clients.refusedWrites.list().length > 0 ? REFUSED_TIMEOUT_MS : READY_TIMEOUT_MS;
+      if (this.clock.monotonic() - start > limitMs) return;
       await delay(this.clock, POLL_MS, this.options.signal);
     }
+  }
+
+  /** @returns a function that tells what is missing for pods to be created and run */
+  private followReadiness(informers: BusInformerFactory, choice: RuntimeChoice): () => readonly string[] {
+    const accounts = informers.informer(resources.serviceAccounts).lister;
+    const nodes =
+      choice.isAvailable && this.nodeNames.length > 0 ? informers.informer(resources.nodes).lister : undefined;
+    return () => {
+      const missing =
+        accounts.get('default', 'default') === undefined ? ['the ServiceAccount default/default is missing'] : [];
+      if (this.isDnsPending) missing.push('the Service kube-system/kube-dns has no endpoint');
+      const conditions = nodes?.list().map(({ status }) => status?.conditions?.find(({ type }) => type === 'Ready'));
+      if (conditions === undefined || conditions.some((ready) => ready?.status === 'True')) return missing;
+      return [...missing, `no node is ready: ${conditions[0]?.message ?? 'none has registered'}`];
+    };
   }
 }
 

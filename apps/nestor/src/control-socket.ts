@@ -18,6 +18,10 @@ export interface ClusterReport {
   readonly startedAt: number;
   /** Problems that the user should know about, such as a missing container runtime. */
   readonly notes: readonly string[];
+  /** What keeps the cluster from working now. Absent in the reports of older versions. */
+  readonly problems?: readonly string[];
+  /** Writes that components are retrying, with the reasons. */
+  readonly refusedWrites?: readonly string[];
   readonly error?: string;
   readonly dashboard?: DashboardReport;
   /** Ports of the ingress, if it runs. */

@@ -12,6 +12,8 @@ export interface DataDirectory {
   readonly lockFile: string;
   readonly socket: string;
   readonly logFile: string;
+  /** See `DiskReserve`. */
+  readonly reserveFile: string;
   readonly clusterFile: string;
   readonly pki: string;
   readonly store: string;
@@ -40,6 +42,7 @@ export function dataDirectory(path: string): DataDirectory {
     lockFile: join(root, 'nestor.lock'),
     socket: join(root, 'nestor.sock'),
     logFile: join(root, 'nestor.log'),
+    reserveFile: join(root, 'nestor.reserve'),
     clusterFile: join(root, 'cluster.json'),
     pki: join(root, 'pki'),
     store: join(root, 'store'),

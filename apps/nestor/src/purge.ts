@@ -35,6 +35,11 @@ export async function purge(
   progress: (activity: string) => void,
 ): Promise<void> {
   const { root } = directory;
+  // Removing containers writes a few files, and the disk may be full.
+  await removeEntries(
+    root,
+    own.filter((name) => /^nestor\.(reserve|log)/.test(name)),
+  );
   const identity = await readIdentity(directory);
   let leftovers: readonly Leftover[] = [];
   if (identity !== undefined) {

@@ -19,8 +19,10 @@ export interface BusClientOptions {
   readonly userAgent: string;
   /** The leader's current term, which is sent with writes. */
   readonly fence?: () => Fence | undefined;
-  /** Called for each answer, with the status code. */
-  readonly onAnswer?: (method: string, status: number) => void;
+  /** Called for each response. */
+  readonly onResponse?: (call: RawCall, reply: Reply) => void;
+  /** Called for each attempt that got no response. */
+  readonly onNoResponse?: (call: RawCall, error: Error) => void;
 }
 
 /** The message on the user's `apiSubject`. The answer is `{status, body}`. */
@@ -44,10 +46,12 @@ export function createBusClient(options: BusClientOptions): ClosableObjectClient
       };
       try {
         const reply = (await bus.request(subject, call, { deadlineMs, isRepeatable: method === 'GET' })) as Reply;
-        options.onAnswer?.(method, reply.status);
+        options.onResponse?.(call, reply);
         return reply;
       } catch (error) {
-        throw toTransportError(error);
+        const failure = toTransportError(error);
+        options.onNoResponse?.(call, failure);
+        throw failure;
       }
     },
     close: () => Promise.resolve(),

@@ -2,6 +2,7 @@ import { type Bus } from '#bus';
 import { type ClosableObjectClient, createBusClient, type Fence } from '#client';
 import { type Clock } from '#machinery';
 import { Counter, type Registry } from '#telemetry';
+import { RefusedWrites } from './refused-writes';
 
 export interface ClientFactoryOptions {
   readonly bus: Bus;
@@ -15,10 +16,13 @@ export interface ClientFactoryOptions {
 
 /** Creates clients over the bus, one for each user and user agent. */
 export class ClientFactory {
+  readonly refusedWrites: RefusedWrites;
   private readonly clients = new Map<string, ClosableObjectClient>();
   private readonly answers = new Map<string, AnswerCounts>();
 
-  constructor(private readonly options: ClientFactoryOptions) {}
+  constructor(private readonly options: ClientFactoryOptions) {
+    this.refusedWrites = new RefusedWrites(options.clock);
+  }
 
   as(user: string, agent: string): ClosableObjectClient {
     return this.create(user, agent, this.options.fence);
@@ -38,8 +42,17 @@ export class ClientFactory {
     if (client === undefined) {
       const counts = new AnswerCounts();
       this.answers.set(key, counts);
-      const onAnswer = (method: string, status: number): void => counts.add(method, status);
-      client = createBusClient({ ...this.options, fence, user, userAgent: `${agent}/v1.36.2`, onAnswer });
+      client = createBusClient({
+        ...this.options,
+        fence,
+        user,
+        userAgent: `${agent}/v1.36.2`,
+        onResponse: (call, { status, body }) => {
+          counts.add(call.method, status);
+          this.refusedWrites.responded(user, call, status, body);
+        },
+        onNoResponse: (call, { message }) => this.refusedWrites.failed(user, call, message),
+      });
       this.clients.set(key, client);
     }
     return client;

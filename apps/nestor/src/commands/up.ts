@@ -1,6 +1,7 @@
 import { ask } from '../control-socket';
 import { dataDirectory, ensureDataDirectory, type DataDirectory } from '../data-directory';
 import { startDetached } from '../detach';
+import { DiskReserve } from '../disk-reserve';
 import { describe } from '../report';
 import { isUnprivileged } from '../rootless';
 import { type RuntimeOption } from '../runtime-choice';
@@ -57,6 +58,7 @@ async function startOrReport(directory: DataDirectory, options: UpOptions): Prom
     console.log(`A cluster is already running here.\n\n${describe(running, Date.now())}`);
     return;
   }
+  await new DiskReserve(directory.reserveFile).makeRoomToStart();
   if (isUnprivileged()) {
     const { startInNamespace } = await import('../user-namespace.js');
     await startInNamespace(directory, options);

@@ -1,5 +1,6 @@
-import { copyFile, chmod, mkdir, readdir, rename } from 'node:fs/promises';
+import { copyFile, chmod, mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
+import { exists } from '../../files';
 
 const source = path.join(__dirname, 'perl');
 
@@ -22,6 +23,8 @@ export interface LauncherPrograms {
 export async function installLauncher(directory: string): Promise<LauncherPrograms> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   for (const name of await readdir(source)) {
+    // Needs no space if nothing has changed, so that containers can be removed from a full disk.
+    if (await isSame(path.join(source, name), path.join(directory, name))) continue;
     const temporary = path.join(directory, `${name}.new`);
     await copyFile(path.join(source, name), temporary);
     await chmod(temporary, 0o700);
@@ -29,4 +32,8 @@ export async function installLauncher(directory: string): Promise<LauncherProgra
   }
   const installed = (name: string): string => path.join(directory, `${name}.pl`);
   return { launcher: installed('launcher'), supervisor: installed('supervisor'), crun: installed('crun') };
+}
+
+async function isSame(original: string, copy: string): Promise<boolean> {
+  return (await exists(copy)) && (await readFile(copy)).equals(await readFile(original));
 }

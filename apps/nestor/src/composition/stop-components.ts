@@ -1,0 +1,36 @@
+import { type Clock } from '#machinery';
+import { type Logger, type RunningComponent } from '#telemetry';
+
+const componentLimitMs = 6000;
+/** When this time is used up, the remaining components get `hurriedLimitMs` each. `nestor down` waits for 30 s. */
+const totalLimitMs = 12_000;
+const hurriedLimitMs = 100;
+/** These finish writes that clients have been promised, so they are never hurried. */
+const neverHurried: ReadonlySet<string> = new Set(['gateway', 'store', 'postgres']);
+const unhurriedLimitMs = 10_000;
+
+/**
+ * Stops components in the reverse order of their start, and empties the list. Leaves behind a component that does not stop in time,
+ * for example because its writes wait for a webhook. Never rejects.
+ */
+export async function stopComponents(components: RunningComponent[], clock: Clock, logger: Logger): Promise<void> {
+  const deadline = clock.monotonic() + totalLimitMs;
+  for (const component of components.splice(0).reverse()) {
+    const { name } = component;
+    const leftMs = Math.max(hurriedLimitMs, Math.min(componentLimitMs, deadline - clock.monotonic()));
+    const limitMs = neverHurried.has(name) ? unhurriedLimitMs : leftMs;
+    await new Promise<void>((resolve) => {
+      const timer = clock.setTimer(limitMs, () => {
+        logger.warn({ component: name, limitMs }, 'a component did not stop in time');
+        resolve();
+      });
+      void Promise.resolve()
+        .then(() => component.stop())
+        .catch((error: unknown) => logger.error({ err: error, component: name }, 'a component did not stop cleanly'))
+        .finally(() => {
+          timer.cancel();
+          resolve();
+        });
+    });
+  }
+}

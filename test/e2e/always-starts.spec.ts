@@ -1,0 +1,75 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { eventually } from '../tools/eventually';
+import { NestorCluster } from '../tools/nestor';
+import { describeWith } from '../tools/requirements';
+
+describe('a cluster whose writes are refused by what users have stored', () => {
+  const cluster = new NestorCluster({ runtime: 'fake' });
+  const status = async (): Promise<string> => (await cluster.nestor('status')).stdout;
+  afterAll(() => cluster.purge());
+
+  it('starts, says who waits for what, and recovers when the causes are deleted', async () => {
+    await cluster.up();
+    await cluster.kubectl('create', 'quota', 'none', '--hard', 'services=0');
+    const webhook = {
+      name: 'all.example.test',
+      admissionReviewVersions: ['v1'],
+      sideEffects: 'None',
+      clientConfig: { service: { namespace: 'default', name: 'gone' } },
+      rules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['CREATE', 'UPDATE'], resources: ['*/*'] }],
+    };
+    const configuration = {
+      apiVersion: 'admissionregistration.k8s.io/v1',
+      kind: 'ValidatingWebhookConfiguration',
+      metadata: { name: 'all' },
+      webhooks: [webhook],
+    };
+    await cluster.kubectlWith(JSON.stringify(configuration), 'create', '-f', '-');
+    await cluster.kubectl('delete', 'node', '--all');
+    await cluster.kubectl('delete', 'service/kubernetes', 'serviceaccount/default');
+    await cluster.nestor('down');
+
+    await cluster.up();
+    expect(await status()).toMatch(/^Cluster +degraded$/m);
+    expect(await status()).toMatch(/^Waiting +system:node:.*POST \/api\/v1\/nodes: .*webhook "all.example.test"/m);
+
+    await cluster.kubectl('delete', 'validatingwebhookconfiguration/all', 'quota/none');
+    await eventually(async () => expect(await status()).toMatch(/^Cluster +ready/m));
+    await eventually(() => cluster.kubectl('get', 'service/kubernetes'));
+  });
+});
+
+describeWith(['root'], 'a cluster on a full disk', () => {
+  const disk = mkdtempSync(join(tmpdir(), 'nestor-e2e-'));
+  const cluster = new NestorCluster({ runtime: 'fake', home: join(disk, 'data'), env: { HOME: `${disk}-user` } });
+  const fill = (): unknown =>
+    spawnSync('dd', ['if=/dev/zero', `of=${disk}/filler`, 'bs=4k', 'oflag=append', 'conv=notrunc']);
+
+  beforeAll(() => void execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=48m', 'nestor-e2e', disk]));
+  afterAll(async () => {
+    await cluster.purge();
+    execFileSync('umount', ['-l', disk]);
+    for (const directory of [disk, `${disk}-user`]) rmSync(directory, { recursive: true, force: true });
+  });
+
+  it('starts, deletes a pod, and is purged', async () => {
+    await cluster.up();
+    await cluster.kubectl('run', 'filler', '--image', 'filler');
+    await cluster.nestor('down');
+    fill();
+    await cluster.up();
+    fill();
+    // More than the log has allocated ahead.
+    for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) {
+      await cluster.kubectl('create', 'configmap', name, `--from-literal=a=${'x'.repeat(50_000)}`);
+    }
+    await cluster.kubectl('delete', 'pod/filler');
+    await cluster.nestor('down');
+    fill();
+    await cluster.purge();
+    expect(existsSync(cluster.home)).toBe(false);
+  });
+});
