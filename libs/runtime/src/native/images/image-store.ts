@@ -102,7 +102,8 @@ export class ImageStore {
     if (reference === undefined) throw invalidImageName(image);
     const either = signal === undefined ? this.closing.signal : AbortSignal.any([this.closing.signal, signal]);
     try {
-      const resolved = await this.puller.resolve(reference, credentials, either);
+      const isKnown = (await this.status(image)) !== undefined;
+      const resolved = await this.puller.resolve(reference, credentials, isKnown, either);
       const { tag } = namesOf(reference);
       const named = namesOf({ ...reference, digest: resolved.digest });
       await this.adder.add(resolved.chain, progress, either, {

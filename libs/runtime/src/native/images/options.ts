@@ -10,17 +10,14 @@ export interface ImageLimits {
   /** The size of an unpacked layer, in which sparse files count with their apparent size. */
   readonly layerBytes: number;
   readonly layerEntries: number;
-  /** The ratio of a layer's unpacked to its compressed size. Applies to layers of more than 64 MiB. */
-  readonly ratio: number;
   readonly layers: number;
 }
 
 export const defaultLimits: ImageLimits = {
   layerBytes: 64 * 2 ** 30,
   layerEntries: 1_000_000,
-  ratio: 200,
-  // overlayfs supports 500 layers, Docker creates at most 125.
-  layers: 127,
+  // overlayfs supports 500 layers, and an image volume adds two.
+  layers: 498,
 };
 
 /** Runs `work` under a machine-wide mutex, like `withHostMutex`. */

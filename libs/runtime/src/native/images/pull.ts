@@ -1,7 +1,8 @@
 import { type Clock, Turns } from '#machinery';
 import { type ImageCredentials, RuntimeError } from '../../container-runtime';
+import { ignoreMissing } from '../../files';
 import { type BlobStore } from './content/blob-store';
-import { chainIds } from './content/digest';
+import { chainIds, digestOf, parseDigest } from './content/digest';
 import { download } from './content/download';
 import { parseConfig, type ParsedConfig } from './image-config';
 import { type ChainLayer, type LayerProgress } from './layers/layer-store';
@@ -11,6 +12,7 @@ import {
   type ImageManifest,
   isIndex,
   maxConfigBytes,
+  maxManifestBytes,
   parseManifest,
   selectManifest,
 } from './registry/manifest';
@@ -53,14 +55,21 @@ export class Puller {
 
   constructor(private readonly options: PullerOptions) {}
 
+  /** @param isKnown the store has an image of this name, so that the manifests are probably there */
   async resolve(
     reference: Reference,
     credentials: ImageCredentials | undefined,
+    isKnown: boolean,
     signal: AbortSignal,
   ): Promise<Resolved> {
-    const { blobs, limits } = this.options;
+    const { blobs, limits, client } = this.options;
     const source: Source = { reference, ...(credentials === undefined ? {} : { credentials }) };
-    const top = await this.manifest(source, reference.digest ?? reference.tag ?? 'latest', signal);
+    const which = reference.digest ?? reference.tag ?? 'latest';
+    // The registry is asked in any case, because it decides whether these credentials may have the image.
+    const current = isKnown
+      ? await this.watched(source, signal, (watched) => client.currentDigest(source, which, watched))
+      : undefined;
+    const top = (await this.stored(current)) ?? (await this.manifest(source, which, signal));
     const described = [top];
     const manifest = await this.imageManifest(source, described, signal);
     if (manifest.layers.length > limits.layers)
@@ -87,7 +96,7 @@ export class Puller {
       const manifest = parseManifest(last.body);
       if (!isIndex(manifest)) return manifest;
       const selected = selectManifest(manifest, this.options.platform);
-      described.push(await this.manifest(source, selected.digest, signal));
+      described.push((await this.stored(selected.digest)) ?? (await this.manifest(source, selected.digest, signal)));
     }
     throw new ContentError('the image index is nested too deeply');
   }
@@ -121,6 +130,16 @@ export class Puller {
     return this.blob(source, descriptor, signal, (current) =>
       progress({ layer, phase: 'downloading', current, total }),
     );
+  }
+
+  /** A manifest in the store. Undefined if it is missing or damaged. */
+  private async stored(digest: string | undefined): Promise<Fetched | undefined> {
+    const { blobs } = this.options;
+    if (digest === undefined || ((await blobs.size(digest)) ?? Infinity) > maxManifestBytes) return undefined;
+    const body = await blobs.read(digest).catch(ignoreMissing);
+    return body !== undefined && digestOf(body, parseDigest(digest)?.algorithm) === digest
+      ? { digest, body }
+      : undefined;
   }
 
   private async manifest(source: Source, which: string, signal: AbortSignal): Promise<Fetched> {

@@ -161,10 +161,10 @@ describe('devices', () => {
 });
 
 describe('decompression bombs', () => {
-  test('rejects a layer with an extreme compression ratio', async () => {
-    const bomb = gzipSync(tar(file('zeros', Buffer.alloc(80 * 2 ** 20))));
-    expect(bomb.length).toBeLessThan(100_000);
-    await expect(lab.unpack(bomb)).rejects.toThrow('times as large');
+  test('accepts a layer of zeros, however well it is compressed', async () => {
+    const layer = gzipSync(tar(file('zeros', Buffer.alloc(80 * 2 ** 20))));
+    expect(layer.length).toBeLessThan(100_000);
+    expect(lstatSync(join(await lab.unpack(layer), 'zeros')).size).toBe(80 * 2 ** 20);
   });
 
   test('rejects a layer that is too large', async () => {

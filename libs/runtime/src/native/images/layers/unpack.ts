@@ -11,7 +11,6 @@ export interface Unpacked {
   readonly bytes: number;
 }
 
-const ratioMatters = 64 * 2 ** 20;
 const maxXattrBytes = 16 * 2 ** 20;
 
 export interface UnpackOptions {
@@ -38,11 +37,6 @@ export async function unpack(path: string, writer: LayerWriter, options: UnpackO
     for await (const chunk of decompress(counted())) {
       unpacked += chunk.length;
       if (unpacked > limits.layerBytes) throw tooLarge(limits);
-      if (unpacked > ratioMatters && unpacked > packed * limits.ratio) {
-        throw new UnsafeLayerError(
-          `the unpacked layer is more than ${limits.ratio} times as large as the compressed one`,
-        );
-      }
       hash.update(chunk);
       yield chunk;
     }

@@ -16,7 +16,7 @@ function authorizerWith(body: object) {
   jest.spyOn(http, 'get').mockImplementation((_, url) => {
     requests.push(new URL(url));
     const content = Readable.from([Buffer.from(JSON.stringify(body))]) as never;
-    return Promise.resolve({ status: 200, headers: {}, url, body: content });
+    return Promise.resolve({ status: 200, headers: {}, url, method: 'GET', body: content });
   });
   const authorizer = new Authorizer(http, clock);
   const answer = (challenge: string) =>

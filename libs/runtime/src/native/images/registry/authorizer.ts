@@ -83,16 +83,17 @@ export class Authorizer {
   private async fetchToken(access: Access, challenge: Challenge, signal: AbortSignal): Promise<Token> {
     const { endpoint, credentials } = access;
     const url = tokenUrl(access, challenge);
-    // `http` sends credentials only to the endpoint's own origin. The token server usually has another one.
+    // The endpoint's TLS settings also apply to its token server, which usually has another origin.
     const realm: Endpoint = url.origin === new URL(endpoint.base).origin ? endpoint : { ...endpoint, base: url.origin };
     const answer = await this.http.get(realm, url.href, {
-      headers: credentials === undefined ? {} : { authorization: basic(credentials) },
+      headers: {},
+      authorization: (origin) => (credentials !== undefined && origin === url.origin ? basic(credentials) : undefined),
       signal,
     });
     if (answer.status !== 200) throw await this.http.errorOf(answer);
     const body = JSON.parse((await readAtMost(answer, maxTokenBytes)).toString('utf8')) as Record<string, unknown>;
     discard(answer);
-    const token = body['token'] ?? body['access_token'];
+    const token = body['token'] || body['access_token'];
     if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token)) {
       throw new ContentError(`${url.origin}${url.pathname} returned no token`);
     }

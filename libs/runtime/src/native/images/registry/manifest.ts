@@ -35,6 +35,8 @@ export const maxConfigBytes = 8 * 2 ** 20;
 const imageConfigs = new Set([
   'application/vnd.oci.image.config.v1+json',
   'application/vnd.docker.container.image.v1+json',
+  // Of images that old versions of Docker have pushed.
+  'application/octet-stream',
 ]);
 const layerType =
   /^application\/vnd\.(oci\.image\.layer\.(nondistributable\.)?v1\.tar(\+gzip|\+zstd)?|docker\.image\.rootfs\.(foreign\.)?diff\.tar(\.gzip|\.zstd)?)$/;

@@ -1,13 +1,13 @@
 import { type Clock } from '#machinery';
 import { type ImageCredentials } from '../../../container-runtime';
 import { digestOf, parseDigest } from '../content/digest';
-import { Authorizer } from './authorizer';
+import { type Access, Authorizer } from './authorizer';
 import { type Endpoint, endpointsOf, type RegistryConfigs } from './endpoints';
 import { acceptedManifests, maxManifestBytes } from './manifest';
 import { type Reference } from './reference';
-import { type Answer, discard, readAtMost, RegistryHttp } from './registry-http';
+import { type Answer, discard, type GetOptions, readAtMost, RegistryHttp } from './registry-http';
 import { ContentError, RegistryError } from './registry-error';
-import { type RetryContext, withRetries } from './retry';
+import { isRetryable, type RetryContext, withRetries } from './retry';
 
 export interface RegistryClientOptions {
   readonly registries: RegistryConfigs;
@@ -46,13 +46,32 @@ export class RegistryClient {
     this.authorizer = new Authorizer(this.http, options.clock);
   }
 
+  /** The digest of a tag's manifest, without fetching it. Undefined if the registry does not tell; `manifest` then has the cause. */
+  async currentDigest(source: Source, which: string, signal: AbortSignal): Promise<string | undefined> {
+    const path = `/v2/${source.reference.repository}/manifests/${which}`;
+    const request = { method: 'HEAD', headers: { accept: acceptedManifests } } as const;
+    try {
+      const answer = await this.fromAnyEndpoint(source, signal, (endpoint, context) =>
+        withRetries(context, () => this.get(endpoint, source, path, request, context)),
+      );
+      await answer.body.dump();
+      const digest = String(answer.headers['docker-content-digest']);
+      if (parseDigest(which) !== undefined) return which;
+      return parseDigest(digest) === undefined ? undefined : digest;
+    } catch (error) {
+      // Some registries refuse HEAD, and an error in response to it has no body.
+      if (error instanceof RegistryError && !isRetryable(error)) return undefined;
+      throw error;
+    }
+  }
+
   /** Fetches the manifest of a tag or digest, and checks its digest. */
   async manifest(source: Source, which: string, signal: AbortSignal): Promise<Fetched> {
     const { repository } = source.reference;
     const answer = await this.fromAnyEndpoint(source, signal, async (endpoint, context) =>
       withRetries(context, async () => {
         const headers = { accept: acceptedManifests };
-        const found = await this.get(endpoint, source, `/v2/${repository}/manifests/${which}`, headers, context);
+        const found = await this.get(endpoint, source, `/v2/${repository}/manifests/${which}`, { headers }, context);
         return { found, body: await readAtMost(found, maxManifestBytes) };
       }),
     );
@@ -74,7 +93,7 @@ export class RegistryClient {
     const path = `/v2/${source.reference.repository}/blobs/${digest}`;
     const headers: Record<string, string> = offset === 0 ? {} : { range: `bytes=${offset}-` };
     return this.fromAnyEndpoint(source, signal, async (endpoint, context) => {
-      const answer = await this.get(endpoint, source, path, headers, context);
+      const answer = await this.get(endpoint, source, path, { headers }, context);
       return { offset: startOf(answer, offset), body: answer.body };
     });
   }
@@ -111,32 +130,37 @@ export class RegistryClient {
     endpoint: Endpoint,
     source: Source,
     path: string,
-    headers: Readonly<Record<string, string>>,
+    request: Pick<GetOptions, 'method' | 'headers'>,
     context: RetryContext,
   ): Promise<Answer> {
     const { reference } = source;
     const credentials = endpoint.isMirror ? undefined : credentialsFor(source);
-    const access = {
-      endpoint,
-      scope: `repository:${reference.repository}:pull`,
-      ...(credentials === undefined ? {} : { credentials }),
-    };
+    const scope = `repository:${reference.repository}:pull`;
+    // A host that the endpoint redirects to may be a registry with tokens of its own. It gets no credentials.
+    const accessAt = (origin: string): Access =>
+      origin === new URL(endpoint.base).origin
+        ? { endpoint, scope, credentials }
+        : {
+            endpoint: { base: origin, isMirror: false, allowsPlain: endpoint.allowsPlain, skipTlsVerify: false },
+            scope,
+          };
     // Like containerd, tell a mirror of several registries which one is meant.
     const url = `${endpoint.base}${path}${endpoint.isMirror ? `?ns=${encodeURIComponent(reference.registry)}` : ''}`;
-    let authorization = this.authorizer.known(access);
+    const renewals = new Map<string, string>();
+    const authorization = (origin: string) => renewals.get(origin) ?? this.authorizer.known(accessAt(origin));
     for (let attempt = 0; ; attempt++) {
-      const sent = authorization === undefined ? headers : { ...headers, authorization };
-      const answer = await this.http.get(endpoint, url, { headers: sent, signal: context.signal });
+      const answer = await this.http.get(endpoint, url, { ...request, authorization, signal: context.signal });
       if (answer.status === 200 || answer.status === 206) return answer;
       // The first 401 may be due to a missing or expired token, the second to one that was revoked. A third is final.
       const isRefused = answer.status === 401 && attempt < 2;
       if (!isRefused) throw await this.http.errorOf(answer);
       const challenge = answer.headers['www-authenticate'] ?? '';
+      const { origin } = new URL(answer.url);
       discard(answer);
-      const renewed = await this.authorizer.answer(access, String(challenge), context);
-      if (attempt > 0 && renewed === authorization)
-        throw new RegistryError(`authorization failed: ${endpoint.base} rejects the credentials`, 401);
-      authorization = renewed;
+      const renewed = await this.authorizer.answer(accessAt(origin), String(challenge), context);
+      if (renewed === renewals.get(origin))
+        throw new RegistryError(`authorization failed: ${origin} rejects the credentials`, 401);
+      renewals.set(origin, renewed);
     }
   }
 }

@@ -10,6 +10,8 @@ const maxRedirects = 10;
 const silenceMs = 30_000;
 const maxErrorBytes = 64 * 1024;
 
+type Method = 'GET' | 'HEAD';
+
 export interface Answer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
@@ -17,28 +19,29 @@ export interface Answer {
   readonly body: Dispatcher.ResponseData['body'];
   /** The URL after redirects, without its query, for messages. */
   readonly url: string;
+  readonly method: Method;
 }
 
 export interface GetOptions {
+  /** Default: GET. */
+  readonly method?: Method;
   readonly headers: Readonly<Record<string, string>>;
+  /** The `Authorization` header for an origin. Asked again after each redirect, so that none reaches another host. */
+  readonly authorization: (origin: string) => string | undefined;
   readonly signal: AbortSignal;
 }
 
-/** Sends GET requests and follows redirects. Resolves with any other response; rejects with `RegistryError` if there is none. */
+/** Sends requests and follows redirects. Resolves with any other response; rejects with `RegistryError` if there is none. */
 export class RegistryHttp {
   private readonly agents = new Map<string, Agent>();
 
   constructor(private readonly clock: Clock) {}
 
-  async get(endpoint: Endpoint, url: string, { headers, signal }: GetOptions): Promise<Answer> {
+  async get(endpoint: Endpoint, url: string, options: GetOptions): Promise<Answer> {
     let target = new URL(url);
     const home = new URL(endpoint.base);
     for (let redirects = 0; redirects <= maxRedirects; redirects++) {
-      // Credentials are not sent to other hosts after a redirect.
-      const { authorization, ...others } = headers;
-      const isHome = target.origin === home.origin;
-      const sent = isHome && authorization !== undefined ? { ...others, authorization } : others;
-      const answer = await this.send(isHome ? endpoint : undefined, target, sent, signal);
+      const answer = await this.send(target.origin === home.origin ? endpoint : undefined, target, options);
       const { location } = answer.headers;
       if (![301, 302, 303, 307, 308].includes(answer.status) || location === undefined) return answer;
       discard(answer);
@@ -49,10 +52,10 @@ export class RegistryHttp {
 
   /** Converts an error response to a `RegistryError` with containerd's wording. */
   async errorOf(answer: Answer): Promise<RegistryError> {
-    const { status, headers, url } = answer;
+    const { status, headers, url, method } = answer;
     const { code, message } = firstError(await readSome(answer));
     const said = message === undefined ? '' : `: ${[code?.toLowerCase(), message].filter(Boolean).join(': ')}`;
-    const text = `unexpected status from GET request to ${url}: ${status}${said}`;
+    const text = `unexpected status from ${method} request to ${url}: ${status}${said}`;
     const after = headers['retry-after'];
     return new RegistryError(text, status, code, retryAfterMs(after, this.clock.now()));
   }
@@ -65,22 +68,32 @@ export class RegistryHttp {
   private async send(
     endpoint: Endpoint | undefined,
     url: URL,
-    headers: Readonly<Record<string, string>>,
-    signal: AbortSignal,
+    { method = 'GET', headers, authorization, signal }: GetOptions,
   ): Promise<Answer> {
     const dispatcher = await this.agentFor(endpoint);
     try {
       const response = await dispatcher.request({
         origin: url.origin,
         path: `${url.pathname}${url.search}`,
-        method: 'GET',
+        method,
         // Without compression in transit, because digests refer to the original bytes.
-        headers: { 'user-agent': 'nestor', 'accept-encoding': 'identity', ...headers },
+        headers: {
+          'user-agent': 'nestor',
+          'accept-encoding': 'identity',
+          ...headers,
+          authorization: authorization(url.origin),
+        },
         signal,
       });
       // Readers of the body get its errors. Without this listener, an earlier one would end the process.
       response.body.on('error', () => undefined);
-      return { status: response.statusCode, headers: response.headers, body: response.body, url: displayUrl(url) };
+      return {
+        status: response.statusCode,
+        headers: response.headers,
+        body: response.body,
+        url: displayUrl(url),
+        method,
+      };
     } catch (error) {
       signal.throwIfAborted();
       throw new RegistryError(`failed to do request: Get "${displayUrl(url)}": ${messageOf(error)}`);

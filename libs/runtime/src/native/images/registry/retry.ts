@@ -57,7 +57,7 @@ export async function withRetries<T>(
 }
 
 /** Whether an error may be temporary: a broken connection, or one of the statuses above. */
-function isRetryable(error: unknown): boolean {
+export function isRetryable(error: unknown): boolean {
   if (error instanceof RegistryError) return error.status === undefined || retryable.has(error.status);
   return false;
 }
