@@ -1,6 +1,7 @@
 import { type DockerApi } from './docker/docker-api';
 import { type Engine } from './docker/engine';
 import { statusOf } from './docker/errors';
+import { checkProgress } from './docker/progress';
 import { dockerArchive, type LocalImage } from './images/docker-archive';
 import { planNodeImage } from './images/node-image';
 import { type Architecture } from './images/pause-program';
@@ -91,8 +92,13 @@ async function load(docker: DockerApi, image: LocalImage): Promise<void> {
   const answer = await docker.loadImage(dockerArchive(image));
   let text = '';
   for await (const chunk of answer as AsyncIterable<Buffer>) text += chunk.toString('utf8');
-  const problem = /"error":"((?:[^"\\]|\\.)*)"/.exec(text);
-  if (problem !== null) throw new Error(`the engine failed to load the image ${image.tags[0]}: ${problem[1]}`);
+  try {
+    text.split('\n').forEach(checkProgress);
+  } catch (error) {
+    throw new Error(`the engine failed to load the image ${image.tags[0]}: ${(error as Error).message}`, {
+      cause: error,
+    });
+  }
 }
 
 /** Throws on architectures that local images do not support. */

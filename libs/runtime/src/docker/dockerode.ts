@@ -25,9 +25,9 @@ export interface Client {
 }
 
 /** Loads dockerode on the first call, which takes a tenth of a second. Call it only when an engine answers. */
-export async function connectDockerode(socketPath: string): Promise<Client> {
+export async function connectDockerode(socketPath: string, apiVersion: string): Promise<Client> {
   const agent = new EngineAgent({ keepAlive: true, maxFreeSockets: 16 });
-  const docker = await createClient({ socketPath, agent, protocol: 'http' });
+  const docker = await createClient({ socketPath, agent, protocol: 'http', version: `v${apiVersion}` });
   readResponsesAsStreams(docker.modem);
   return { docker, close: () => agent.destroy() };
 }

@@ -16,3 +16,20 @@ export function engineVersion(socketPath: string): Promise<DockerVersion> {
     request.once('error', reject);
   });
 }
+
+/** The newest version of the Engine API whose responses this runtime is known to understand. */
+const newestKnownApi = '1.48';
+
+/** The version to name in requests. Without one the engine uses its newest, whose fields may have changed. */
+export function negotiateApiVersion({
+  ApiVersion,
+  MinAPIVersion = '1.0',
+}: Pick<DockerVersion, 'ApiVersion'> & Partial<DockerVersion>): string {
+  // The known version, unless it is outside the engine's range.
+  const [, middle = ApiVersion] = [MinAPIVersion, newestKnownApi, ApiVersion].sort((a, b) => minorOf(a) - minorOf(b));
+  return middle;
+}
+
+function minorOf(version: string): number {
+  return Number(version.split('.')[1]);
+}

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { systemClock } from '#machinery';
 import { Engine } from './engine';
+import { negotiateApiVersion } from './engine-version';
 import { ImageStore } from './image-store';
 
 const directory = mkdtempSync(join(tmpdir(), 'nestor-engine-'));
@@ -91,7 +92,7 @@ test('sends what a container is made of as the body only', async () => {
   };
   const options = { name: 'k8s_a', Image: 'i', Env: ['A=b'] };
   expect(await engine.call((docker) => docker.createContainer(options))).toEqual({ id: 'c1' });
-  expect(received).toEqual({ url: '/containers/create?name=k8s_a', body: { Image: 'i', Env: ['A=b'] } });
+  expect(received).toEqual({ url: '/v1.48/containers/create?name=k8s_a', body: { Image: 'i', Env: ['A=b'] } });
 });
 
 test.each(['a', 'ab', 'abc', 'ü?>~'])('passes on credentials with the password "%s"', async (password) => {
@@ -110,4 +111,17 @@ test.each(['a', 'ab', 'abc', 'ü?>~'])('passes on credentials with the password 
     password,
     serveraddress: 'registry.test',
   });
+});
+
+test.each([
+  ['1.12', '1.41', '1.41'],
+  ['1.44', '1.52', '1.48'],
+  ['1.50', '1.60', '1.50'],
+])('with an engine for the APIs %s to %s requests name %s', (MinAPIVersion, ApiVersion, negotiated) => {
+  expect(negotiateApiVersion({ MinAPIVersion, ApiVersion })).toBe(negotiated);
+});
+
+test('a pull fails with the message in errorDetail', async () => {
+  answer = (_request, response) => response.end('{"status":"Pulling"}\n{"errorDetail":{"message":"no space left"}}\n');
+  await expect(new ImageStore(engine, systemClock).pull('example.test/app:1')).rejects.toThrow('no space left');
 });

@@ -1,9 +1,9 @@
 import { type DockerVersion } from 'dockerode';
-import { type RuntimeErrorCode } from '../container-runtime';
+import { RuntimeError, type RuntimeErrorCode } from '../container-runtime';
 import { DockerApi } from './docker-api';
 import { connectDockerode } from './dockerode';
-import { engineVersion } from './engine-version';
-import { toRuntimeError } from './errors';
+import { engineVersion, negotiateApiVersion } from './engine-version';
+import { messageOf, toRuntimeError } from './errors';
 
 const defaultSocket = '/var/run/docker.sock';
 
@@ -34,6 +34,12 @@ export class Engine {
     try {
       return await work(docker);
     } catch (error) {
+      if (/client version \S+ is too (old|new)/.test(String(error))) {
+        // The engine has been replaced. The next call negotiates again.
+        docker.close();
+        this.docker = undefined;
+        throw new RuntimeError('unavailable', messageOf(error));
+      }
       throw toRuntimeError(error, fallback);
     }
   }
@@ -54,7 +60,6 @@ export class Engine {
   }
 
   private async open(): Promise<DockerApi> {
-    await this.version();
-    return new DockerApi(await connectDockerode(this.socketPath));
+    return new DockerApi(await connectDockerode(this.socketPath, negotiateApiVersion(await this.version())));
   }
 }

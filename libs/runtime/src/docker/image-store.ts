@@ -4,13 +4,10 @@ import { type ImageCredentials, type ImageStatus, RuntimeError } from '../contai
 import { normalizeImage } from '../images/image-name';
 import { type Engine } from './engine';
 import { statusOf, toPullError } from './errors';
+import { checkProgress } from './progress';
 
 /** A pull without progress for this long is cancelled, as in the dockershim. */
 const stallMs = 60_000;
-
-interface Progress {
-  readonly error?: string;
-}
 
 /** The engine's images. */
 export class ImageStore {
@@ -115,12 +112,6 @@ export class ImageStore {
       ...userOf(config?.User ?? ''),
     };
   }
-}
-
-function checkProgress(line: string): void {
-  if (line.trim() === '') return;
-  const { error } = JSON.parse(line) as Progress;
-  if (error !== undefined) throw new Error(error);
 }
 
 /** Parses an image's USER, `user[:group]`. A user is a uid or a name of the image's /etc/passwd. Empty means root. */
