@@ -167,8 +167,8 @@ try {
   }
   const docker = hasDocker && wanted === '' ? await byDocker() : undefined;
   const found = [
-    ['crun and conmon', { runtime: 'crun' }, ['crun', 'conmon']],
-    ['runc and conmon', { runtime: 'runc' }, ['runc', 'conmon']],
+    ['crun and conmon', { runtime: 'crun', hasOwnSupervisor: false }, ['crun', 'conmon']],
+    ['runc and conmon', { runtime: 'runc', hasOwnSupervisor: false }, ['runc', 'conmon']],
     ["Nestor's launcher and supervisor", { runtime: 'launcher', hasOwnSupervisor: true }, []],
   ].filter(([name, , needs]) => needs.every(has) && name.includes(wanted));
   for (const [index, [what, programs]] of found.entries()) await byNative(index, what, programs, docker);

@@ -20,6 +20,7 @@ import { describeWith, type Requirement } from '../tools/requirements';
 import { isLong } from '../tools/run-settings';
 import { describeCni } from './cni.contract';
 import { Collector, containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
+import { describeImageSettings } from './image-settings.contract';
 import { describePods, Pods, until } from './pods.contract';
 
 const second = 16 + 3 * (process.pid % 70);
@@ -35,7 +36,12 @@ const combinations: readonly {
   subnet: string;
   wanted: WantedPrograms;
 }[] = [
-  { name: 'runc and conmon', needs: ['runc', 'conmon'], subnet: '10.197', wanted: { runtime: 'runc' } },
+  {
+    name: 'runc and conmon',
+    needs: ['runc', 'conmon'],
+    subnet: '10.197',
+    wanted: { runtime: 'runc', hasOwnSupervisor: false },
+  },
   {
     name: "crun and Nestor's supervisor",
     needs: ['crun'],
@@ -150,6 +156,7 @@ describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
     });
 
     describePods(() => pods);
+    describeImageSettings(() => pods);
 
     test('supports recursive read-only mounts', async () => {
       expect((await pods.runtime.info()).hasRecursiveReadOnlyMounts).toBe(true);

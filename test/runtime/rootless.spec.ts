@@ -20,6 +20,7 @@ const impossible = [
   'is OOMKilled',
   'user, groups, read-only root',
   'a container is confined',
+  'another user',
   'the cgroup of a pod',
 ];
 /** Names of slow tests whose result does not depend on root. */

@@ -63,7 +63,7 @@ export async function chooseRuntime(wanted: RuntimeOption, context: RuntimeConte
     try {
       const choice = await (name === 'docker' ? docker(context) : native(context));
       const notes = problems.map((problem) => `using the native runtime, because Docker is not available: ${problem}`);
-      return { ...choice, notes };
+      return { ...choice, notes: [...notes, ...choice.notes] };
     } catch (error) {
       if (!(error instanceof RuntimeError) || error.code !== 'unavailable') throw error;
       problems.push(error.message);
@@ -120,7 +120,7 @@ async function native(context: RuntimeContext): Promise<RuntimeChoice> {
     await first.ensureLocalImages(context.progress);
     const program = await first.program();
     const name = context.rootless === undefined ? 'native' : 'native without root';
-    const facts = { isAvailable: true, hasRealPods: true, notes: [] };
+    const facts = { isAvailable: true, hasRealPods: true, notes: await first.networkNotes() };
     return { ...facts, name: `${name} (${program})`, prepare: nothing, runtimeFor: runtimes };
   } finally {
     await first.close();

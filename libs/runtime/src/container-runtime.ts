@@ -57,6 +57,8 @@ export interface Mount {
   readonly readOnly: boolean;
   /** Makes mounts below `hostPath` read-only, too. Requires `readOnly`, and `hasRecursiveReadOnlyMounts` of the runtime. */
   readonly isRecursivelyReadOnly?: boolean;
+  /** Gives the files an SELinux label with which containers may use them. Only Docker does so. */
+  readonly isRelabeled?: boolean;
   readonly propagation: 'private' | 'host-to-container' | 'bidirectional';
 }
 
@@ -280,6 +282,10 @@ export interface RuntimeInfo {
   readonly hasSupplementalGroupsPolicy?: boolean;
   /** Whether the default handler supports `Mount.isRecursivelyReadOnly` (KEP-3857). */
   readonly hasRecursiveReadOnlyMounts?: boolean;
+  /** Whether SELinux labels of containers take effect. */
+  readonly hasSelinux?: boolean;
+  /** `default`: the runtime has a profile for `RuntimeDefault`. `named`: it only applies profiles of the host. Absent: AppArmor is off. */
+  readonly appArmor?: 'default' | 'named';
   /** Node conditions about what does not work on this host. Absent: no limit is known. */
   readonly limits?: readonly RuntimeLimit[];
 }

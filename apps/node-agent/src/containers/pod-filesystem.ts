@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type Mount } from '#runtime';
 import { type ContainerSpec, type PodObject, podText, uidOf } from '../pods/pod-containers';
 import { wantsRecursiveReadOnly } from '../pods/recursive-read-only';
-import { type MountedVolume, type VolumeError } from '../volumes/volume';
+import { isPodDirectory, type MountedVolume, type VolumeError } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
 import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
 import { type Logger } from '#telemetry';
@@ -60,9 +60,11 @@ export class PodFilesystem {
     mounted: ReadonlyMap<string, MountedVolume>,
     env: ReadonlyMap<string, string>,
     supportsRecursiveReadOnly: boolean,
+    hasSelinux = false,
   ): Promise<Mount[]> {
     const directory = this.volumes.podDirectory(uidOf(pod));
     const mounts: Mount[] = [];
+    const label = hasSelinux ? { isRelabeled: true } : {};
     for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
       const volume = mounted.get(mount.name);
       if (volume === undefined)
@@ -73,6 +75,7 @@ export class PodFilesystem {
         containerPath: path.posix.resolve('/', mount.mountPath),
         readOnly: mount.readOnly === true || volume.isReadOnly,
         ...(supportsRecursiveReadOnly && wantsRecursiveReadOnly(mount) ? { isRecursivelyReadOnly: true } : {}),
+        ...(mayBeRelabeled(pod, mount.name, volume) ? label : {}),
         propagation: propagations[mount.mountPropagation ?? ''] ?? 'private',
       });
     }
@@ -90,10 +93,11 @@ export class PodFilesystem {
       { name: 'hostname', file: '/etc/hostname' },
     ];
     for (const { name, file } of own) {
-      if (!isTaken(file)) mounts.push(shared(path.join(directory, name), file));
+      if (!isTaken(file)) mounts.push({ ...shared(path.join(directory, name), file), ...label });
     }
     const log = container.terminationMessagePath ?? '/dev/termination-log';
-    if (log !== '' && !isTaken(log)) mounts.push(shared(await this.makeTerminationLog(pod, container, attempt), log));
+    if (log !== '' && !isTaken(log))
+      mounts.push({ ...shared(await this.makeTerminationLog(pod, container, attempt), log), ...label });
     return mounts;
   }
 
@@ -155,6 +159,11 @@ export class PodFilesystem {
   private terminationLog(uid: string, container: string, attempt: number): string {
     return path.join(this.volumes.podDirectory(uid), 'containers', container, String(attempt));
   }
+}
+
+/** As with the kubelet, files that the host or a server also uses keep their SELinux label. */
+function mayBeRelabeled({ spec }: PodObject, name: string, { isLocal }: MountedVolume): boolean {
+  return isLocal === true || spec?.volumes?.some((volume) => volume.name === name && isPodDirectory(volume)) === true;
 }
 
 function shared(hostPath: string, containerPath: string): Mount {

@@ -22,7 +22,9 @@ export function containerSecurity(
   const appArmor = own.appArmorProfile ?? shared.appArmorProfile;
   return {
     privileged: own.privileged === true,
-    ...(user === undefined && group === undefined ? {} : { user: userText(user ?? image?.uid ?? 0, group) }),
+    ...(user === undefined && group === undefined
+      ? {}
+      : { user: userText(user ?? image?.username ?? image?.uid ?? 0, group) }),
     supplementalGroups: [
       ...(shared.supplementalGroups ?? []),
       ...(shared.fsGroup === undefined ? [] : [shared.fsGroup]),
@@ -39,7 +41,7 @@ export function containerSecurity(
   };
 }
 
-function userText(user: number, group: number | undefined): string {
+function userText(user: number | string, group: number | undefined): string {
   return group === undefined ? String(user) : `${user}:${group}`;
 }
 

@@ -1,5 +1,5 @@
 import { type PodObject, uidOf } from '../pods/pod-containers';
-import { type MountedVolume, type VolumeSpec } from '../volumes/volume';
+import { isPodDirectory, type MountedVolume, type VolumeSpec } from '../volumes/volume';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';
 
@@ -44,16 +44,12 @@ export async function localUsages(
   directories: Pick<DirectorySizes, 'sizeOf'>,
 ): Promise<readonly VolumeUsage[]> {
   return ofVolumes(pods, mountedOf, async (pod, volume, hostPath) => {
-    if (!isLocal(volume)) return [];
+    if (!isPodDirectory(volume)) return [];
     const [fileSystem, size] = await Promise.all([fileSystems.usageOf(hostPath), directories.sizeOf(hostPath)]);
     if (fileSystem === undefined || size === undefined) return [];
     const isEphemeral = volume.emptyDir != null && volume.emptyDir.medium !== 'Memory';
     return [{ podUid: uidOf(pod), volume: volume.name, isEphemeral, ...fileSystem, ...size }];
   });
-}
-
-function isLocal({ emptyDir, configMap, secret, downwardAPI, projected }: VolumeSpec): boolean {
-  return [emptyDir, configMap, secret, downwardAPI, projected].some((source) => source != null);
 }
 
 async function ofVolumes<Usage>(

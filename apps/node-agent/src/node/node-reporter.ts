@@ -163,7 +163,11 @@ export class NodeReporter {
     // A change of the image list alone is not worth a write.
     const known = node.status?.images;
     const light = this.compute(health, [], node);
-    const isSame = deepEqualSemantic(comparable({ ...light, images: [] }), comparable({ ...node.status, images: [] }));
+    const own = new Set(light.conditions?.map(({ type }) => type));
+    const isSame = deepEqualSemantic(
+      comparable({ ...light, images: [] }, own),
+      comparable({ ...node.status, images: [] }, own),
+    );
     this.confirmed = isSame ? { node, health } : undefined;
     if (isSame && !isDue) return;
     const status = this.compute(health, await this.images(health), node);
@@ -230,8 +234,7 @@ function removedKeys(before: object = {}, after: object = {}): Record<string, nu
 }
 
 /** Without heartbeat times and what others write, and with lists as maps by their keys, so that order does not matter. */
-function comparable(status: DeepReadonly<Node['status']>): object {
-  const own = new Set(['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready']);
+function comparable(status: DeepReadonly<Node['status']>, own: ReadonlySet<string>): object {
   const { conditions = [], addresses = [], volumesInUse: _inUse, volumesAttached: _attached, ...rest } = status ?? {};
   return {
     ...rest,

@@ -24,6 +24,8 @@ const emptyDir = ({ allocatable }: VolumeServices): VolumePlugin => ({
   isLive: false,
   async setUp(context): Promise<MountedVolume> {
     const { medium = '', sizeLimit } = context.volume.emptyDir!;
+    if (medium !== '' && medium !== 'Memory')
+      throw new Error(`the storage medium "${medium}" is not supported by this node`);
     const directory = volumeDirectory(context, emptyDirFolder);
     const mounted = { hostPath: directory, isReadOnly: false };
     const marker = path.join(context.podDirectory, 'plugins', emptyDirFolder, context.volume.name, 'ready');

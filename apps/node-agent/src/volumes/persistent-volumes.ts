@@ -14,6 +14,9 @@ import { type MountedVolume, type VolumeContext, type VolumePlugin, type VolumeS
 type Volume = DeepReadonly<PersistentVolume>;
 type Claim = DeepReadonly<PersistentVolumeClaim>;
 
+/** With the kubelet, adds a group to the pods that use a PersistentVolume. */
+const groupAnnotation = 'pv.beta.kubernetes.io/gid';
+
 /** Volumes of claims, including the claims that are created for a pod from `ephemeral`. */
 export function persistentVolumeClaim(services: VolumeServices): VolumePlugin {
   return {
@@ -84,6 +87,13 @@ async function mountVolume(
   const { metadata, spec } = volume;
   const { csi, local, hostPath, nfs, mountOptions, volumeMode } = spec ?? {};
   const name = metadata?.name ?? '';
+  const ignored = [
+    ...(local !== undefined && (mountOptions ?? []).length > 0 ? ['mountOptions'] : []),
+    ...(metadata?.annotations?.[groupAnnotation] === undefined ? [] : [groupAnnotation]),
+  ];
+  for (const field of context.previous === undefined ? ignored : []) {
+    services.recorder?.event(context.pod, 'Warning', 'UnsupportedField', `${field} of volume ${name} has no effect`);
+  }
   if (volumeMode === 'Block' && local !== undefined) {
     return { ...(await checkHostPath({ path: local.path, type: 'BlockDevice' }, services.hostRoot)), isDevice: true };
   }
@@ -109,7 +119,7 @@ async function mountVolume(
     const changePolicy = context.pod.spec?.securityContext?.fsGroupChangePolicy;
     await applyFsGroup(await visiblePath(directory, services.hostRoot), context.pod, { changePolicy });
   }
-  return { ...mounted, verify: check };
+  return { ...mounted, isLocal: true, verify: check };
 }
 
 /** Completes the expansion that an external controller has begun. */

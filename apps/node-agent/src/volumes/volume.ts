@@ -13,6 +13,11 @@ import { type mount } from './mounts';
 
 export type VolumeSpec = DeepReadonly<Volume>;
 
+/** Whether the agent creates the volume's directory for this pod alone. */
+export function isPodDirectory({ emptyDir, configMap, secret, downwardAPI, projected }: VolumeSpec): boolean {
+  return [emptyDir, configMap, secret, downwardAPI, projected].some((source) => source != null);
+}
+
 /** A volume that can be mounted into containers. */
 export interface MountedVolume {
   readonly hostPath: string;
@@ -27,6 +32,8 @@ export interface MountedVolume {
    * something. Volumes of live plugins are also set up earlier.
    */
   readonly refreshAt?: number;
+  /** True for a `local` PersistentVolume. */
+  readonly isLocal?: boolean;
   /** Rejects if the volume's data has gone. A runtime would create a missing directory anew, empty. */
   readonly verify?: () => Promise<unknown>;
 }

@@ -174,7 +174,8 @@ async function mountsOf(
   const isRecursionSupported = await checkRecursiveReadOnly(context, request);
   if (context.filesystem === undefined) return [];
   const variables = new Map(env.map(({ name, value }) => [name, value]));
-  return context.filesystem.mountsOf(pod, container, attempt, volumes, variables, isRecursionSupported);
+  const { hasSelinux } = context.node.runtimeInfo?.() ?? (await context.runtime.info());
+  return context.filesystem.mountsOf(pod, container, attempt, volumes, variables, isRecursionSupported, hasSelinux);
 }
 
 /** Whether the container gets recursive read-only mounts. Rejects if a mount requires them and the runtime lacks support. */

@@ -9,6 +9,7 @@ import { activeSandbox, type PodView } from '../pods/pod-view';
 import { type MountedVolume, VolumeError, VolumePending } from '../volumes/volume';
 import { warnIfLimitsAreNotShared } from './pod-cgroup';
 import { resolveRuntimeHandler } from './runtime-handler';
+import { checkAppArmor, ignoredFields } from './unsupported-fields';
 import { type WorkerContext } from './worker-context';
 
 /** The pod of a worker. Updates may arrive at any time. */
@@ -55,6 +56,7 @@ export class PodSetup {
     const { hostname } = hostnameOf(this.pod.current, clusterDomain);
     try {
       const runtimeHandler = await resolveRuntimeHandler(this.context, this.pod.current);
+      if (filesystem !== undefined) await this.checkSupport();
       const ip = isHostNetwork ? undefined : addresses.allocate(uidOf(this.pod.current));
       if (!isHostNetwork && ip === undefined) throw new Error('no addresses left in the podCIDR of the node');
       const warnings =
@@ -103,5 +105,14 @@ export class PodSetup {
       }
       throw error;
     }
+  }
+
+  /** Rejects if the node cannot confine the pod as it asks, and warns about fields that it ignores. */
+  private async checkSupport(): Promise<void> {
+    const { node, runtime, recorder } = this.context;
+    const pod = this.pod.current;
+    const info = node.runtimeInfo?.() ?? (await runtime.info());
+    checkAppArmor(pod, info);
+    for (const warning of ignoredFields(pod, info)) recorder.event(pod, 'Warning', 'UnsupportedField', warning);
   }
 }

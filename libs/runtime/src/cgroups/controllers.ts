@@ -1,6 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type RuntimeLimit } from '../container-runtime';
+import { exists } from '../files';
 import { type CgroupHierarchies } from './hierarchies';
 
 /** The cgroup controllers that enforce a container's resource limits. */
@@ -21,6 +22,7 @@ export async function enableControllers(
   }
   const { mountPoint } = hierarchies;
   const directory = path.join(mountPoint, group);
+  await vacateRoot(mountPoint);
   await mkdir(directory, { recursive: true });
   for (const parent of [mountPoint, directory]) {
     for (const name of limitingControllers) {
@@ -30,6 +32,26 @@ export async function enableControllers(
   }
   const enabled = (await readFile(path.join(directory, 'cgroup.subtree_control'), 'utf8')).trim().split(' ');
   return new Set(limitingControllers.filter((name) => enabled.includes(name)));
+}
+
+/** Processes may start while others are moved. */
+const maxVacateRounds = 10;
+
+/**
+ * Moves the processes in the root of a cgroup namespace, as in a privileged container, to the leaf `init`. Only the machine's root,
+ * which has no `cgroup.type`, may have both processes and children with controllers ("No Internal Process Constraint" in the kernel's cgroup-v2.rst).
+ */
+async function vacateRoot(root: string): Promise<void> {
+  if (!(await exists(path.join(root, 'cgroup.type')))) return;
+  const leaf = path.join(root, 'init');
+  for (let round = 0; round < maxVacateRounds; round++) {
+    // Processes of other PID namespaces are listed as 0.
+    const pids = (await readFile(path.join(root, 'cgroup.procs'), 'utf8')).split('\n').filter((pid) => Number(pid) > 0);
+    if (pids.length === 0) return;
+    await mkdir(leaf, { recursive: true });
+    // The process may have ended. If it cannot be moved, the controllers stay off, which the node reports.
+    for (const pid of pids) await writeFile(path.join(leaf, 'cgroup.procs'), pid).catch(() => undefined);
+  }
 }
 
 /** The node condition that says which resource limits are not enforced. */

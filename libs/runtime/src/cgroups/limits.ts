@@ -8,6 +8,8 @@ export interface CgroupLimits {
   readonly cpu?: { readonly shares?: number; readonly quota?: number; readonly period?: number };
   readonly memory?: { readonly limit: number; readonly swap: number };
   readonly pids?: { readonly limit: number };
+  /** Values of files of cgroup v2. */
+  readonly unified?: Readonly<Record<string, string>>;
 }
 
 /** A write to a cgroup file. The caller ignores a failure of `try-write`. */
@@ -62,7 +64,7 @@ function limitsV1(groups: Readonly<Record<string, string>>, { cpu, memory, pids 
   ];
 }
 
-function limitsV2(directory: string, { cpu, memory, pids }: CgroupLimits): LimitWrite[] {
+function limitsV2(directory: string, { cpu, memory, pids, unified = {} }: CgroupLimits): LimitWrite[] {
   const set = (file: string, value: number | string | undefined, verb: LimitWrite[0] = 'write'): LimitWrite[] =>
     value === undefined ? [] : [[verb, path.join(directory, file), value]];
   const { quota, period } = cpu ?? {};
@@ -74,6 +76,7 @@ function limitsV2(directory: string, { cpu, memory, pids }: CgroupLimits): Limit
     // OCI limits memory and swap together, the kernel limits swap alone.
     ...set('memory.swap.max', memory === undefined ? undefined : memory.swap - memory.limit, 'try-write'),
     ...set('pids.max', pids?.limit),
+    ...Object.entries(unified).flatMap(([file, value]) => set(file, value)),
   ];
 }
 

@@ -154,3 +154,14 @@ describe('a container', () => {
     expect(given.labels).toMatchObject({ mine: '1', 'io.kubernetes.container.name': 'main' });
   });
 });
+
+test('mounts that need an SELinux label are binds, which alone can relabel', async () => {
+  const mount = { hostPath: '/v', containerPath: '/a', readOnly: true, propagation: 'private' } as const;
+  const { Binds, Mounts } = await hostConfigOf({
+    mounts: [
+      { ...mount, isRelabeled: true },
+      { ...mount, containerPath: '/b' },
+    ],
+  });
+  expect([Binds, Mounts?.map(({ Target }) => Target)]).toEqual([['/v:/a:ro,z'], ['/b']]);
+});

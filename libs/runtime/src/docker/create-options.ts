@@ -102,7 +102,7 @@ export async function containerOptions(
       ...(sandbox.hostNetwork ? { UTSMode: 'host' } : {}),
       IpcMode: sandbox.hostIpc ? 'host' : shared,
       ...pidMode(sandbox, shared, config.targetContainerId),
-      Mounts: config.mounts.map(bindMount),
+      ...mountOptions(config.mounts),
       Devices: config.devices.map(({ hostPath, containerPath, permissions }) => ({
         PathOnHost: hostPath,
         PathInContainer: containerPath,
@@ -119,6 +119,25 @@ export async function containerOptions(
 
 function handlerOptions({ runtimeHandler }: SandboxConfig): HostConfig {
   return runtimeHandler === undefined ? {} : { Runtime: runtimeHandler };
+}
+
+/**
+ * Only `Binds` can relabel. It cannot express a colon in a path or demand recursion, so such mounts keep their label. `z` is the label that
+ * containers share, because the next pod with the volume has another level.
+ */
+function mountOptions(mounts: readonly Mount[]): HostConfig {
+  const relabeled = mounts.filter(
+    ({ isRelabeled, isRecursivelyReadOnly, hostPath, containerPath }) =>
+      isRelabeled === true && isRecursivelyReadOnly !== true && !`${hostPath}${containerPath}`.includes(':'),
+  );
+  const Binds = relabeled.map(({ hostPath, containerPath, readOnly, propagation }) => {
+    const options = [readOnly ? 'ro' : 'rw', 'z', propagations[propagation]].filter((option) => option !== undefined);
+    return `${hostPath}:${containerPath}:${options.join(',')}`;
+  });
+  return {
+    Mounts: mounts.filter((mount) => !relabeled.includes(mount)).map(bindMount),
+    ...(Binds.length === 0 ? {} : { Binds }),
+  };
 }
 
 /** Since Docker 25, read-only mounts are recursive unless the client says otherwise. Older engines ignore both options. */

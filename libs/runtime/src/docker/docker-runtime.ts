@@ -55,7 +55,10 @@ export interface DockerRuntimeOptions extends PodNetworkConfig, DockerImageVolum
 
 type CreateOptions = ContainerCreateOptions & { readonly name: string };
 
-type EngineInfo = Readonly<Record<string, string>> & { readonly Runtimes?: object };
+type EngineInfo = Readonly<Record<string, string>> & {
+  readonly Runtimes?: object;
+  readonly SecurityOptions?: readonly string[] | null;
+};
 
 const pollMs = 50;
 /** Handlers can be added to a running engine. */
@@ -106,6 +109,8 @@ export class DockerRuntime implements ContainerRuntime {
     const info = (await this.engine.call((docker) => docker.info())) as EngineInfo;
     const driver = info['CgroupDriver'];
     const kernelVersion = info['KernelVersion'] ?? '';
+    const hasModule = (name: string): boolean =>
+      info.SecurityOptions?.some((option) => option.split(',').includes(`name=${name}`)) === true;
     this.knownAt = now;
     this.known = {
       name: 'docker',
@@ -116,6 +121,8 @@ export class DockerRuntime implements ContainerRuntime {
       operatingSystem: info['OperatingSystem'] ?? '',
       kernelVersion,
       architecture: info['Architecture'] ?? '',
+      hasSelinux: hasModule('selinux'),
+      ...(hasModule('apparmor') ? { appArmor: 'default' } : {}),
       imageDirectory: info['DockerRootDir'],
       // Names with dots are those of containerd's shims, and not valid in a RuntimeClass.
       handlers: Object.keys(info.Runtimes ?? {}).filter((name) => !name.includes('.')),

@@ -88,9 +88,15 @@ async function isOutOfMemory(layout: Layout, id: string): Promise<boolean> {
   }
 }
 
-export async function sandboxStatusOf({ id, config, createdAt, pause }: SandboxRecord): Promise<SandboxStatus> {
+export async function sandboxStatusOf({
+  id,
+  config,
+  createdAt,
+  pause,
+  isUnfinished,
+}: SandboxRecord): Promise<SandboxStatus> {
   const { pod, ip, ipv6, hostNetwork, labels, annotations } = config;
-  const isReady = await isAlive(pause);
+  const isReady = isUnfinished !== true && (await isAlive(pause));
   const hasAddress = isReady && !hostNetwork && ip !== undefined;
   return {
     id,

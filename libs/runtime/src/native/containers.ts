@@ -1,11 +1,11 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { constants } from 'node:os';
 import path from 'node:path';
 import { delay } from '#machinery';
 import { removeCgroup } from '../cgroups/directories';
 import { type ContainerConfig, type ContainerStatus, RuntimeError, type SandboxConfig } from '../container-runtime';
 import { removeDirectory } from '../directory-trees';
 import { exists } from '../files';
+import { anonymousVolumes, fillAnonymousVolumes } from './anonymous-volumes';
 import { containerStatusOf } from './container-state';
 import { devicesOf } from './devices';
 import { type ImageStore } from './images/image-store';
@@ -19,6 +19,7 @@ import { isAlive, processRef, type ProcessRef, signalProcess } from './processes
 import { type ContainerRecord, newId } from './records';
 import { type Parts } from './sandboxes';
 import { seccompProfile } from './seccomp/seccomp-profile';
+import { signalNumber } from './stop-signal';
 
 const pollMs = 5;
 /** How long a process may take to end after SIGKILL. */
@@ -102,7 +103,7 @@ export class Containers {
   async stop(record: ContainerRecord, timeoutSeconds: number, signal?: string): Promise<void> {
     if ((await this.status(record)).state !== 'running') return;
     if (timeoutSeconds > 0) {
-      await signalProcess(record.main, signalOf(signal ?? record.stopSignal));
+      await signalProcess(record.main, stopSignalOf(record, signal));
       if (await this.ends(record, timeoutSeconds * 1000)) return;
     }
     await signalProcess(record.main, 'SIGKILL');
@@ -122,7 +123,7 @@ export class Containers {
     await removeCgroup(path.join(record.sandbox.cgroupParent ?? cgroupParent, record.id));
     await unmount(steward, layout.rootfs(record.id));
     // First what the container has written: on a full disk there is no room for the changed list of images.
-    await removeDirectory(layout.writable(record.id));
+    await Promise.all([layout.writable(record.id), layout.anonymousVolumes(record.id)].map(removeDirectory));
     await images.release(user(record.id));
     await records.dropContainer(record.id);
   }
@@ -138,6 +139,7 @@ export class Containers {
     if (await runtime.knows(id)) await runtime.delete(id);
     await unmount(steward, layout.rootfs(id));
     await mountRoot(steward, layout.container(id), record.layers, host.userNamespace !== undefined);
+    await fillAnonymousVolumes(layout, record);
     const { name, tty, stdin, stdinOnce } = config;
     const created = await supervisor.create(id, { name, tty, stdin, stdinOnce });
     const refs = await Promise.all([processRef(created.pid), processRef(created.supervisor)]);
@@ -178,7 +180,7 @@ export class Containers {
     ]);
     return containerSpec({
       sandbox,
-      config,
+      config: { ...config, mounts: [...config.mounts, ...anonymousVolumes(layout, record)] },
       image,
       users: { passwd, group },
       rootfs,
@@ -219,8 +221,6 @@ function named(main?: ProcessRef, supervisor?: ProcessRef): Pick<ContainerRecord
   return { ...(main === undefined ? {} : { main }), ...(supervisor === undefined ? {} : { supervisor }) };
 }
 
-const signalNames = new Map(Object.entries(constants.signals).map(([name, number]) => [number, name]));
-
 /**
  * The exit code that Docker reports for a container that cannot be started: 127 no such program, 126 not executable, 128 anything
  * else.
@@ -230,14 +230,11 @@ export function exitCodeOf(message: string): number {
   return /exec: .*(permission denied|is a directory|exec format error)/.test(message) ? 126 : 128;
 }
 
-/** Accepts `SIGTERM`, `TERM` and `15`. */
-function signalOf(text: string): NodeJS.Signals {
-  const upper = text.toUpperCase();
-  const name = /^\d+$/.test(upper) ? signalNames.get(Number(upper)) : upper.startsWith('SIG') ? upper : `SIG${upper}`;
-  if (name === undefined || !(name in constants.signals)) {
-    throw new RuntimeError('invalid-argument', `invalid signal: ${text}`);
-  }
-  return name as NodeJS.Signals;
+/** An image whose `STOPSIGNAL` does not exist gets SIGTERM, so that its pod can still end. */
+function stopSignalOf({ stopSignal }: ContainerRecord, requested: string | undefined): number | NodeJS.Signals {
+  const number = signalNumber(requested ?? stopSignal);
+  if (number !== undefined || requested === undefined) return number ?? 'SIGTERM';
+  throw new RuntimeError('invalid-argument', `invalid signal: ${requested}`);
 }
 
 /** Creates the source directory of a mount if it does not exist, as containerd does. */

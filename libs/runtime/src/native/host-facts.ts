@@ -10,12 +10,14 @@ import { ownUserNamespace } from './rootless/user-namespace';
  * @param cgroup the parent cgroup of all containers; created if cgroups are v2
  */
 export async function hostFacts(cgroup: string): Promise<HostFacts> {
-  const [controllers, status, limits, oomScore, hasSelinux, userNamespace] = await Promise.all([
+  const [controllers, status, limits, oomScore, hasSelinux, appArmor, userNamespace] = await Promise.all([
     cgroupHierarchies().then((hierarchies) => enableControllers(hierarchies, cgroup)),
     readFile('/proc/self/status', 'utf8'),
     readFile('/proc/self/limits', 'utf8'),
     readFile('/proc/self/oom_score_adj', 'utf8'),
     exists('/sys/fs/selinux/enforce'),
+    // Absent or unreadable if the kernel lacks AppArmor.
+    readFile('/sys/module/apparmor/parameters/enabled', 'utf8').catch(() => 'N'),
     ownUserNamespace(),
   ]);
   const capabilities = BigInt(`0x${/^CapEff:\s+([0-9a-f]+)$/m.exec(status)?.[1] ?? '0'}`);
@@ -26,6 +28,7 @@ export async function hostFacts(cgroup: string): Promise<HostFacts> {
     cgroupVersion,
     controllers,
     hasSelinux,
+    hasAppArmor: appArmor.startsWith('Y'),
     openFiles: openFiles === undefined ? Infinity : Number(openFiles),
     oomScore: Number(oomScore),
     ...(userNamespace === undefined ? {} : { userNamespace }),

@@ -46,6 +46,11 @@ export class Layout {
     return path.join(this.container(id), 'upper');
   }
 
+  /** Has a directory for each `VOLUME` of the image that needs one. */
+  anonymousVolumes(id: string): string {
+    return path.join(this.container(id), 'volumes');
+  }
+
   log(id: string): string {
     return path.join(this.container(id), 'log');
   }

@@ -8,7 +8,7 @@ import { isErrno, KernelError, kernelErrors, type Steward } from './steward';
 /**
  * Mounts a container's root file system: an overlay of the image's layers and a writable upper directory.
  * The mount options name the layers by numbered symbolic links. Mount options are limited to 4096 bytes, too few for the paths of
- * 127 layers, and a comma or colon in the data directory's path would end an option.
+ * many layers, and a comma or colon in the data directory's path would end an option.
  * @param layers lowest first; may be empty
  * @param isRootless stores overlayfs metadata in `user.*` attributes, which do not need privileges (Linux 5.11)
  */

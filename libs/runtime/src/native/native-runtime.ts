@@ -73,7 +73,7 @@ export interface NativeRuntimeOptions extends PodNetworkConfig {
 const rotationMs = 10_000;
 
 /**
- * Runs pods without a container engine. crun, runc or Nestor's launcher creates containers, and conmon or Nestor's supervisor
+ * Runs pods without a container engine. crun, runc or Nestor's launcher creates containers, and a supervisor
  * monitors each of them. Containers keep running while this process restarts. Needs root, or a user namespace in which it is
  * root.
  */
@@ -100,10 +100,17 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async info(): Promise<RuntimeInfo> {
-    const { runtime, host } = await this.parts();
+    const { runtime, host, cni } = await this.parts();
     const program = { name: runtime.name, version: await runtime.version() };
     const { rootless, images } = this.options;
-    return { ...(await runtimeInfo(program, host, rootless?.problem)), imageDirectory: images.directory };
+    const info = await runtimeInfo(program, host, rootless?.problem);
+    return { ...info, limits: [...(info.limits ?? []), await cni.condition()], imageDirectory: images.directory };
+  }
+
+  /** Which network pods get, if there are CNI configurations on this machine. */
+  async networkNotes(): Promise<string[]> {
+    const { reason, message } = await (await this.parts()).cni.condition();
+    return reason === 'NoCniConfiguration' ? [] : [message];
   }
 
   /** Name and version of the OCI runtime. */

@@ -25,7 +25,7 @@ export async function isAlive(ref: ProcessRef | undefined): Promise<boolean> {
 }
 
 /** Sends a signal unless the process has ended. */
-export async function signalProcess(ref: ProcessRef | undefined, signal: NodeJS.Signals): Promise<void> {
+export async function signalProcess(ref: ProcessRef | undefined, signal: NodeJS.Signals | number): Promise<void> {
   if (ref === undefined || !(await isAlive(ref))) return;
   try {
     process.kill(ref.pid, signal);

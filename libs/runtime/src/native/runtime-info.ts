@@ -12,7 +12,7 @@ const architectures: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 
 /** @param problem why a rootless node has no connection to the outside, if it has none */
 export async function runtimeInfo(
   { name, version }: { readonly name: string; readonly version: string },
-  { cgroupVersion, controllers, userNamespace }: HostFacts,
+  { cgroupVersion, controllers, userNamespace, hasSelinux, hasAppArmor }: HostFacts,
   problem?: string,
 ): Promise<RuntimeInfo> {
   return {
@@ -27,6 +27,8 @@ export async function runtimeInfo(
     // Both handlers map to the node's single OCI runtime: they isolate containers in the same way.
     handlers: ['crun', 'runc'],
     hasSupplementalGroupsPolicy: true,
+    hasSelinux,
+    ...(hasAppArmor === true ? { appArmor: 'named' } : {}),
     hasRecursiveReadOnlyMounts: supportsRecursiveReadOnly(name, version, release()),
     limits: userNamespace === undefined ? [controllersLimit(controllers)] : limitsOf(userNamespace, problem),
   };

@@ -21,7 +21,7 @@ export interface ContainerPrograms {
 /** Overrides the choice of programs. */
 export interface WantedPrograms {
   readonly runtime?: OciRuntimeName;
-  /** Uses Nestor's supervisor even if conmon is installed. */
+  /** False: conmon, if it is installed. Its logs have no bound, because only a periodic check rotates them. Default: true. */
   readonly hasOwnSupervisor?: boolean;
 }
 
@@ -47,7 +47,7 @@ export async function findPrograms(
   const runner = name === 'crun' && (await isHybrid()) ? own.crun : program;
   const perl = (): Promise<string> => steward.sealedPerl();
   const runtime = new OciRuntime(dialect, runner, layout.runtimeState(name), name === 'launcher' ? perl : undefined);
-  const conmon = wanted.hasOwnSupervisor === true ? undefined : await inPath('conmon');
+  const conmon = wanted.hasOwnSupervisor === false ? await inPath('conmon') : undefined;
   if (conmon !== undefined) return { runtime, supervisor: new Supervisor(conmon, layout, runtime) };
   // Unlike conmon, it rotates the log itself, even while no agent runs.
   const rotation = ['--log-max-bytes', String(maxBytes), '--log-max-files', String(maxFiles)];

@@ -36,8 +36,8 @@ export function capabilitiesOf({ privileged, capabilitiesAdd, capabilitiesDrop }
   if (privileged) return everything;
   const add = capabilitiesAdd.map(normalize);
   const drop = capabilitiesDrop.map(normalize);
-  const set = new Set(add.includes('ALL') ? everything : drop.includes('ALL') ? [] : defaults);
-  if (!drop.includes('ALL')) for (const name of drop) set.delete(name);
+  const set = new Set(drop.includes('ALL') ? [] : add.includes('ALL') ? everything : defaults);
+  for (const name of drop) set.delete(name);
   for (const name of add) if (name !== 'ALL' && !drop.includes(name)) set.add(name);
   return all.filter((name) => set.has(name));
 }

@@ -1,3 +1,4 @@
+import path from 'node:path';
 import { type Mount } from '../../container-runtime';
 import { type OciMount } from './spec-types';
 
@@ -31,14 +32,22 @@ const propagations: Readonly<Record<Mount['propagation'], string>> = {
   bidirectional: 'rshared',
 };
 
-/** Adds the pod's volumes to the default mounts. A volume replaces the default mount at the same path. */
+/**
+ * Adds the pod's volumes to the default mounts, parents before what is mounted inside them. A volume replaces the default mount at the
+ * same path, and a volume at /dev all those below it.
+ */
 export function withVolumes(system: readonly OciMount[], mounts: readonly Mount[]): OciMount[] {
-  const volumes = mounts.map(({ hostPath, containerPath, readOnly, isRecursivelyReadOnly, propagation }) => {
-    const access = isRecursivelyReadOnly === true ? 'ro rro' : readOnly ? 'ro' : 'rw';
-    return mount(containerPath, 'bind', hostPath, `rbind ${propagations[propagation]} ${access}`);
-  });
-  const replaced = new Set(mounts.map(({ containerPath }) => containerPath));
-  return [...system.filter(({ destination }) => !replaced.has(destination)), ...volumes];
+  const depthOf = ({ destination }: OciMount): number => destination.split('/').length;
+  const volumes = mounts
+    .map(({ hostPath, containerPath, readOnly, isRecursivelyReadOnly, propagation }) => {
+      const access = isRecursivelyReadOnly === true ? 'ro rro' : readOnly ? 'ro' : 'rw';
+      return mount(path.resolve('/', containerPath), 'bind', hostPath, `rbind ${propagations[propagation]} ${access}`);
+    })
+    .sort((a, b) => depthOf(a) - depthOf(b));
+  const taken = new Set(volumes.map(({ destination }) => destination));
+  const isReplaced = ({ destination }: OciMount): boolean =>
+    taken.has(destination) || (taken.has('/dev') && destination.startsWith('/dev/'));
+  return [...system.filter((one) => !isReplaced(one)), ...volumes];
 }
 
 /** The propagation of the container's root mount, which limits that of all mounts below it. */

@@ -145,7 +145,7 @@ test('sets the SELinux label only where the kernel has SELinux', () => {
   expect(specOf({}, { host }).process).not.toHaveProperty('selinuxLabel');
 });
 
-test('adds and drops capabilities, none of which are effective for non-root users', () => {
+test('adds and drops capabilities', () => {
   const of = (capabilitiesAdd: string[], capabilitiesDrop: string[], available = everything) =>
     capabilitiesOf({ privileged: false, capabilitiesAdd, capabilitiesDrop }, available);
   expect(of([], [])).toHaveLength(14);
@@ -155,8 +155,7 @@ test('adds and drops capabilities, none of which are effective for non-root user
   expect(of([], ['kill'])).not.toContain('CAP_KILL');
   expect(of(['ALL'], ['SYS_ADMIN'], everything & ~1n)).toHaveLength(39);
   expect(() => of(['NO_SUCH'], [])).toThrow('unknown capability: "NO_SUCH"');
-  const { capabilities } = specOf({ security: { ...security, user: '1000' } }).process;
-  expect([capabilities.effective, capabilities.bounding.length]).toEqual([[], 14]);
+  expect(of(['ALL'], ['ALL'])).toEqual([]);
 });
 
 test.each([
@@ -184,5 +183,28 @@ test.each(['nobody-here', 'web:no-such-group', '99999999999'])('rejects the user
 test('the pause process creates the shared namespaces, and has no capabilities', () => {
   const { linux, process, hostname } = sandboxSpec(sandbox, { rootfs: '/p', cgroupsPath: '/c', host: facts.host });
   expect(linux.namespaces.map(({ type }) => type)).toEqual(['mount', 'network', 'uts', 'ipc']);
-  expect([hostname, process.capabilities.bounding, linux.sysctl]).toEqual(['web', [], sandbox.sysctls]);
+  expect([hostname, process.capabilities.bounding, linux.sysctl]).toMatchObject(['web', [], sandbox.sysctls]);
+});
+
+test("any user may listen on low ports and ping, unless the pod says otherwise or has the host's network", () => {
+  const sysctlsOf = (more: Partial<SandboxConfig>) =>
+    sandboxSpec({ ...sandbox, ...more }, { rootfs: '/p', cgroupsPath: '/c', host: facts.host }).linux.sysctl;
+  expect(sysctlsOf({ sysctls: { 'net/ipv4/ip_unprivileged_port_start': '80' } })).toEqual({
+    'net/ipv4/ip_unprivileged_port_start': '80',
+    'net.ipv4.ping_group_range': '0 2147483647',
+  });
+  expect(sysctlsOf({ sysctls: {}, hostNetwork: true })).toEqual({});
+});
+
+test('with cgroup v2 a container that runs out of memory ends as a whole', () => {
+  const unifiedOf = (cgroupVersion: 1 | 2) =>
+    specOf({}, { host: { ...facts.host, cgroupVersion } }).linux.resources.unified;
+  expect([unifiedOf(1), unifiedOf(2)]).toEqual([undefined, { 'memory.oom.group': '1' }]);
+});
+
+test('a volume at /dev replaces the default mounts below it', () => {
+  const { mounts } = specOf({
+    mounts: [{ hostPath: '/dev', containerPath: '/dev/', readOnly: false, propagation: 'private' }],
+  });
+  expect(mounts.map(({ destination }) => destination).filter((name) => name.startsWith('/dev'))).toEqual(['/dev']);
 });

@@ -1,3 +1,5 @@
+import os from 'node:os';
+import path from 'node:path';
 import { type LimitingController } from '../../cgroups/controllers';
 import { limitsOf } from '../../cgroups/limits';
 import { type ContainerConfig, RuntimeError, type SandboxConfig } from '../../container-runtime';
@@ -27,6 +29,7 @@ export interface HostFacts {
   readonly userNamespace?: UserNamespace;
   /** Whether the kernel enforces or logs SELinux labels. Otherwise processes cannot have one. */
   readonly hasSelinux: boolean;
+  readonly hasAppArmor?: boolean;
   /** `oom_score_adj` of this process. Lowering it needs CAP_SYS_RESOURCE (proc(5)). */
   readonly oomScore: number;
 }
@@ -64,10 +67,25 @@ export function sandboxSpec(
       namespaces,
       cgroupsPath,
       resources: { devices: [{ allow: false, access: 'rwm' }], ...limitsOf({ cpuShares: 2 }, host.controllers) },
-      sysctl: sysctls,
+      sysctl: hostNetwork ? sysctls : withNetworkDefaults(sysctls, host),
     },
   };
   return adapted(spec, host);
+}
+
+/** As in Docker and containerd 2, any user of a pod may listen on any port, and ping. */
+function withNetworkDefaults(
+  sysctls: SandboxConfig['sysctls'],
+  { userNamespace }: HostFacts,
+): SandboxConfig['sysctls'] {
+  // The kernel rejects a group that is not mapped into the user namespace.
+  const mapped = userNamespace?.groups.map(({ inside, count }) => inside + count - 1);
+  const defaults = {
+    'net.ipv4.ip_unprivileged_port_start': '0',
+    'net.ipv4.ping_group_range': `0 ${Math.min(2 ** 31 - 1, Math.max(...(mapped ?? [Infinity])))}`,
+  };
+  const own = new Set(Object.keys(sysctls).map((name) => name.replaceAll('/', '.')));
+  return { ...Object.fromEntries(Object.entries(defaults).filter(([name]) => !own.has(name))), ...sysctls };
 }
 
 export interface ContainerFacts {
@@ -98,8 +116,6 @@ export function containerSpec(facts: ContainerFacts): OciSpec {
   const addsListed = security.ignoresImageGroups === true ? false : security.user === undefined ? undefined : true;
   const user = resolveUser(security.user ?? image.user ?? '', users, security.supplementalGroups, addsListed);
   const capabilities = capabilitiesOf(security, host.capabilities);
-  // As after execve(2): processes of other users have no effective capabilities, but may gain them from file capabilities.
-  const held = user.uid === 0 ? capabilities : [];
   const isMasked = !security.privileged && !security.unmaskedProc;
   const propagation = rootPropagation(config.mounts);
   const spec: OciSpec = {
@@ -110,8 +126,9 @@ export function containerSpec(facts: ContainerFacts): OciSpec {
       user: { uid: user.uid, gid: user.gid, additionalGids: user.additionalGids },
       args: commandOf(config, image),
       env: environmentOf(facts, user.home),
-      cwd: config.workingDir ?? image.workdir ?? '/',
-      capabilities: { bounding: capabilities, effective: held, permitted: held },
+      cwd: path.resolve('/', config.workingDir ?? image.workdir ?? '/'),
+      // execve(2) leaves a user other than root only the program's file capabilities, and with `no_new_privs` only those held before.
+      capabilities: { bounding: capabilities, effective: capabilities, permitted: capabilities },
       noNewPrivileges: security.noNewPrivileges,
       rlimits: [openFilesLimit(host)],
       ...(resources.oomScoreAdj === undefined ? {} : { oomScoreAdj: oomScore(resources.oomScoreAdj, host) }),
@@ -124,7 +141,7 @@ export function containerSpec(facts: ContainerFacts): OciSpec {
     linux: {
       namespaces: namespacesOf(facts),
       cgroupsPath,
-      resources: { ...deviceRules(facts), ...limitsOf(resources, host.controllers) },
+      resources: { ...deviceRules(facts), ...limitsOf(resources, host.controllers), ...oomGroup(host) },
       devices: devices.map(({ permissions: _, hostPath: __, ...device }) => device),
       ...(isMasked ? { maskedPaths, readonlyPaths } : {}),
       ...(propagation === undefined ? {} : { rootfsPropagation: propagation }),
@@ -145,21 +162,24 @@ function adapted(
 
 /** `command` replaces the image's entrypoint and its arguments; `args` alone replaces only the arguments. */
 function commandOf({ command = [], args = [] }: ContainerConfig, { entrypoint = [], cmd = [] }: ImageConfig): string[] {
-  const all = command.length > 0 ? [...command, ...args] : [...entrypoint, ...(args.length > 0 ? args : cmd)];
+  // `ENTRYPOINT [""]` resets the entrypoint of a base image.
+  const program = entrypoint.length === 1 && entrypoint[0] === '' ? [] : entrypoint;
+  const all = command.length > 0 ? [...command, ...args] : [...program, ...(args.length > 0 ? args : cmd)];
   if (all.length === 0) throw new RuntimeError('create-failed', 'no command specified');
   return all;
 }
 
 /** Variables of the pod override those of the image, which override the defaults (PATH, HOME, HOSTNAME, TERM). */
 function environmentOf({ config, image, sandbox }: ContainerFacts, home: string): string[] {
-  const hostname = sandbox.hostNetwork ? [] : [`HOSTNAME=${sandbox.hostname}`];
+  const hostname = `HOSTNAME=${sandbox.hostNetwork ? os.hostname() : sandbox.hostname}`;
   const given = config.env.map(({ name, value }) => `${name}=${value}`);
   const terminal = config.tty ? ['TERM=xterm'] : [];
   const values = new Map<string, string>();
-  for (const entry of [defaultPath, `HOME=${home}`, ...hostname, ...terminal, ...image.env, ...given]) {
+  for (const entry of [defaultPath, `HOME=${home}`, hostname, ...terminal, ...image.env, ...given]) {
     values.set(entry.split('=', 1)[0] ?? '', entry);
   }
-  return [...values.values()];
+  // A name without a value removes the variable.
+  return [...values.values()].filter((entry) => entry.includes('='));
 }
 
 function namespacesOf({ sandbox, sandboxPid, targetPid, host }: ContainerFacts): OciNamespace[] {
@@ -199,6 +219,11 @@ function deviceRules({ config, devices }: ContainerFacts): OciResources {
       })),
     ],
   };
+}
+
+/** As with the kubelet on cgroup v2, a container that runs out of memory ends as a whole, not one process of it. */
+function oomGroup({ cgroupVersion, controllers }: HostFacts): OciResources {
+  return cgroupVersion === 2 && controllers.has('memory') ? { unified: { 'memory.oom.group': '1' } } : {};
 }
 
 function selinuxOf(options: ContainerConfig['security']['selinux']): { selinuxLabel?: string } {

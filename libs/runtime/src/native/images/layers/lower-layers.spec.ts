@@ -27,8 +27,13 @@ const linked = layer('linked', (etc) => {
   symlinkSync('/etc/passwd', join(etc, 'passwd'));
 });
 const linkedAbove = layer('linked-above', (etc) => symlinkSync('/etc', etc));
+const elsewhere = layer('elsewhere', (etc) => {
+  withFile('elsewhere')(`${etc}.real`);
+  symlinkSync('../../etc.real', etc);
+});
 
 test.each([
+  ['through a link, which cannot leave the root', [elsewhere, low], 'elsewhere'],
   ['from the highest layer', [high, low], 'higher'],
   ['from a lower layer', [none, low], 'low'],
   ['missing', [none], undefined],

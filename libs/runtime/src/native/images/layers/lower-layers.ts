@@ -27,15 +27,44 @@ export async function lowerEntries(lowers: LowerLayers, path: string): Promise<R
   return shown;
 }
 
-/**
- * The text of the file at a path, without following links. Undefined if there is no regular file, or it is larger than `most`
- * bytes.
- */
+/** The text of the file at a path, after links. Undefined if there is no regular file, or it is larger than `most` bytes. */
 export async function lowerFile(lowers: LowerLayers, path: string, most: number): Promise<string | undefined> {
+  const resolved = await resolveLowerPath(lowers, path);
+  const found = resolved === undefined ? undefined : await entryAt(lowers, resolved);
+  return found?.stats.isFile() === true && found.stats.size <= most ? fs.readFile(found.file, 'utf8') : undefined;
+}
+
+/** The kernel's limit for one path (path_resolution(7)). */
+const maxLinks = 40;
+
+/** Follows the links in a path as a container would, so never out of its root. Undefined if the path leads nowhere. */
+export async function resolveLowerPath(lowers: LowerLayers, path: string): Promise<string | undefined> {
+  const pending = path.split('/');
+  const resolved: string[] = [];
+  let links = 0;
+  for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
+    if (name === '..') resolved.pop();
+    if (['', '.', '..'].includes(name)) continue;
+    const found = await entryAt(lowers, [...resolved, name].join('/'));
+    if (found === undefined) return undefined;
+    if (!found.stats.isSymbolicLink()) {
+      resolved.push(name);
+      continue;
+    }
+    if (++links > maxLinks) return undefined;
+    const target = await fs.readlink(found.file, 'latin1');
+    if (target.startsWith('/')) resolved.length = 0;
+    pending.unshift(...target.split('/'));
+  }
+  return resolved.join('/');
+}
+
+/** The entry that overlayfs shows at a path. Does not follow links. */
+async function entryAt(lowers: LowerLayers, path: string): Promise<{ file: Buffer; stats: Stats } | undefined> {
   for (const { root } of await directoriesAt(lowers, path.slice(0, Math.max(0, path.lastIndexOf('/'))), Infinity)) {
     const file = kernelPath(root, path);
     const stats = await lstatIfThere(file);
-    if (stats !== undefined) return stats.isFile() && stats.size <= most ? fs.readFile(file, 'utf8') : undefined;
+    if (stats !== undefined) return isWhiteout(stats) ? undefined : { file, stats };
   }
   return undefined;
 }

@@ -1,12 +1,12 @@
 import { access, constants } from 'node:fs/promises';
 import path from 'node:path';
-import { type SandboxConfig } from '../../../container-runtime';
+import { type RuntimeLimit, type SandboxConfig } from '../../../container-runtime';
 import { tryProgram } from '../../run-program';
-import { type NetworkList, type PluginConfig, readNetworkList } from './network-list';
+import { engineOf, type NetworkList, passesResultToDelete, type PluginConfig, readNetworkLists } from './network-list';
 import { capabilityArguments, podArguments } from './plugin-arguments';
 
 export interface CniDirectories {
-  /** Its first network configuration replaces the built-in network. Absent: none does. */
+  /** Its first usable network configuration replaces the built-in network. Absent: none does. */
   readonly configurations?: string;
   readonly plugins: readonly string[];
 }
@@ -19,7 +19,9 @@ export const standardCniDirectories: CniDirectories = {
 
 /** What a plugin has set up. Versions before 0.3.0 have `ip4` and `ip6` instead of `ips`. */
 interface PluginResult {
-  readonly ips?: readonly { readonly address: string }[];
+  readonly interfaces?: readonly { readonly name: string }[];
+  /** `interface` is an index of `interfaces`. */
+  readonly ips?: readonly { readonly address: string; readonly interface?: number }[];
   readonly ip4?: { readonly ip: string };
   readonly ip6?: { readonly ip: string };
 }
@@ -36,15 +38,33 @@ type NetworkNamespace = string | undefined;
 
 /** How long a plugin may run, like the kubelet's `runtimeRequestTimeout`. */
 const limitMs = 120_000;
+const podInterface = 'eth0';
 
 /** Connects pods by the CNI plugins of a network configuration. */
 export class CniNetwork {
   constructor(private readonly directories: CniDirectories) {}
 
-  /** The network that new sandboxes join. Undefined: the built-in one. */
+  /** The network that new sandboxes join. Undefined: the built-in one. Rejects if a configuration is invalid. */
   async current(): Promise<NetworkList | undefined> {
-    const { configurations } = this.directories;
-    return configurations === undefined ? undefined : readNetworkList(configurations);
+    return (await this.choose()).chosen?.list;
+  }
+
+  /** The node condition that says which network new sandboxes join, and why others are ignored. */
+  async condition(): Promise<RuntimeLimit> {
+    const type = 'PodNetworkReplaced';
+    try {
+      const { chosen, ignored } = await this.choose();
+      const network = chosen ? `the CNI network "${chosen.list.name}" of ${chosen.file}` : 'the built-in network';
+      const reason = chosen
+        ? 'CniConfiguration'
+        : ignored.length > 0
+          ? 'CniConfigurationIgnored'
+          : 'NoCniConfiguration';
+      return { type, isTrue: chosen !== undefined, reason, message: [`pods use ${network}`, ...ignored].join('; ') };
+    } catch (error) {
+      const message = `pods cannot start: ${(error as Error).message}`;
+      return { type, isTrue: true, reason: 'InvalidCniConfiguration', message };
+    }
   }
 
   async add(id: string, config: SandboxConfig, list: NetworkList, namespace: string): Promise<CniAttachment> {
@@ -56,16 +76,45 @@ export class CniNetwork {
     return { list, ...(result === undefined ? {} : { result }) };
   }
 
-  /** Idempotent, as the specification demands of the plugins. */
+  /**
+   * Idempotent, as the specification demands of the plugins. A plugin that is no longer installed is skipped, and after a failed `add` so is
+   * one that fails again: either would keep the pod from being deleted.
+   */
   async remove(
     id: string,
     config: SandboxConfig,
     { list, result }: CniAttachment,
     namespace: NetworkNamespace,
   ): Promise<void> {
-    for (const plugin of [...list.plugins].reverse()) {
-      await this.run('DEL', id, config, namespace, list, plugin, result);
+    const prevResult = passesResultToDelete(list) ? result : undefined;
+    for (const plugin of list.plugins.toReversed()) {
+      if ((await this.find(plugin.type)) === undefined) continue;
+      await this.run('DEL', id, config, namespace, list, plugin, prevResult).catch((error: unknown) => {
+        if (result !== undefined) throw error;
+      });
     }
+  }
+
+  /** The first configuration that is meant for pods and can work, and why those before it are not. */
+  private async choose(): Promise<{ chosen?: { file: string; list: NetworkList }; ignored: string[] }> {
+    const { configurations } = this.directories;
+    const ignored: string[] = [];
+    for await (const { file, list } of configurations === undefined ? [] : readNetworkLists(configurations)) {
+      const obstacle = await this.obstacleTo(list);
+      if (obstacle === undefined) return { chosen: { file, list }, ignored };
+      ignored.push(`${file} is ignored, because ${obstacle}`);
+    }
+    return { ignored };
+  }
+
+  private async obstacleTo(list: NetworkList): Promise<string | undefined> {
+    const engine = engineOf(list);
+    if (engine !== undefined) return `it belongs to ${engine}`;
+    for (const { type } of list.plugins) {
+      if ((await this.find(type)) === undefined)
+        return `its plugin "${type}" is not in ${this.directories.plugins.join(' or ')}`;
+    }
+    return undefined;
   }
 
   /** @returns the plugin's standard output */
@@ -91,18 +140,19 @@ export class CniNetwork {
       CNI_COMMAND: command,
       CNI_CONTAINERID: id,
       CNI_NETNS: namespace ?? '',
-      CNI_IFNAME: 'eth0',
+      CNI_IFNAME: podInterface,
       CNI_ARGS: podArguments(id, config),
       CNI_PATH: this.directories.plugins.join(':'),
     };
     const program = await this.find(plugin.type);
+    if (program === undefined) throw new Error(`failed to find plugin "${plugin.type}" in path [${env.CNI_PATH}]`);
     const { code, stdout, stderr } = await tryProgram(program, [], { input: JSON.stringify(input), env, limitMs });
     if (code === 0) return stdout;
     const failed = `plugin type="${plugin.type}" name="${name}" failed (${command === 'ADD' ? 'add' : 'delete'})`;
     throw new Error(`${failed}: ${reasonOf(stdout) ?? (stderr.trim() || `exit code ${code}`)}`);
   }
 
-  private async find(type: string): Promise<string> {
+  private async find(type: string): Promise<string | undefined> {
     const { plugins } = this.directories;
     for (const directory of plugins) {
       const program = path.join(directory, type);
@@ -112,14 +162,15 @@ export class CniNetwork {
       );
       if (isExecutable) return program;
     }
-    throw new Error(`failed to find plugin "${type}" in path [${plugins.join(' ')}]`);
+    return undefined;
   }
 }
 
-/** The pod's first address of each IP family. */
+/** The first address of each IP family of the pod's own interface. A result may also have those of a bridge or further interfaces. */
 export function addressesOf({ result }: CniAttachment): { readonly ip?: string; readonly ipv6?: string } {
-  const { ips = [], ip4, ip6 } = result ?? {};
-  const addresses = [...ips.map(({ address }) => address), ...[ip4, ip6].flatMap((one) => one?.ip ?? [])].map(
+  const { interfaces = [], ips = [], ip4, ip6 } = result ?? {};
+  const own = ips.filter(({ interface: index = -1 }) => (interfaces[index]?.name ?? podInterface) === podInterface);
+  const addresses = [...own.map(({ address }) => address), ...[ip4, ip6].flatMap((one) => one?.ip ?? [])].map(
     (address) => address.replace(/\/.*/, ''),
   );
   const ip = addresses.find((address) => !address.includes(':'));

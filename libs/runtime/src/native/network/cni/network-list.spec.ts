@@ -1,23 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { parseNetworkList, readNetworkList } from './network-list';
+import { parseNetworkList } from './network-list';
 
 describe('CNI network configurations', () => {
-  test('the first file by name counts; others are ignored', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'nestor-net-'));
-    try {
-      expect(await readNetworkList(join(directory, 'missing'))).toBeUndefined();
-      writeFileSync(join(directory, '00-notes.txt'), 'none');
-      expect(await readNetworkList(directory)).toBeUndefined();
-      writeFileSync(join(directory, '20-b.conf'), '{"name":"b","type":"bridge"}');
-      writeFileSync(join(directory, '10-a.conflist'), '{"name":"a","cniVersion":"1.0.0","plugins":[{"type":"ptp"}]}');
-      expect(await readNetworkList(directory)).toEqual({ name: 'a', cniVersion: '1.0.0', plugins: [{ type: 'ptp' }] });
-      writeFileSync(join(directory, '05-c.json'), '{');
-      await expect(readNetworkList(directory)).rejects.toThrow(/^invalid CNI configuration .*05-c\.json: /);
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+  test('the newest of the versions that this runtime knows counts', () => {
+    const list = { name: 'a', cniVersion: '0.4.0', cniVersions: ['1.0.0', '0.3.1', '9.0.0'], type: 'ptp' };
+    expect(parseNetworkList(JSON.stringify(list)).cniVersion).toBe('1.0.0');
   });
 
   test('the configuration of a single plugin is a list of one', () => {

@@ -12,6 +12,7 @@ const config = {
 
 test('plugins are told the host ports and the bandwidth of a pod', () => {
   expect(capabilityArguments(config)).toEqual({
+    'io.kubernetes.cri.pod-annotations': config.annotations,
     portMappings: [
       { containerPort: 80, hostPort: 8080, protocol: 'tcp', hostIP: '' },
       { containerPort: 53, hostPort: 53, protocol: 'udp', hostIP: '127.0.0.1' },

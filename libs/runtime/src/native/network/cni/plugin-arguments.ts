@@ -4,7 +4,11 @@ import { type SandboxConfig } from '../../../container-runtime';
 const maxBurst = 2 ** 32 - 1;
 
 /** The arguments that containerd gives to plugins with the matching capability. */
-export function capabilityArguments({ portMappings, annotations }: SandboxConfig): Readonly<Record<string, unknown>> {
+export function capabilityArguments({
+  portMappings,
+  annotations,
+  cgroupParent,
+}: SandboxConfig): Readonly<Record<string, unknown>> {
   const ingress = bitsPerSecond(annotations['kubernetes.io/ingress-bandwidth']);
   const egress = bitsPerSecond(annotations['kubernetes.io/egress-bandwidth']);
   const bandwidth = {
@@ -23,6 +27,8 @@ export function capabilityArguments({ portMappings, annotations }: SandboxConfig
           })),
         }),
     ...(Object.keys(bandwidth).length === 0 ? {} : { bandwidth }),
+    ...(Object.keys(annotations).length === 0 ? {} : { 'io.kubernetes.cri.pod-annotations': annotations }),
+    ...(cgroupParent === undefined ? {} : { cgroupPath: cgroupParent }),
   };
 }
 
