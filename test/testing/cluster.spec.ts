@@ -365,6 +365,6 @@ test('applies nothing if an annotation for simulated pods would have no effect',
 test('a pod that another client creates with an invalid annotation does not start, and says why', async () => {
   const metadata = { ...inDefault, name: 'a', annotations: { 'nestor.dev/fake-memory': 'much' } };
   const spec = { restartPolicy: 'Never', containers: [{ name: 'c', image: 'nginx' }] };
-  await cluster.client.create(resources.pods, { metadata, spec } as Pod);
+  await cluster.client.create(resources.pods, { metadata, spec });
   await cluster.waitFor<Pod>('pod/a', ({ status }) => JSON.stringify(status).includes('is not a quantity'));
 });
