@@ -368,3 +368,17 @@ test('a pod that another client creates with an invalid annotation does not star
   await cluster.client.create(resources.pods, { metadata, spec });
   await cluster.waitFor<Pod>('pod/a', ({ status }) => JSON.stringify(status).includes('is not a quantity'));
 });
+
+test.each(['\r', '\r\n'])('applies a manifest whose lines end with %j', async (end) => {
+  const document = (name: string): string[] => [
+    '# a comment',
+    'apiVersion: v1',
+    'kind: ConfigMap',
+    `metadata: {name: ${name}}`,
+    'data:',
+    '  text: |',
+    '    line',
+  ];
+  const applied = await cluster.apply([...document('a'), '---', ...document('b'), ''].join(end));
+  expect(applied).toMatchObject(['a', 'b'].map((name) => ({ metadata: { name }, data: { text: 'line\n' } })));
+});

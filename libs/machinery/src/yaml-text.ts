@@ -55,16 +55,23 @@ const errorTexts: Readonly<Partial<Record<YAMLError['code'], string>>> = {
  * Parses the first document of a YAML text as sigs.k8s.io/yaml does. JSON is YAML too. Throws `YamlSyntaxError`, also for aliases
  * that expand without bound, and a 413 for too many values.
  */
-export function parseYaml(text: string): ParsedText {
+export function parseYaml(source: string): ParsedText {
+  const text = withLineFeeds(source);
   const lines = new LineCounter();
   const [document] = compose(firstDocument(text), lines);
   return document === undefined ? { value: null } : convert(document, text, lines);
 }
 
 /** The values of all documents of a YAML text; null for empty ones. Throws `YamlSyntaxError`. */
-export function parseYamlDocuments(text: string): JsonValue[] {
+export function parseYamlDocuments(source: string): JsonValue[] {
+  const text = withLineFeeds(source);
   const lines = new LineCounter();
   return Array.from(compose(text, lines), (document) => convert(document, text, lines).value);
+}
+
+/** libyaml also ends a line at CR and NEL. For the `yaml` package, a comment would reach to the end of such a text. */
+function withLineFeeds(text: string): string {
+  return text.replace(/\r\n?|\x85/g, '\n');
 }
 
 /** The `yaml` package reads the structure only: with the failsafe schema each scalar is its text. */
