@@ -25,7 +25,9 @@ export async function importImage(cluster: NestorCluster, { name, program, modul
   };
   try {
     await add(program, join('/usr/local/bin', basename(program)));
-    for (const library of await librariesOf(program)) await add(library, library);
+    // A Go program may need the loader although ldd lists nothing for it.
+    for (const library of [...(await librariesOf('/bin/sh')), ...(await librariesOf(program))])
+      await add(library, library);
     await mkdir(join(root, 'app'));
     // Programs that run as other users write here.
     await chmod(join(root, 'app'), 0o777);
