@@ -9,7 +9,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from
 import { availableParallelism } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseArgs } from 'node:util';
+import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { printSummary, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -164,7 +164,7 @@ async function runJob({ name, command, project, paths, prefix = [], args = [], e
   const start = performance.now();
   const failure = await execute(command ?? jestCommand(), { env, log, report });
   const seconds = (performance.now() - start) / 1000;
-  const output = readFileSync(log, 'utf8');
+  const output = stripVTControlCharacters(readFileSync(log, 'utf8'));
   const suites = suiteResults(report, root, paths?.length === 1 && name.startsWith(paths[0]) ? name : undefined);
   const hasFailedTests = suites.some(({ failures }) => failures.length > 0);
   if (project === undefined || (failure !== undefined && !hasFailedTests))

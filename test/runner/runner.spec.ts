@@ -58,7 +58,7 @@ it('finds by coverage an input that chance would miss', () => {
     'libs/lock.fuzz.spec.ts': `import fc from 'fast-check'; import { open } from './lock';
       it('stays shut', () => fc.assert(fc.property(fc.array(fc.nat(30), { minLength: 5, maxLength: 5 }), open)));`,
   };
-  const { stdout } = runTests(files, ['--long'], { NESTOR_SEED: '1', NESTOR_FUZZ_SECONDS: '120' });
+  const { stdout } = runTests(files, ['--long', 'libs'], { NESTOR_SEED: '1', NESTOR_FUZZ_SECONDS: '120' });
   expect(stdout).toContain('Counterexample: [[3,17,11,9,7]]');
   expect(stdout).toContain('tests: 1 passed, 1 failed');
 });
