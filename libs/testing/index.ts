@@ -16,3 +16,4 @@ export { FakeClock, settle } from './src/fake-clock';
 export { FakeCluster, type Write, apiError } from './src/fake-cluster';
 export { Random, seededRandom } from './src/random';
 export { type ReconcilerRun, startReconciler } from './src/run-reconciler';
+export { splitPair } from './src/split-pair';

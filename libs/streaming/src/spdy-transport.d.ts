@@ -15,7 +15,14 @@ declare module 'spdy-transport' {
     end(): void;
     /** Not part of the public API. */
     readonly _spdyState: {
-      readonly parser: { parseKVs: (body: unknown, done: ParsedHeaders) => void };
+      readonly parser: {
+        readonly buffer: ChunkList;
+        /** After a frame's head: the length of its body, and whether it is a data frame. */
+        readonly waiting: number;
+        readonly partial: boolean;
+        onFrameHead: (head: ChunkList, done: (error: Error | null) => void) => void;
+        parseKVs: (body: unknown, done: ParsedHeaders) => void;
+      };
       /** `count` is the number of queued chunks. `tick` makes queued frames readable, `tickSync` only the control frames among them. */
       readonly framer: {
         readonly count: number;
@@ -28,6 +35,13 @@ declare module 'spdy-transport' {
       /** The window of the connection. */
       readonly window: SpdyWindow;
     };
+  }
+
+  /** Received bytes, in the chunks in which they arrived. */
+  export interface ChunkList {
+    take(length: number): Buffer;
+    copy(target: Buffer, targetStart: number, sourceStart: 0, length: number): void;
+    skip(length: number): void;
   }
 
   interface SpdyWindow {
