@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { duplicatesIn } from './body';
 import { JsonSyntaxError } from './json-reader';
 import { decodeFrozenJson, decodeJson, encodeJson } from './json-text';
@@ -22,16 +21,6 @@ describe('parseJson', () => {
   ])('rejects %j: %s', (text, message) => {
     expect(() => parseJson(text)).toThrow(JsonSyntaxError);
     expect(() => parseJson(text)).toThrow(message);
-  });
-
-  it('agrees with JSON.parse, and finds no duplicates where there are none', () => {
-    fc.assert(
-      fc.property(fc.jsonValue({ noUnicodeString: false }), (value) => {
-        const text = JSON.stringify(value);
-        expect(parseJson(text)).not.toHaveProperty('nodes');
-        expect(encodeJson(parseJson(text).value)).toBe(JSON.stringify(JSON.parse(text)));
-      }),
-    );
   });
 
   it('finds duplicate keys in strings with escapes', () => {

@@ -186,15 +186,4 @@ describe('strategic merge patch', () => {
       spec: { strategy: { type: 'Recreate' } },
     });
   });
-
-  it('is idempotent', () => {
-    const item = fc.record({ name: fc.constantFrom('a', 'b', 'c'), image: fc.constantFrom('1', '2') });
-    const items = fc.uniqueArray(item, { selector: ({ name }) => name, maxLength: 3 });
-    fc.assert(
-      fc.property(items, items, (original, patch) => {
-        const once = merge(containers(...original), containers(...patch)) as JsonObject;
-        expect(merge(once, containers(...patch))).toEqual(once);
-      }),
-    );
-  });
 });

@@ -58,7 +58,7 @@ const errorTexts: Readonly<Partial<Record<YAMLError['code'], string>>> = {
 export function parseYaml(source: string): ParsedText {
   const text = withLineFeeds(source);
   const lines = new LineCounter();
-  const [document] = compose(firstDocument(text), lines);
+  const [document] = compose(text, lines, 'first');
   return document === undefined ? { value: null } : convert(document, text, lines);
 }
 
@@ -66,7 +66,7 @@ export function parseYaml(source: string): ParsedText {
 export function parseYamlDocuments(source: string): JsonValue[] {
   const text = withLineFeeds(source);
   const lines = new LineCounter();
-  return Array.from(compose(text, lines), (document) => convert(document, text, lines).value);
+  return Array.from(compose(text, lines, 'all'), (document) => convert(document, text, lines).value);
 }
 
 /** libyaml also ends a line at CR and NEL. For the `yaml` package, a comment would reach to the end of such a text. */
@@ -75,7 +75,7 @@ function withLineFeeds(text: string): string {
 }
 
 /** The `yaml` package reads the structure only: with the failsafe schema each scalar is its text. */
-function compose(text: string, lines: LineCounter): Iterable<Document.Parsed> {
+function compose(text: string, lines: LineCounter, documents: 'first' | 'all'): Iterable<Document.Parsed> {
   const composer = new Composer({
     version: '1.1',
     schema: 'failsafe',
@@ -85,7 +85,7 @@ function compose(text: string, lines: LineCounter): Iterable<Document.Parsed> {
     logLevel: 'error',
   });
   keepFirstErrorOnly(composer);
-  return composer.compose(boundedTokens(text, lines), true, text.length);
+  return composer.compose(boundedTokens(text, lines, documents), true, text.length);
 }
 
 /** Each error and warning costs a stack trace, and a text can have one for each character. The package has no option for this. */
@@ -101,7 +101,7 @@ function keepFirstErrorOnly(composer: Composer): void {
 }
 
 /** The parser's tokens, up to the first error. Throws if they are too many, or nested too deeply for recursive functions. */
-function* boundedTokens(text: string, lines: LineCounter): ReturnType<Parser['parse']> {
+function* boundedTokens(text: string, lines: LineCounter, documents: 'first' | 'all'): ReturnType<Parser['parse']> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
   let count = 0;
@@ -109,7 +109,7 @@ function* boundedTokens(text: string, lines: LineCounter): ReturnType<Parser['pa
     if (++count > maximumTokens) throw requestEntityTooLarge(`limit is ${maximumTokens} tokens in a YAML document`);
     for (const token of parser.next(lexeme)) {
       yield token;
-      if (token.type === 'error') return;
+      if (token.type === 'error' || (token.type === 'document' && documents === 'first')) return;
       if (token.type === 'document') count = 0;
     }
     if (parser.stack.length > depthLimit) {
@@ -117,14 +117,6 @@ function* boundedTokens(text: string, lines: LineCounter): ReturnType<Parser['pa
     }
   }
   yield* parser.end();
-}
-
-/** The text before the second `---`. Request bodies have one object, and further documents are ignored. */
-function firstDocument(text: string): string {
-  const separator = /\n---(?=[ \t]*(?:#.*)?\n)/.exec(
-    text.replace(/^---[^\n]*\n/, (line) => ' '.repeat(line.length - 1) + '\n'),
-  );
-  return separator === null ? text : text.slice(0, separator.index + 1);
 }
 
 function convert(document: Document.Parsed, text: string, lines: LineCounter): ParsedText {
