@@ -38,6 +38,7 @@ export { type App, type ProcessContext } from './src/process-context';
 export { ProcessReporter } from './src/process-reporter';
 export { type Address } from './src/setting-kinds';
 export {
+  ineffectiveSettings,
   readSettings,
   type Setting,
   type Settings,

@@ -68,6 +68,7 @@ export const settings = {
     kind: 'urls',
     optional: true,
     absent: 'NATS_URL',
+    needs: 'NATS_ACCOUNT_SEED_FILE',
     help: 'NATS servers as other machines reach them, reported to components',
   },
   NATS_ACCOUNT_SEED_FILE: {
@@ -76,24 +77,42 @@ export const settings = {
     absent: 'NATS on loopback, without credentials',
     help: 'seed of the NATS account that signs the credentials of components',
   },
-  KUBELET_CA_FILE: { kind: 'file', optional: true, help: "CA of the node agents' serving certificates" },
+  KUBELET_CA_FILE: {
+    kind: 'file',
+    optional: true,
+    needs: 'KUBELET_CLIENT_CERT_FILE',
+    help: "CA of the node agents' serving certificates",
+  },
   KUBELET_CLIENT_CERT_FILE: {
     kind: 'file',
     optional: true,
     absent: 'no logs, exec or port-forward',
+    needs: 'KUBELET_CLIENT_KEY_FILE',
     help: 'client certificate for node agents',
   },
-  KUBELET_CLIENT_KEY_FILE: { kind: 'file', optional: true, help: 'private key of KUBELET_CLIENT_CERT_FILE' },
+  KUBELET_CLIENT_KEY_FILE: {
+    kind: 'file',
+    optional: true,
+    needs: 'KUBELET_CLIENT_CERT_FILE',
+    help: 'private key of KUBELET_CLIENT_CERT_FILE',
+  },
   PROXY_CLIENT_CERT_FILE: {
     kind: 'file',
     optional: true,
     absent: 'extension API servers treat requests as anonymous',
+    needs: 'REQUESTHEADER_CLIENT_CA_FILE',
     help: 'client certificate for extension API servers',
   },
-  PROXY_CLIENT_KEY_FILE: { kind: 'file', optional: true, help: 'private key of PROXY_CLIENT_CERT_FILE' },
+  PROXY_CLIENT_KEY_FILE: {
+    kind: 'file',
+    optional: true,
+    needs: 'PROXY_CLIENT_CERT_FILE',
+    help: 'private key of PROXY_CLIENT_CERT_FILE',
+  },
   REQUESTHEADER_CLIENT_CA_FILE: {
     kind: 'file',
     optional: true,
+    needs: 'PROXY_CLIENT_KEY_FILE',
     help: 'CA of PROXY_CLIENT_CERT_FILE; it must sign no other certificates',
   },
   SHUTDOWN_DELAY: {

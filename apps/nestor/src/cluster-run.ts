@@ -5,12 +5,13 @@ import { Relay } from '#runtime';
 import { type LocalStore, type SnapshotDownload } from '#store';
 import { type Logger } from '#telemetry';
 import { nextAddress } from './address-change';
-import { type RunningCluster, settingsFromEnvironment, startCluster } from './cluster';
+import { ineffectiveVariables, type RunningCluster, settingsFromEnvironment, startCluster } from './cluster';
 import { type ClusterState, stateOnDisk } from './cluster-state';
 import { type UpOptions } from './commands/up';
 import { type ClusterReport } from './control-socket';
 import { type DataDirectory } from './data-directory';
 import { DiskReserve } from './disk-reserve';
+import { ineffectiveOptions } from './ineffective-options';
 import { hasStoreMembers, stateInStoreMembers } from './member-state';
 import { ownNamespace } from './rootless';
 import { UserError } from './user-error';
@@ -22,6 +23,7 @@ const internalErrorMs = 300_000;
 export class ClusterRun {
   private readonly state: { -readonly [K in keyof ClusterReport]: ClusterReport[K] };
   private readonly reserve: DiskReserve;
+  private readonly optionNotes: readonly string[];
   private cluster: RunningCluster | undefined;
   private store: LocalStore | undefined;
   private storeFailure: string | undefined;
@@ -34,6 +36,7 @@ export class ClusterRun {
     private readonly signal: AbortSignal,
   ) {
     this.reserve = new DiskReserve(directory.reserveFile);
+    this.optionNotes = ineffectiveOptions(options);
     this.state = {
       pid: process.pid,
       phase: 'starting',
@@ -91,7 +94,8 @@ export class ClusterRun {
     });
     this.cluster = cluster;
     await Promise.all([this.startServices(cluster), this.fillReserve()]);
-    const { server, runtime, notes } = cluster;
+    const { server, runtime } = cluster;
+    const notes = [...cluster.notes, ...this.optionNotes, ...ineffectiveVariables(process.env)];
     Object.assign(state, { phase: 'ready', activity: '', server, runtime, notes });
   }
 

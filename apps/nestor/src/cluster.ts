@@ -11,8 +11,10 @@ import {
   ComponentDependencies,
   hostAddresses,
   hostIpv6Address,
+  ineffectiveSettings,
   readSettings,
   type Setting,
+  type SettingsTable,
   settingsWith,
   users,
 } from '#process';
@@ -94,15 +96,25 @@ export async function startCluster(options: ClusterOptions): Promise<RunningClus
   }
 }
 
-/** The settings of components that `nestor up` takes from environment variables. Throws a `SettingsError` for invalid ones. */
-export function settingsFromEnvironment(env: NodeJS.ProcessEnv): Readonly<Record<string, unknown>> {
+/** The settings of components that `nestor up` takes from environment variables. */
+function environmentTable(): SettingsTable {
   const settings = components.flatMap((component) => Object.entries<Setting>(component.settings));
   const isKnown = (name: string): boolean =>
     Object.hasOwn(nodeSettings, name) ||
     /^(?:ADMISSION|AUTHENTICATION|PROMETHEUS|DATABASE|FEDERATION|INGRESS|LOAD_BALANCER|LOGS|OIDC|AUDIT|ENCRYPTION)_/.test(
       name,
     );
-  return readSettings(Object.fromEntries(settings.filter(([name]) => isKnown(name))), env);
+  return Object.fromEntries(settings.filter(([name]) => isKnown(name)));
+}
+
+/** @throws SettingsError for invalid variables */
+export function settingsFromEnvironment(env: NodeJS.ProcessEnv): Readonly<Record<string, unknown>> {
+  return readSettings(environmentTable(), env);
+}
+
+/** Notes on variables that are set and have no effect. */
+export function ineffectiveVariables(env: NodeJS.ProcessEnv): string[] {
+  return ineffectiveSettings(environmentTable(), env);
 }
 
 class Composition {

@@ -24,10 +24,12 @@ export class SchedulerService {
 
   constructor(@Inject(DEPENDENCIES) dependencies: ControllerDependencies, @Inject(CONFIG) config: SchedulerConfig) {
     const { schedulerName, configuration } = config;
-    const { profiles, queue } =
+    const { profiles, queue, ignored } =
       configuration === undefined
-        ? { profiles: [createProfile({ schedulerName })], queue: defaultQueueSettings }
+        ? { profiles: [createProfile({ schedulerName })], queue: defaultQueueSettings, ignored: [] }
         : readConfiguration(configuration);
+    if (ignored.length > 0)
+      dependencies.logger.warn({ fields: ignored }, "fields of the scheduler's configuration have no effect");
     this.scheduler = new Scheduler(
       profiles,
       queue,

@@ -299,6 +299,14 @@ describe('more about EndpointSlices', () => {
     ]);
   });
 
+  test('warns that the annotation for topology hints has no effect', async () => {
+    const annotations = { 'service.kubernetes.io/topology-mode': 'Auto' };
+    const annotated = service('web').with(({ metadata }) => Object.assign(metadata!, { annotations }));
+    const cluster = new FakeCluster().add(annotated, node('n1'), web(1));
+    await start(cluster, EndpointSliceReconciler);
+    expect(cluster.events[0]).toMatch(/^Warning TopologyAwareHintsDisabled Service\/web: .* has no effect/);
+  });
+
   test('records an event when a write fails, and retries', async () => {
     const cluster = new FakeCluster().add(service('web'), node('n1'), web(1));
     cluster.failNext('create', resources.endpointSlices, apiError(403, 'Forbidden'));

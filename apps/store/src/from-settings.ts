@@ -73,11 +73,16 @@ function peerTls(settings: StoreSettings, keyPair: KeyPairOf): PeerTransportOpti
 /** TLS for clients; undefined: no TLS. @throws Error if only one of the files is set */
 export function servingTls({ settings, keyPair }: StoreProcess): StoreServerConfig['tls'] {
   const { SERVING_CERT_FILE: certificatePem, SERVING_KEY_FILE: keyPem, CLIENT_CA_FILE: clientCaPem } = settings;
-  if (certificatePem === undefined && keyPem === undefined) return undefined;
+  const { CLIENT_ALLOWED_NAMES: allowedNames } = settings;
+  if (certificatePem === undefined && keyPem === undefined) {
+    if (clientCaPem === undefined && allowedNames === undefined) return undefined;
+    throw new Error(
+      'CLIENT_CA_FILE and CLIENT_ALLOWED_NAMES need SERVING_CERT_FILE: without TLS every client is accepted',
+    );
+  }
   if (certificatePem === undefined || keyPem === undefined) {
     throw new Error('SERVING_CERT_FILE and SERVING_KEY_FILE belong together: set both of them, or neither');
   }
-  const { CLIENT_ALLOWED_NAMES: allowedNames } = settings;
   return {
     certificatePem,
     keyPem,

@@ -29,8 +29,8 @@ export const natsSettings = {
     help: 'servers of the NATS cluster',
   },
   TLS_CA_FILE: { kind: 'file', optional: true, help: 'CA certificate of the cluster' },
-  TLS_CERT_FILE: { kind: 'file', optional: true, help: 'client certificate of this component' },
-  TLS_KEY_FILE: { kind: 'file', optional: true, help: 'private key of TLS_CERT_FILE' },
+  TLS_CERT_FILE: { kind: 'file', optional: true, needs: 'TLS_KEY_FILE', help: 'client certificate of this component' },
+  TLS_KEY_FILE: { kind: 'file', optional: true, needs: 'TLS_CERT_FILE', help: 'private key of TLS_CERT_FILE' },
 } as const satisfies SettingsTable;
 
 /** Settings of every process that connects to gateways. */
@@ -106,6 +106,17 @@ export const oidcSettings = {
     absent: 'no users of an issuer',
     help: 'URL of the OpenID Connect issuer of users, with https',
   },
-  OIDC_CLIENT_ID: { kind: 'string', optional: true, help: 'client ID at the issuer, for which ID tokens must be' },
-  OIDC_CA_FILE: { kind: 'file', optional: true, absent: 'public authorities', help: "CA of the issuer's certificate" },
+  OIDC_CLIENT_ID: {
+    kind: 'string',
+    optional: true,
+    needs: 'OIDC_ISSUER_URL',
+    help: 'client ID at the issuer, for which ID tokens must be',
+  },
+  OIDC_CA_FILE: {
+    kind: 'file',
+    optional: true,
+    absent: 'public authorities',
+    needs: 'OIDC_ISSUER_URL',
+    help: "CA of the issuer's certificate",
+  },
 } as const satisfies SettingsTable;

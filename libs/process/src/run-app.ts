@@ -6,7 +6,14 @@ import { readerOf } from './component';
 import { type DebugPage, startHealthServer } from './health-server';
 import { KeyPairFiles } from './key-pair-files';
 import { type App, type ProcessContext } from './process-context';
-import { describeSettings, readSettings, type Settings, SettingsError, type SettingsTable } from './settings';
+import {
+  describeSettings,
+  ineffectiveSettings,
+  readSettings,
+  type Settings,
+  SettingsError,
+  type SettingsTable,
+} from './settings';
 
 /** The operations of the operating system process that `runApp` uses. Injected, so that tests need no separate process. */
 export interface Host {
@@ -84,6 +91,7 @@ class Life<T extends SettingsTable> {
     for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
       host.on(event, (error) => this.fatal(error, `${event}: this is a defect`));
     }
+    for (const warning of ineffectiveSettings(this.app.settings, host.env)) this.logger.warn(warning);
     // CPU time counts from here.
     addHandleGauges(this.metrics);
     this.starting = this.start();

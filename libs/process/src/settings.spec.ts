@@ -1,7 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describeSettings, readSettings, type Setting, SettingsError, type SettingsTable } from './settings';
+import {
+  describeSettings,
+  ineffectiveSettings,
+  readSettings,
+  type Setting,
+  SettingsError,
+  type SettingsTable,
+} from './settings';
 
 const one = (kind: Setting['kind'], text: string, more: Partial<Setting> = {}): unknown =>
   readSettings({ X: { kind, help: 'what', ...more } }, { X: text })['X'];
@@ -109,4 +116,14 @@ describe('settings', () => {
       }),
     ).toBe('  A       how long (duration; default 5s)\n  LONGER  which (x | y; optional)\n');
   });
+});
+
+it('warns about a variable that has no effect without another one', () => {
+  const table = {
+    PATH: { kind: 'string', optional: true, help: 'a file' },
+    SIZE: { kind: 'integer', default: '1', needs: 'PATH', help: 'its size' },
+  } as const;
+  expect(ineffectiveSettings(table, { SIZE: '2' })).toEqual(['SIZE has no effect without PATH']);
+  expect(ineffectiveSettings(table, { SIZE: '2', PATH: 'a' })).toEqual([]);
+  expect(ineffectiveSettings(table, {})).toEqual([]);
 });

@@ -11,6 +11,8 @@ export interface Setting {
   readonly optional?: true;
   /** What applies when an optional variable is absent, for the documentation. */
   readonly absent?: string;
+  /** Another variable, without which this one has no effect. */
+  readonly needs?: string;
   /** Valid values of the kind `choice`. */
   readonly choices?: readonly string[];
 }
@@ -55,6 +57,13 @@ export function readSettings<T extends SettingsTable>(table: T, env: NodeJS.Proc
   }
   if (problems.length > 0) throw new SettingsError(problems);
   return values as Settings<T>;
+}
+
+/** A warning for each variable that is set, but has no effect because another one is not. */
+export function ineffectiveSettings(table: SettingsTable, env: NodeJS.ProcessEnv): string[] {
+  return Object.entries(table)
+    .filter(([name, { needs }]) => needs !== undefined && env[name] && !env[needs])
+    .map(([name, { needs }]) => `${name} has no effect without ${needs}`);
 }
 
 /** The settings of a component that starts without an environment: known values, and defaults for all others. */

@@ -10,11 +10,22 @@ export const auditSettings = {
     help: 'audit policy, a Policy of audit.k8s.io/v1',
   },
   AUDIT_LOG_PATH: { kind: 'string', optional: true, help: 'file of the audit log; - for standard output' },
-  AUDIT_LOG_MAXAGE: { kind: 'integer', default: '366', help: 'days to keep rotated audit logs; 0 for no limit' },
-  AUDIT_LOG_MAXBACKUP: { kind: 'integer', default: '100', help: 'number of rotated audit logs; 0 for no limit' },
+  AUDIT_LOG_MAXAGE: {
+    kind: 'integer',
+    default: '366',
+    needs: 'AUDIT_LOG_PATH',
+    help: 'days to keep rotated audit logs; 0 for no limit',
+  },
+  AUDIT_LOG_MAXBACKUP: {
+    kind: 'integer',
+    default: '100',
+    needs: 'AUDIT_LOG_PATH',
+    help: 'number of rotated audit logs; 0 for no limit',
+  },
   AUDIT_LOG_MAXSIZE: {
     kind: 'integer',
     default: '100',
+    needs: 'AUDIT_LOG_PATH',
     help: 'megabytes at which the audit log is rotated; 0 for no rotation',
   },
   AUDIT_WEBHOOK_CONFIG_FILE: {
@@ -23,10 +34,30 @@ export const auditSettings = {
     absent: 'no webhook',
     help: 'path of a kubeconfig with the URL of a webhook that gets the audit events',
   },
-  AUDIT_WEBHOOK_INITIAL_BACKOFF: { kind: 'duration', default: '10s', help: 'break before a batch is sent again' },
-  AUDIT_WEBHOOK_BATCH_BUFFER_SIZE: { kind: 'integer', default: '10000', help: 'events that may wait for the webhook' },
-  AUDIT_WEBHOOK_BATCH_MAX_SIZE: { kind: 'integer', default: '400', help: 'largest number of events in a batch' },
-  AUDIT_WEBHOOK_BATCH_MAX_WAIT: { kind: 'duration', default: '30s', help: 'longest wait for a batch to fill' },
+  AUDIT_WEBHOOK_INITIAL_BACKOFF: {
+    kind: 'duration',
+    default: '10s',
+    needs: 'AUDIT_WEBHOOK_CONFIG_FILE',
+    help: 'break before a batch is sent again',
+  },
+  AUDIT_WEBHOOK_BATCH_BUFFER_SIZE: {
+    kind: 'integer',
+    default: '10000',
+    needs: 'AUDIT_WEBHOOK_CONFIG_FILE',
+    help: 'events that may wait for the webhook',
+  },
+  AUDIT_WEBHOOK_BATCH_MAX_SIZE: {
+    kind: 'integer',
+    default: '400',
+    needs: 'AUDIT_WEBHOOK_CONFIG_FILE',
+    help: 'largest number of events in a batch',
+  },
+  AUDIT_WEBHOOK_BATCH_MAX_WAIT: {
+    kind: 'duration',
+    default: '30s',
+    needs: 'AUDIT_WEBHOOK_CONFIG_FILE',
+    help: 'longest wait for a batch to fill',
+  },
 } as const satisfies SettingsTable;
 
 /** Undefined without a policy and a backend. @throws SettingsError if the settings are incomplete */
@@ -49,7 +80,7 @@ function logOptions(path: string, values: Settings<typeof auditSettings>): Audit
     path,
     maxAgeDays: values.AUDIT_LOG_MAXAGE,
     maxBackups: values.AUDIT_LOG_MAXBACKUP,
-    maxBytes: values.AUDIT_LOG_MAXSIZE << 20,
+    maxBytes: values.AUDIT_LOG_MAXSIZE * 2 ** 20,
   };
 }
 

@@ -4,17 +4,44 @@ import { type GatewayConfig, type OidcConfig } from '../config';
 /** kube-apiserver's `--oidc-*` and `--authentication-config`, for users who authenticate with ID tokens. */
 export const oidcUserSettings = {
   ...oidcSettings,
-  OIDC_USERNAME_CLAIM: { kind: 'string', default: 'sub', help: 'claim with the name of the user' },
+  OIDC_USERNAME_CLAIM: {
+    kind: 'string',
+    default: 'sub',
+    needs: 'OIDC_ISSUER_URL',
+    help: 'claim with the name of the user',
+  },
   OIDC_USERNAME_PREFIX: {
     kind: 'string',
     optional: true,
     absent: 'OIDC_ISSUER_URL and #; none for the claim email',
+    needs: 'OIDC_ISSUER_URL',
     help: 'text before names of users; - for none',
   },
-  OIDC_GROUPS_CLAIM: { kind: 'string', optional: true, absent: 'no groups', help: "claim with the user's groups" },
-  OIDC_GROUPS_PREFIX: { kind: 'string', optional: true, help: 'text before names of groups' },
-  OIDC_REQUIRED_CLAIM: { kind: 'list', optional: true, help: 'claims that a token must have: hd=example.com' },
-  OIDC_SIGNING_ALGS: { kind: 'list', default: 'RS256', help: 'accepted algorithms of signatures' },
+  OIDC_GROUPS_CLAIM: {
+    kind: 'string',
+    optional: true,
+    absent: 'no groups',
+    needs: 'OIDC_ISSUER_URL',
+    help: "claim with the user's groups",
+  },
+  OIDC_GROUPS_PREFIX: {
+    kind: 'string',
+    optional: true,
+    needs: 'OIDC_GROUPS_CLAIM',
+    help: 'text before names of groups',
+  },
+  OIDC_REQUIRED_CLAIM: {
+    kind: 'list',
+    optional: true,
+    needs: 'OIDC_ISSUER_URL',
+    help: 'claims that a token must have: hd=example.com',
+  },
+  OIDC_SIGNING_ALGS: {
+    kind: 'list',
+    default: 'RS256',
+    needs: 'OIDC_ISSUER_URL',
+    help: 'accepted algorithms of signatures',
+  },
   AUTHENTICATION_CONFIG: {
     kind: 'string',
     optional: true,

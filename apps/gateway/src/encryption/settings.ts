@@ -12,6 +12,7 @@ export const encryptionSettings = {
   ENCRYPTION_PROVIDER_CONFIG_AUTOMATIC_RELOAD: {
     kind: 'bool',
     default: 'false',
+    needs: 'ENCRYPTION_PROVIDER_CONFIG',
     help: 'load ENCRYPTION_PROVIDER_CONFIG again within a minute if it changes',
   },
 } as const satisfies SettingsTable;

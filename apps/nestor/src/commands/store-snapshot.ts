@@ -118,7 +118,10 @@ export async function restore(file: string, options: RestoreCommandOptions): Pro
 }
 
 function clusterOf({ name, initialCluster, initialClusterToken: token, initialPeerUrls }: RestoreCommandOptions) {
-  if (initialCluster === undefined) return undefined;
+  if (initialCluster === undefined) {
+    if (initialPeerUrls === undefined) return undefined;
+    throw new UserError('--initial-peer-urls needs --initial-cluster');
+  }
   const members = parseInitialCluster(initialCluster, name, { list: '--initial-cluster', name: '--name' });
   const own = members.filter((member) => member.name === name).map(({ peerUrl }) => peerUrl);
   return { initialCluster: members, token, peerUrls: initialPeerUrls ?? own };

@@ -55,7 +55,9 @@ async function startOrReport(directory: DataDirectory, options: UpOptions): Prom
   await ensureDataDirectory(directory);
   const running = await ask(directory.socket, 'report');
   if (running !== undefined) {
-    console.log(`A cluster is already running here.\n\n${describe(running, Date.now())}`);
+    console.log(
+      `A cluster is already running here. It keeps its options; stop it with nestor down to change them.\n\n${describe(running, Date.now())}`,
+    );
     return;
   }
   await new DiskReserve(directory.reserveFile).makeRoomToStart();

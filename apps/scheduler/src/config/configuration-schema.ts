@@ -51,15 +51,8 @@ const profile = struct('KubeSchedulerProfile', {
   pluginConfig: list(struct('PluginConfig', { name: string, args: any })),
 });
 
-export const configurationSchema = struct('KubeSchedulerConfiguration', {
-  apiVersion: string,
-  kind: string,
-  profiles: list(profile),
-  percentageOfNodesToScore: int32,
-  podInitialBackoffSeconds: int64,
-  podMaxBackoffSeconds: int64,
-  extenders: list(any),
-  // These configure kube-scheduler's process. Nestor's has settings of its own for them.
+/** These configure kube-scheduler's process. Nestor's has settings of its own for them. */
+export const processFields = {
   parallelism: int32,
   leaderElection: any,
   clientConnection: any,
@@ -68,6 +61,17 @@ export const configurationSchema = struct('KubeSchedulerConfiguration', {
   enableProfiling: boolean,
   enableContentionProfiling: boolean,
   delayCacheUntilActive: boolean,
+};
+
+export const configurationSchema = struct('KubeSchedulerConfiguration', {
+  apiVersion: string,
+  kind: string,
+  profiles: list(profile),
+  percentageOfNodesToScore: int32,
+  podInitialBackoffSeconds: int64,
+  podMaxBackoffSeconds: int64,
+  extenders: list(any),
+  ...processFields,
 });
 
 const resources = list(struct('ResourceSpec', { name: string, weight: int64 }));

@@ -1,5 +1,6 @@
 import { field, type FieldError, type FieldPath } from '#machinery';
 import { defaultWeights } from '../plugins';
+import { createProfile } from '../profile';
 import { extensionPoints } from './configuration-schema';
 import { type PluginReference, type Plugins, type PluginSet } from './configuration';
 
@@ -42,6 +43,26 @@ export function selectPlugins(
 /** Whether a plugin with a fixed extension point is enabled. */
 export function isEnabled(plugin: string, point: string, plugins: Plugins): boolean {
   return selectPlugins([plugin], plugins, ['', point]).has(plugin);
+}
+
+/** The entries that change nothing: those of extension points that cannot be configured, and plugins at a point that they do not have. */
+export function ignoredPlugins(plugins: Plugins): string[] {
+  const { filters, scorers } = createProfile();
+  const filtering = filters.map(({ name }) => name);
+  const scoring = scorers.map(({ plugin }) => plugin.name);
+  const effective: Readonly<Record<string, readonly string[]>> = {
+    ...Object.fromEntries(Object.entries(fixed).map(([point, plugin]) => [point, [plugin]])),
+    preFilter: filtering,
+    filter: filtering,
+    preScore: scoring,
+    score: scoring,
+  };
+  return Object.entries(plugins).flatMap(([point, { enabled = [], disabled = [] } = {}]) => {
+    if (point === 'multiPoint') return [];
+    const names = effective[point];
+    if (names === undefined) return enabled.length + disabled.length === 0 ? [] : [point];
+    return enabled.flatMap(({ name = '' }, index) => (names.includes(name) ? [] : [`${point}.enabled[${index}]`]));
+  });
 }
 
 function merge(names: readonly string[], { enabled = [], disabled = [] }: PluginSet = {}): readonly PluginReference[] {

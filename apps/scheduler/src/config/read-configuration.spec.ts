@@ -204,3 +204,12 @@ profiles:
     ]);
   });
 });
+
+it('names the fields that have no effect', () => {
+  const plugins = '{score: {enabled: [{name: NodePorts}, {name: ImageLocality}]}, reserve: {disabled: [{name: "*"}]}}';
+  expect(read(`leaderElection: {leaderElect: false}\nprofiles: [{plugins: ${plugins}}]`).ignored).toEqual([
+    'leaderElection',
+    'profiles[0].plugins.score.enabled[0]',
+    'profiles[0].plugins.reserve',
+  ]);
+});

@@ -11,14 +11,16 @@ import {
 import { SettingsError } from '#process';
 import { createProfile, type Profile } from '../profile';
 import { defaultQueueSettings, type QueueSettings } from '../scheduling-queue';
-import { configurationSchema } from './configuration-schema';
+import { configurationSchema, processFields } from './configuration-schema';
 import { type KubeSchedulerConfiguration, type KubeSchedulerProfile } from './configuration';
 import { readPluginArgs } from './plugin-args';
-import { isEnabled, selectPlugins, validatePlugins } from './plugin-selection';
+import { ignoredPlugins, isEnabled, selectPlugins, validatePlugins } from './plugin-selection';
 
 export interface SchedulerConfiguration {
   readonly profiles: readonly Profile[];
   readonly queue: QueueSettings;
+  /** The paths of fields that are valid, but have no effect here. */
+  readonly ignored: readonly string[];
 }
 
 const API_VERSION = 'kubescheduler.config.k8s.io/v1';
@@ -50,7 +52,14 @@ export function readConfiguration(text: string): SchedulerConfiguration {
   });
   const queue = readQueue(configuration, root, errors);
   if (errors.length > 0) throw invalid(errors.map(formatFieldError));
-  return { profiles: result, queue };
+  return { profiles: result, queue, ignored: ignoredFields(configuration) };
+}
+
+function ignoredFields(configuration: KubeSchedulerConfiguration): string[] {
+  const inProfiles = (configuration.profiles ?? []).flatMap(({ plugins = {} }, index) =>
+    ignoredPlugins(plugins).map((path) => `profiles[${index}].plugins.${path}`),
+  );
+  return [...Object.keys(processFields).filter((name) => Object.hasOwn(configuration, name)), ...inProfiles];
 }
 
 function decode(text: string): KubeSchedulerConfiguration {

@@ -24,6 +24,8 @@ import { addressTypes, podEndpoints } from './pod-endpoints';
 import { SliceIndex } from './slice-index';
 import { type SliceTemplate, writeSlices } from './slice-writer';
 
+const topologyAnnotations = ['service.kubernetes.io/topology-mode', 'service.kubernetes.io/topology-aware-hints'];
+
 const endpointsPerSlice = 100;
 /** Fallback interval for checking whether the cache contains the last write. Usually an informer event comes first. */
 const recheckMs = 1000;
@@ -98,6 +100,7 @@ export class EndpointSliceReconciler implements Reconciler {
       throw error;
     }
     this.pace.passed(key, pods.length);
+    this.warnAboutTopologyMode(service);
     if (hasUnknownNodes) return { requeueAfterMs: recheckMs };
   }
 
@@ -105,6 +108,13 @@ export class EndpointSliceReconciler implements Reconciler {
     this.expectations.forget(key);
     this.pace.forget(key);
     this.triggerTimes.forget(key);
+  }
+
+  private warnAboutTopologyMode(service: DeepReadonly<Service>): void {
+    const annotation = topologyAnnotations.find((name) => /^auto$/i.test(service.metadata?.annotations?.[name] ?? ''));
+    if (annotation === undefined) return;
+    const message = `The annotation ${annotation} has no effect in Nestor; set spec.trafficDistribution instead`;
+    this.recorder.event(service, 'Warning', 'TopologyAwareHintsDisabled', message);
   }
 
   private report(service: DeepReadonly<Service>, error: unknown): void {

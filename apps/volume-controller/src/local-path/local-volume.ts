@@ -15,11 +15,13 @@ export function localVolume(
   storageClass: DeepReadonly<StorageClass>,
   node: DeepReadonly<Node>,
 ): PersistentVolume {
-  const { accessModes = [], resources, selector, volumeMode } = claim.spec ?? {};
+  const { accessModes = [], resources, selector, volumeMode, dataSource, dataSourceRef } = claim.spec ?? {};
   const { name: nodeName = '', annotations, labels } = node.metadata ?? {};
   const directory = annotations?.[localPath.directory];
   if (directory === undefined) throw new Error(`node ${nodeName} has no directory for volumes`);
   if (selector !== undefined) throw new Error('claims with a selector are not supported');
+  // The user expects a copy of the source, and would get an empty volume.
+  if ((dataSource ?? dataSourceRef) !== undefined) throw new Error('claims with a dataSource are not supported');
   if (volumeMode === 'Block') throw new Error('volumes with volumeMode Block are not supported');
   const isShared = accessModes.some((mode) => mode !== 'ReadWriteOnce' && mode !== 'ReadWriteOncePod');
   if (isShared) throw new Error('only the access modes ReadWriteOnce and ReadWriteOncePod are supported');
