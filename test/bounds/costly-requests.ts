@@ -96,12 +96,12 @@ export const withinLimits: readonly CostlyRequest[] = [
   post('a wide ConfigMap', configMaps + dryRun, () => json({ metadata: { name: 'a' }, data: keys(wide) }), /^201/),
   post('many labels', configMaps + dryRun, () => json({ metadata: { name: 'a', labels: keys(wide) } }), /^201/),
   post('a large string', configMaps, () => json({ metadata: { name: 'a' }, data: { a: 'x'.repeat(1e6) } }), /^201/),
-  post('empty containers', pods, () => json({ spec: { containers: times(many, () => ({})) } }), /^4(13|22)/),
+  post('empty containers', pods, () => json({ spec: { containers: times(wide, () => ({})) } }), /^422/),
   post('a pod with many variables', pods, () => json(pod(20_000)), /^201/),
   post(
     'a long list in a custom resource',
     widgets,
-    () => ({ body: widget('long', `[${'{},'.repeat(many)}1]`) }),
+    () => ({ body: widget('long', `[${'[],'.repeat(many)}1]`) }),
     /^201/,
   ),
   post(
@@ -124,7 +124,7 @@ export const withinLimits: readonly CostlyRequest[] = [
     () => pod(20_000, 'b'),
     /^422/,
   ),
-  patch('an apply of long lists', `${pods}/wide`, 'apply-patch+yaml', () => pod(30_000, 'b'), /^4(09|22)/),
+  patch('an apply of long lists', `${pods}/wide`, 'apply-patch+yaml', () => pod(20_000, 'b'), /^4(09|22)/),
   patch(
     'an apply of a wide map',
     `${configMaps}/b`,

@@ -1,4 +1,4 @@
-import { maximumKeys, maximumValues, requireBoundedGrowth } from './body-limits';
+import { maximumEntries, maximumValues, requireBoundedGrowth } from './body-limits';
 import { parseJson } from './parse-json';
 import { parseYaml } from './yaml-text';
 
@@ -9,8 +9,14 @@ describe('a JSON body', () => {
   it('may have as many values and keys as the limits say, and no more', () => {
     expect(parseJson(JSON.stringify(list(maximumValues - 1))).value).toHaveLength(maximumValues - 1);
     expect(() => parseJson(JSON.stringify(list(maximumValues)))).toThrow('limit is 100000 values');
-    expect(parseJson(JSON.stringify(map(maximumKeys))).value).toHaveProperty('f:0');
-    expect(() => parseJson(JSON.stringify(map(maximumKeys + 1)))).toThrow('limit is 25000 keys in one map');
+    expect(parseJson(JSON.stringify(map(maximumEntries))).value).toHaveProperty('f:0');
+    expect(() => parseJson(JSON.stringify(map(maximumEntries + 1)))).toThrow('limit is 25000 keys in one map');
+  });
+
+  it('may have as many objects in a list as keys in a map', () => {
+    const objects = (count: number): string => JSON.stringify(list(count).map((a) => ({ a })));
+    expect(parseJson(objects(maximumEntries)).value).toHaveLength(maximumEntries);
+    expect(() => parseJson(objects(maximumEntries + 1))).toThrow('or objects in one list');
   });
 
   it('has no values in its strings', () => {
@@ -19,7 +25,7 @@ describe('a JSON body', () => {
   });
 
   it('has room for the managedFields that the server adds', () => {
-    const object = { fieldsV1: map(2 * maximumKeys), items: list(maximumValues * 0.9) };
+    const object = { fieldsV1: map(2 * maximumEntries), items: list(maximumValues * 0.9) };
     expect(parseJson(JSON.stringify(object)).value).toHaveProperty('items');
   });
 

@@ -1,5 +1,6 @@
 import { requestEntityTooLarge } from './errors';
 import { maximumDepth } from './json-reader';
+import { isObject } from './json-tree';
 import { type ApiError } from './status';
 
 /**
@@ -8,8 +9,8 @@ import { type ApiError } from './status';
  */
 export const maximumValues = 100_000;
 
-/** The keys of one object. Each takes several times as long as an element of a list. */
-export const maximumKeys = 25_000;
+/** The keys of one object, and the objects in one list. Each takes several times as long as a scalar in a list. */
+export const maximumEntries = 25_000;
 
 /**
  * The server adds this field to objects, with a value for each of theirs. Its values count for a tenth and its keys are not limited, so
@@ -22,15 +23,15 @@ export function tooManyValues(): ApiError {
   return requestEntityTooLarge(`limit is ${maximumValues} values (objects, lists and scalars)`);
 }
 
-export function tooManyKeys(): ApiError {
-  return requestEntityTooLarge(`limit is ${maximumKeys} keys in one map`);
+export function tooManyEntries(): ApiError {
+  return requestEntityTooLarge(`limit is ${maximumEntries} keys in one map, or objects in one list`);
 }
 
 /** Checks a body that was not parsed from JSON. @throws RequestEntityTooLarge */
 export function requireWithinLimits(value: unknown): void {
-  const { values, keys } = sizeOf(value);
+  const { values, entries } = sizeOf(value);
   if (values > maximumValues) throw tooManyValues();
-  if (keys > maximumKeys) throw tooManyKeys();
+  if (entries > maximumEntries) throw tooManyEntries();
 }
 
 /**
@@ -39,33 +40,36 @@ export function requireWithinLimits(value: unknown): void {
  * @throws RequestEntityTooLarge
  */
 export function requireBoundedGrowth(patched: unknown, former: unknown): void {
-  const { values, keys } = sizeOf(patched);
-  if (values <= 2 * maximumValues && keys <= 2 * maximumKeys) return;
+  const { values, entries } = sizeOf(patched);
+  if (values <= 2 * maximumValues && entries <= 2 * maximumEntries) return;
   const before = sizeOf(former);
   // Finalizers and conditions can still be added to such an object.
-  if (values <= before.values + 1000 && keys <= Math.max(before.keys, 2 * maximumKeys)) return;
+  if (values <= before.values + 1000 && entries <= Math.max(before.entries, 2 * maximumEntries)) return;
   throw requestEntityTooLarge(
-    `limit for a patched object is ${2 * maximumValues} values, and ${2 * maximumKeys} keys in one map`,
+    `limit for a patched object is ${2 * maximumValues} values, and ${2 * maximumEntries} entries of one map or list`,
   );
 }
 
-/** The number of values, and of the keys of the widest object. @throws RequestEntityTooLarge if it is nested too deeply */
-export function sizeOf(root: unknown): { readonly values: number; readonly keys: number } {
-  const size = { values: 0, keys: 0 };
+/** The number of values, and the largest number of keys in an object or objects in a list. @throws RequestEntityTooLarge if it is nested too deeply */
+export function sizeOf(root: unknown): { readonly values: number; readonly entries: number } {
+  const size = { values: 0, entries: 0 };
   const visit = (value: unknown, depth: number, weight: number): void => {
     size.values += weight;
     if (typeof value !== 'object' || value === null) return;
     if (depth >= maximumDepth) throw requestEntityTooLarge(`limit is ${maximumDepth} levels of nesting`);
+    let entries = 0;
     if (Array.isArray(value)) {
-      for (const item of value) visit(item, depth + 1, weight);
-      return;
+      for (const item of value) {
+        if (isObject(item)) entries++;
+        visit(item, depth + 1, weight);
+      }
+    } else {
+      for (const key in value) {
+        entries++;
+        visit((value as Record<string, unknown>)[key], depth + 1, key === fieldSetKey ? fieldSetWeight : weight);
+      }
     }
-    let keys = 0;
-    for (const key in value) {
-      keys++;
-      visit((value as Record<string, unknown>)[key], depth + 1, key === fieldSetKey ? fieldSetWeight : weight);
-    }
-    if (weight === 1 && keys > size.keys) size.keys = keys;
+    if (weight === 1 && entries > size.entries) size.entries = entries;
   };
   visit(root, 0, 1);
   return size;

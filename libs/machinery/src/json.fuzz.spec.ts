@@ -55,7 +55,7 @@ describe('reading JSON', () => {
       fc.property(text, fc.boolean(), (input, isBeyond) => {
         const padding = maximumValues - 1 - count(JSON.parse(input)) + Number(isBeyond);
         // Values are counted by their commas, before the syntax is checked.
-        const parse = (): unknown => parseJson(`x[${input}${','.repeat(padding)}]`.padEnd(maximumValues + 1));
+        const parse = (): unknown => parseJson(`x[${input}${','.repeat(padding)}]`);
         expect(parse).toThrow(isBeyond ? 'limit is 100000 values' : "invalid character 'x'");
       }),
     );

@@ -1,11 +1,18 @@
-import { fieldSetKey, fieldSetWeight, maximumKeys, maximumValues, tooManyKeys, tooManyValues } from './body-limits';
+import {
+  fieldSetKey,
+  fieldSetWeight,
+  maximumEntries,
+  maximumValues,
+  tooManyEntries,
+  tooManyValues,
+} from './body-limits';
 import { isSpace, JsonSyntaxError, maximumDepth, readJsonNodes, valueOfNode } from './json-reader';
 import { inspect, type ParsedText } from './json-text';
 import { type JsonValue } from './objects';
 
 /** Parses a request body and detects duplicate keys. Throws `JsonSyntaxError` with Go's message, or a 413. */
 export function parseJson(text: string): ParsedText {
-  if (text.length > maximumValues) checkLimits(text);
+  if (text.length > maximumEntries) checkLimits(text);
   let value: JsonValue;
   try {
     value = JSON.parse(text) as JsonValue;
@@ -23,22 +30,23 @@ export function parseJson(text: string): ParsedText {
 
 /** Refuses a text before `JSON.parse` spends time and memory on it. Leaves syntax errors to the parser. */
 function checkLimits(text: string): void {
-  /** The objects and lists around the position. Only the keys of objects are counted. */
-  const open: { keys: number; readonly weight: number }[] = [];
+  /** The objects and lists around the position. */
+  const open: { entries: number; readonly weight: number }[] = [];
   let [values, previous] = [1, ''];
   for (let index = 0; index < text.length; index++) {
     if (isSpace(text.charCodeAt(index))) continue;
     const character = text.charAt(index);
-    const parent = open.at(-1) ?? { keys: 0, weight: 1 };
+    const parent = open.at(-1) ?? { entries: 0, weight: 1 };
     const isClosing = character === '}' || character === ']';
     const isMember = character === ',' || ((previous === '{' || previous === '[') && !isClosing);
     if (isMember && (values += parent.weight) > maximumValues) throw tooManyValues();
-    if (character === ':' && parent.weight === 1 && ++parent.keys > maximumKeys) throw tooManyKeys();
+    const isEntry = character === ':' || (character === '{' && previous !== ':');
+    if (isEntry && parent.weight === 1 && ++parent.entries > maximumEntries) throw tooManyEntries();
     if (character === '"') index = endOfString(text, index);
     else if (isClosing) open.pop();
     else if (character === '{' || character === '[') {
       const isFieldSet = fieldSetStart.test(text.slice(Math.max(0, index - 16), index));
-      const depth = open.push({ keys: 0, weight: isFieldSet ? fieldSetWeight : parent.weight });
+      const depth = open.push({ entries: 0, weight: isFieldSet ? fieldSetWeight : parent.weight });
       if (depth > maximumDepth) throw new JsonSyntaxError('exceeded max depth');
     }
     previous = character;

@@ -14,6 +14,7 @@ import {
 import { largeBytes, nextStep } from '../request/pacing';
 import { type YamlOutcome } from './yaml-thread';
 
+const longestImmediate = 1024;
 /** Longer texts can keep the parser busy for more than 50 ms. */
 const longestInline = 16 * 1024;
 const timeLimitMs = 20_000;
@@ -64,8 +65,9 @@ const thread = new YamlThread();
 
 /** `parseYaml` for request bodies. Other requests are served while it parses a long text. */
 export async function parseYamlBody(text: string): Promise<ParsedText> {
+  if (text.length <= longestImmediate) return parseYaml(text);
   // Unit tests run the TypeScript sources, which a thread cannot load.
-  if (text.length <= longestInline || !existsSync(program)) return parseYaml(text);
+  if (text.length <= longestInline || !existsSync(program)) return nextStep().then(() => parseYaml(text));
   const outcome = await thread.parse(text);
   if ('syntaxError' in outcome) throw new YamlSyntaxError(outcome.syntaxError);
   if ('refusal' in outcome) throw new ApiError(outcome.refusal);
