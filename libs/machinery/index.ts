@@ -46,6 +46,7 @@ export {
   unknownError,
   unsupportedMediaType,
 } from './src/errors';
+export { chargeValidation, validationStopped, withValidationBudget } from './src/validation-budget';
 export { aggregate, field, type FieldError, type FieldErrorReason, formatFieldError } from './src/field-errors';
 export { FieldPath } from './src/field-path';
 export {

@@ -13,6 +13,9 @@ const facts = { ...accessFacts, ...coreFacts, ...infrastructureFacts, ...metaFac
 /** `[description, [[field, type, required, description], …]]`. tools/generate-api writes this format. */
 type Definition = readonly [string, readonly (readonly [string, string, 0 | 1, string])[]];
 
+/** Fields of `JSONSchemaProps` that hold a schema or something else. */
+const schemaUnions = new Set(['items', 'additionalItems', 'additionalProperties']);
+
 type Growing<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
@@ -34,7 +37,8 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
     const goFields = jsonFieldsOf(name);
     for (const [field, type, required, description] of definitions[name]?.[1] ?? []) {
       const fact = ownFacts[field] === undefined ? noFacts : parseFacts(ownFacts[field]);
-      const schema = schemaOf(type, fact, structs);
+      const isUnion = name.endsWith('.JSONSchemaProps') && schemaUnions.has(field);
+      const schema: Schema = isUnion ? { type: 'any', objects: struct } : schemaOf(type, fact, structs);
       fields[field] = {
         schema,
         description,

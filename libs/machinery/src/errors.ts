@@ -1,3 +1,4 @@
+import { shortenErrors } from './validation-budget';
 import { aggregate, type FieldError, formatFieldError } from './field-errors';
 import { goQuote } from './go-text';
 import { formatGroupKind, formatGroupResource, type GroupKind, type GroupResource } from './kinds';
@@ -70,7 +71,8 @@ export function conflict(resource: GroupResource, name: string, cause: string = 
 }
 
 /** 422: `Pod "x" is invalid: [a, b]`. A single error has no brackets. */
-export function invalid(kind: GroupKind, name: string, errors: readonly FieldError[]): ApiError {
+export function invalid(kind: GroupKind, name: string, found: readonly FieldError[]): ApiError {
+  const errors = shortenErrors(found);
   const head = `${formatGroupKind(kind)} ${goQuote(name)} is invalid`;
   const message = errors.length === 0 ? head : `${head}: ${aggregate(errors.map(formatFieldError))}`;
   const causes = errors.map(({ reason, message: text, field }) => ({ reason, message: text, field }));

@@ -1,3 +1,4 @@
+import { chargeError } from './validation-budget';
 import { type FieldPath } from './field-path';
 import { goNumber, goQuote } from './go-text';
 import { encodeJson } from './json-text';
@@ -32,7 +33,7 @@ type Path = FieldPath | string;
 
 function fieldError(reason: FieldErrorReason, path: Path, value: string | undefined, detail: string): FieldError {
   const parts = [errorTexts[reason], ...(value === undefined ? [] : [value]), ...(detail === '' ? [] : [detail])];
-  return { reason, field: String(path), message: parts.join(': ') };
+  return chargeError({ reason, field: String(path), message: parts.join(': ') });
 }
 
 /** In place of a value that an error does not show. */

@@ -12,7 +12,11 @@ export type Schema =
   | { readonly type: 'int-or-string' }
   | { readonly type: 'quantity' }
   /** Any JSON value: `JSON`, `RawExtension`. Server-side apply treats it as one field. */
-  | { readonly type: 'any' }
+  | {
+      readonly type: 'any';
+      /** For unions such as `JSONSchemaPropsOrArray`: the type of the value, or of its elements, if they are objects. */
+      readonly objects?: StructSchema;
+    }
   | StructSchema
   | MapSchema
   | ListSchema;
