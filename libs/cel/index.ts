@@ -16,6 +16,7 @@ export {
   authorizerValue,
   resourceCheckValue,
 } from './src/functions/authorizer';
+export { compilePattern } from './src/functions/patterns';
 export { toJson } from './src/json';
 export { Duration, Timestamp } from './src/values/times';
 export { Optional } from './src/values/values';

@@ -1,9 +1,10 @@
 import { actualCost, costsByResult } from './cost/actual';
 import { listCost, mapCost, structCost } from './cost/factors';
+import { maximumWeight, Weights } from './cost/weights';
 import { type Functions } from './functions/declarations';
 import { keywords } from './syntax/keywords';
 import { type CallNode, type Entry, type FoldNode, type Node } from './syntax/nodes';
-import { type CelMap, hasKey, isMap, keyOf, keysOf, Optional, TypeValue, valueOf } from './values/values';
+import { type CelMap, hasKey, isMap, keyOf, keysOf, Optional, typeName, TypeValue, valueOf } from './values/values';
 
 /** An evaluation that has become too expensive. */
 export class CostLimitExceeded extends Error {
@@ -24,15 +25,21 @@ class Failure {
 }
 
 const typeNames = new Set(
-  'bool bytes double int list map null_type optional_type string type uint google.protobuf.Duration google.protobuf.Timestamp'.split(
+  'bool bytes double int list map null_type optional_type string type uint google.protobuf.Duration google.protobuf.Timestamp net.IP net.CIDR'.split(
     ' ',
   ),
 );
+
+/** About half a second. */
+const maximumRead = 20_000_000;
 
 /** Evaluates one expression once. */
 export class Evaluation {
   /** In upstream's units. */
   cost = 0;
+  private readonly weights = new Weights();
+  /** The weights of all arguments so far. */
+  private read = 0;
 
   constructor(
     private readonly functions: Functions,
@@ -67,20 +74,20 @@ export class Evaluation {
           else if (value instanceof Optional && value.hasValue) items.push(value.value);
         }
         this.spend(listCost);
-        return items;
+        return this.made(items, items);
       }
       case 'map': {
         const map = new Map<unknown, unknown>();
-        for (const [key, value] of this.entries(node.entries, frame)) {
-          if (map.has(keyOf(key))) throw new RangeError(`Failed with repeated key`);
-          map.set(keyOf(key), value);
-        }
+        // As in cel-go, the last of repeated keys counts.
+        for (const [key, value] of this.entries(node.entries, frame)) map.set(keyOf(key), value);
         this.spend(mapCost);
-        return map;
+        return this.made(map, [...map].flat());
       }
-      case 'struct':
+      case 'struct': {
         this.spend(structCost);
-        return Object.fromEntries(this.entries(node.entries, frame) as Iterable<[string, unknown]>);
+        const struct = Object.fromEntries(this.entries(node.entries, frame) as Iterable<[string, unknown]>);
+        return this.made(struct, Object.values(struct));
+      }
       case 'fold':
         return this.fold(node, frame);
     }
@@ -89,6 +96,12 @@ export class Evaluation {
   private spend(cost: number): void {
     this.cost += cost;
     if (this.cost > this.limit) throw new CostLimitExceeded();
+  }
+
+  /** Stops before a collection grows beyond what could be compared or printed. */
+  private made<T extends object>(collection: T, added: readonly unknown[]): T {
+    if (this.weights.add(collection, added) > maximumWeight) throw new CostLimitExceeded();
+    return collection;
   }
 
   private variable(name: string, frame: Frame | undefined): unknown {
@@ -140,11 +153,14 @@ export class Evaluation {
     const values = target === undefined ? [] : [this.evaluate(target, frame)];
     for (const argument of args) values.push(this.evaluate(argument, frame));
     if (node.isAppend === true) return this.append(values);
+    if (name === '_[_]' && Array.isArray(values[0])) values[1] = listIndex(values[1]);
     const overload = this.functions.match(name, target !== undefined, values);
     if (overload === undefined) throw new RangeError('no such overload');
     const { id } = overload;
     // Expensive calls end before they run, if their arguments tell.
     if (!costsByResult.has(name)) this.spend(actualCost(name, id, values, undefined));
+    this.read += this.weights.ofCall(name, values);
+    if (this.read > maximumRead) throw new CostLimitExceeded();
     const result = overload.evaluate(...values);
     if (costsByResult.has(name)) this.spend(actualCost(name, id, values, result));
     return result;
@@ -179,7 +195,7 @@ export class Evaluation {
     this.spend(1);
     if (Array.isArray(collection)) {
       collection.push(...(key as readonly unknown[]));
-      return collection;
+      return this.made(collection, key as readonly unknown[]);
     }
     const map = collection as Map<unknown, unknown>;
     const added =
@@ -188,7 +204,7 @@ export class Evaluation {
       if (map.has(keyOf(name))) throw new RangeError(`insert failed: key ${String(name)} already exists`);
       map.set(keyOf(name), content);
     }
-    return map;
+    return this.made(map, added.flat());
   }
 
   private fold(node: FoldNode, outer: Frame | undefined): unknown {
@@ -216,6 +232,17 @@ function* itemsOf(range: unknown, hasTwo: boolean): Generator<readonly [unknown,
   if (Array.isArray(range)) {
     for (const [index, item] of range.entries()) yield hasTwo ? [BigInt(index), item] : [item, undefined];
   } else if (isMap(range)) for (const key of keysOf(range)) yield [key, hasTwo ? valueOf(range, key) : undefined];
+}
+
+/** A whole number of any type selects an item. */
+function listIndex(value: unknown): bigint {
+  const index = keyOf(value);
+  if (typeof index === 'bigint') return index;
+  throw new RangeError(
+    typeof index === 'number'
+      ? `unsupported index value ${index} in list`
+      : `unsupported index type '${typeName(value)}' in list`,
+  );
 }
 
 function boolean(value: unknown): boolean {

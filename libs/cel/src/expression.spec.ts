@@ -36,7 +36,7 @@ it.each([
   ['self.tags.indexOf("b") == 1 && self.tags.lastIndexOf("c") == -1'],
   ['sets.contains(self.tags, ["b"]) && sets.equivalent([1, 2], [2, 1, 1]) && !sets.intersects([1], [2])'],
   ['"a-b-c".replace("-", "+", 1) == "a+b-c" && "abc".charAt(1) == "b" && "a,b".split(",") == ["a", "b"]'],
-  ['"%s has %d (%.1f, %x)".format(["x", 3, 1.25, 255]) == "x has 3 (1.3, ff)"'],
+  ['"%s has %d (%.1f, %x)".format(["x", 3, 1.25, 255]) == "x has 3 (1.2, ff)"'],
   ['"a1b22".findAll("[0-9]+") == ["1", "22"] && "a1b22".find("[0-9]+") == "1"'],
   ['quantity("500m").isLessThan(quantity("1")) && quantity("1Ki").asInteger() == 1024'],
   ['quantity("1").add(1).compareTo(quantity("2")) == 0 && !isQuantity("x")'],

@@ -1,3 +1,4 @@
+import { chargeValidation } from '#machinery';
 import { type CheckedExpression, checkExpression, type CheckOptions } from './check/checker';
 import { type CelType, types } from './check/types';
 import { estimateCost, type SizedType } from './cost/estimate';
@@ -39,7 +40,8 @@ export class ExpressionError extends RangeError {
 /** Upstream's limit for one evaluation, about 0.1 s. */
 const maximumCost = 1_000_000;
 const compiled = new Map<string, Expression>();
-const maximumKept = 10_000;
+let keptCharacters = 0;
+const maximumKeptCharacters = 1_000_000;
 
 /**
  * Compiles an expression whose variables may have any type. Definitions and policies are compiled several times, so the result is
@@ -51,7 +53,11 @@ export function compileExpression(source: string, variables: readonly string[]):
   let expression = compiled.get(key);
   if (expression === undefined) {
     expression = compile(source, variables);
-    if (compiled.size >= maximumKept) compiled.clear();
+    keptCharacters += key.length + 50;
+    if (keptCharacters > maximumKeptCharacters) {
+      compiled.clear();
+      keptCharacters = key.length;
+    }
     compiled.set(key, expression);
   }
   return expression;
@@ -100,9 +106,10 @@ export function checkTypes(source: string, options: Omit<CheckOptions, 'source' 
   const functions = allFunctions();
   const names: Names = {
     isFunction: (name) => functions.find(name) !== undefined,
-    isVariable: (name) => options.variables.has(name) || name.startsWith('google.protobuf.'),
+    isVariable: (name) => options.variables.has(name) || /^google\.protobuf\.|^net\.(?:IP|CIDR)$/.test(name),
     ...(options.hasBindings === undefined ? {} : { hasBindings: options.hasBindings }),
   };
+  chargeValidation(500 + 30 * source.length);
   let checked: CheckedExpression;
   try {
     checked = checkExpression(parse(source, names), { ...options, source, functions });

@@ -1,7 +1,49 @@
 import { type CelType, isDyn, isSameType } from './types';
 
+/** Type checking has taken more steps than the expression may. */
+export class TooComplexError extends Error {
+  override readonly name = 'TooComplexError';
+}
+
 /** The types that have been found for type parameters. */
-export type Substitutions = Map<string, CelType>;
+export class Substitutions {
+  /** Counts the parts of types that were visited. Each `map` of a list to `{x: x}` doubles a type. */
+  steps = 0;
+  private readonly types: Map<string, CelType>;
+  private changes: (readonly [string, CelType | undefined])[] = [];
+
+  constructor(
+    private readonly maximumSteps: number,
+    types: Iterable<readonly [string, CelType]> = [],
+  ) {
+    this.types = new Map(types);
+  }
+
+  get(name: string): CelType | undefined {
+    return this.types.get(name);
+  }
+
+  set(name: string, type: CelType): void {
+    this.changes.push([name, this.types.get(name)]);
+    this.types.set(name, type);
+  }
+
+  /** Undoes the changes of an attempt that fails. */
+  attempt(action: () => boolean): boolean {
+    this.changes = [];
+    if (action()) return true;
+    for (const [name, type] of this.changes.reverse()) {
+      if (type === undefined) this.types.delete(name);
+      else this.types.set(name, type);
+    }
+    return false;
+  }
+
+  /** @throws TooComplexError */
+  step(): void {
+    if (++this.steps > this.maximumSteps) throw new TooComplexError();
+  }
+}
 
 /**
  * Whether values of one type can be used where the other is expected. Type parameters take the types that make it so.
@@ -12,10 +54,7 @@ export function isAssignable(found: Substitutions, from: CelType, to: CelType): 
 }
 
 export function areAssignable(found: Substitutions, from: readonly CelType[], to: readonly CelType[]): boolean {
-  const next = new Map(found);
-  if (!unifyAll(next, from, to)) return false;
-  for (const [name, type] of next) found.set(name, type);
-  return true;
+  return found.attempt(() => unifyAll(found, from, to));
 }
 
 function unifyAll(found: Substitutions, from: readonly CelType[], to: readonly CelType[]): boolean {
@@ -29,9 +68,10 @@ function unifyAll(found: Substitutions, from: readonly CelType[], to: readonly C
 }
 
 function unify(found: Substitutions, a: CelType, b: CelType): boolean {
+  found.step();
   if (b.kind === 'parameter') {
     if (bind(found, a, b)) return true;
-    if (found.has(b.name)) return false;
+    if (found.get(b.name) !== undefined) return false;
   }
   if (a.kind === 'parameter') return bind(found, b, a);
   if (isDyn(a) || isDyn(b)) return true;
@@ -62,6 +102,7 @@ function bind(found: Substitutions, type: CelType, parameter: CelType): boolean 
 }
 
 function refersTo(found: Substitutions, type: CelType, parameter: CelType): boolean {
+  found.step();
   if (isSameType(type, parameter)) return true;
   const known = type.kind === 'parameter' ? found.get(type.name) : undefined;
   if (known !== undefined) return refersTo(found, known, parameter);
@@ -85,6 +126,7 @@ function isAtLeastAsGeneral(a: CelType, b: CelType): boolean {
 
 /** Replaces type parameters with the types that have been found. @param open replaces the others */
 export function substitute(found: Substitutions, type: CelType, open?: CelType): CelType {
+  found.step();
   if (type.kind === 'parameter') {
     const known = found.get(type.name);
     return known === undefined ? (open ?? type) : substitute(found, known, open);

@@ -1,3 +1,4 @@
+import { chargeValidation } from '#machinery';
 import { type Functions, type Overload } from '../functions/declarations';
 import {
   type CallNode,
@@ -12,9 +13,20 @@ import {
 import { keywords } from '../syntax/keywords';
 import { CompilationError, type Problem } from '../syntax/problems';
 import { typeName } from '../values/values';
-import { areAssignable, isAssignable, mostGeneral, substitute, type Substitutions } from './assignability';
+import { areAssignable, isAssignable, mostGeneral, substitute, Substitutions, TooComplexError } from './assignability';
 import { literalProblems } from './literals';
-import { type CelType, formatType, isDyn, listOf, mapOf, optionalOf, types, typeOf, unwrapOptional } from './types';
+import {
+  type CelType,
+  formatType,
+  isDyn,
+  listOf,
+  mapOf,
+  optionalOf,
+  parseType,
+  types,
+  typeOf,
+  unwrapOptional,
+} from './types';
 
 /** What is known about the parts of an expression. */
 export interface CheckedExpression {
@@ -50,24 +62,44 @@ const typeNames: Readonly<Record<string, CelType>> = {
   string: types.string,
   type: types.type,
   uint: types.uint,
+  'net.CIDR': parseType('net.CIDR'),
+  'net.IP': parseType('net.IP'),
   'google.protobuf.Duration': types.duration,
   'google.protobuf.Timestamp': types.timestamp,
 };
 
+/** The densest ordinary expressions, chains of comparisons, take about 50 steps for each character. */
+const stepsPerCharacter = 200;
+const maximumSteps = 3_000_000;
+
 /** @throws CompilationError with all problems, in upstream's words */
 export function checkExpression(root: Node, options: CheckOptions): CheckedExpression {
-  return new Checker(options).run(root);
+  const found = new Substitutions(Math.min(5000 + stepsPerCharacter * options.source.length, maximumSteps));
+  try {
+    return new Checker(options, found).run(root);
+  } catch (error) {
+    if (!(error instanceof TooComplexError)) throw error;
+    throw new CompilationError(
+      options.source,
+      [{ at: root.at, message: 'the types of the expression are too complex' }],
+      false,
+    );
+  } finally {
+    chargeValidation(5 * found.steps);
+  }
 }
 
 class Checker {
   private readonly types = new Map<Node, CelType>();
   private readonly overloads = new Map<Node, readonly Overload[]>();
   private readonly problems: Problem[] = [];
-  private readonly found: Substitutions = new Map();
   private readonly scopes: Map<string, CelType>[] = [];
   private unknowns = 0;
 
-  constructor(private readonly options: CheckOptions) {}
+  constructor(
+    private readonly options: CheckOptions,
+    private readonly found: Substitutions,
+  ) {}
 
   run(root: Node): CheckedExpression {
     this.check(root);
@@ -190,7 +222,10 @@ class Checker {
     let result: CelType | undefined;
     for (const overload of overloads) {
       if (overload.isMember !== isMember) continue;
-      const fresh: Substitutions = new Map(overload.variables.map((name) => [name, this.unknown()]));
+      const fresh = new Substitutions(
+        Infinity,
+        overload.variables.map((name) => [name, this.unknown()]),
+      );
       const parameters = overload.parameters.map((parameter) => substitute(fresh, parameter));
       if (!areAssignable(this.found, given, parameters)) continue;
       fitting.push(overload);

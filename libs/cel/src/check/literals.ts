@@ -1,3 +1,4 @@
+import { formatProblem } from '../functions/format';
 import { compilePattern } from '../functions/patterns';
 import { type CallNode, type Node, partsOf } from '../syntax/nodes';
 import { type Problem } from '../syntax/problems';
@@ -26,7 +27,7 @@ export function literalProblems(root: Node, typeOf: (node: Node) => CelType): re
     // Macros repeat parts of an expression.
     if (seen.has(node)) return;
     seen.add(node);
-    if (node.kind === 'call') problems.push(...argumentProblems(node));
+    if (node.kind === 'call') problems.push(...argumentProblems(node), ...formatProblems(node, typeOf));
     if (node.kind === 'list' && !isExempt) compare(node.items, (index) => node.optional.has(index));
     if (node.kind === 'map' && !isExempt) {
       const { entries } = node;
@@ -44,6 +45,19 @@ export function literalProblems(root: Node, typeOf: (node: Node) => CelType): re
   };
   visit(root, false);
   return problems;
+}
+
+function formatProblems({ name, target, args, at }: CallNode, typeOf: (node: Node) => CelType): readonly Problem[] {
+  const [list] = args;
+  if (name !== 'format' || target?.kind !== 'literal' || list?.kind !== 'list' || list.optional.size > 0) return [];
+  const runtimeNames: Readonly<Record<string, string>> = {
+    null: 'null_type',
+    duration: 'google.protobuf.Duration',
+    timestamp: 'google.protobuf.Timestamp',
+  };
+  const given = list.items.map(typeOf).map((type) => runtimeNames[type.kind] ?? type.name);
+  const problem = formatProblem(String(target.value), given);
+  return problem === undefined ? [] : [{ at: list.items[problem.index ?? -1]?.at ?? at, message: problem.message }];
 }
 
 function argumentProblems({ name, target, args }: CallNode): readonly Problem[] {

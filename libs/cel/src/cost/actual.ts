@@ -76,6 +76,11 @@ export function actualCost(name: string, id: string, args: readonly unknown[], r
     case 'reverse':
     case 'flatten':
       return listCost + sizeOf(result);
+    case 'sets.contains':
+    case 'sets.intersects':
+      return 1 + sizeOf(first) * sizeOf(second);
+    case 'sets.equivalent':
+      return 1 + 2 * sizeOf(first) * sizeOf(second);
     case 'distinct':
       return listCost + sizeOf(first) ** 2;
     case 'sort':

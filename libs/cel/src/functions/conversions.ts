@@ -60,7 +60,7 @@ export function textOf(value: unknown): string {
 function goDouble(value: number): string {
   if (!Number.isFinite(value)) return Number.isNaN(value) ? 'NaN' : value > 0 ? '+Inf' : '-Inf';
   const exponent = value === 0 ? 0 : Number(value.toExponential().split('e')[1]);
-  if (exponent >= -4 && exponent < 21) return String(value);
+  if (exponent >= -4 && exponent < 6) return Object.is(value, -0) ? '-0' : String(value);
   return value.toExponential().replace(/e([-+])(\d)$/, 'e$10$2');
 }
 
@@ -77,7 +77,12 @@ function readBool(text: string): boolean {
 
 function readDouble(text: string): number {
   const value = Number(text.replace(/^[-+]?inf(?:inity)?$/i, (word) => `${word.startsWith('-') ? '-' : ''}Infinity`));
-  if (text.trim() === '' || text !== text.trim() || (Number.isNaN(value) && !/^nan$/i.test(text))) {
+  if (
+    text.trim() === '' ||
+    /^0[box]/i.test(text) ||
+    text !== text.trim() ||
+    (Number.isNaN(value) && !/^nan$/i.test(text))
+  ) {
     throw new RangeError(`strconv.ParseFloat: parsing ${JSON.stringify(text)}: invalid syntax`);
   }
   return value;
@@ -90,11 +95,11 @@ function readInteger(text: string, type: 'int' | 'uint'): bigint {
 }
 
 function wholePart(value: number): bigint {
-  if (!Number.isFinite(value)) throw new RangeError('integer overflow');
+  if (!Number.isFinite(value) || value <= -(2 ** 63)) throw new RangeError('integer overflow');
   return BigInt(Math.trunc(value));
 }
 
-function readUtf8(bytes: Uint8Array): string {
+export function readUtf8(bytes: Uint8Array): string {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch (error) {

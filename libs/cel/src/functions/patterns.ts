@@ -1,8 +1,13 @@
 import { RE2JS, type RE2JS as Pattern } from 're2js';
+import { chargeValidation } from '#machinery';
 import { type Functions } from './declarations';
+import { patternSize } from './pattern-size';
 
 const kept = new Map<string, Pattern>();
-const maximumKept = 1000;
+let keptSize = 0;
+/** In instructions, see `patternSize`. */
+const maximumSize = 20_000;
+const maximumKeptSize = 200_000;
 
 /** Regular expressions with the syntax of RE2, whose time is linear in the length of the text. */
 export function addPatterns(functions: Functions): void {
@@ -32,16 +37,26 @@ function findAll(text: string, pattern: string, limit = Infinity): readonly stri
   return found;
 }
 
-/** @throws RangeError */
+/** @throws RangeError with Go's text, also if the pattern is too large */
 export function compilePattern(pattern: string): Pattern {
   let compiled = kept.get(pattern);
   if (compiled === undefined) {
+    const size = pattern.length > 5 * maximumSize ? Infinity : patternSize(pattern);
+    if (size > maximumSize) {
+      throw new RangeError(`error parsing regexp: expression too large: the limit is ${maximumSize} instructions`);
+    }
+    chargeValidation(1000 + 100 * size);
     try {
       compiled = RE2JS.compile(pattern);
     } catch (error) {
-      throw new RangeError(`error parsing regexp: ${error instanceof Error ? error.message : String(error)}`);
+      const reason = (error instanceof Error ? error.message : String(error)).replace(/^error parsing regexp: /, '');
+      throw new RangeError(`error parsing regexp: ${reason}`);
     }
-    if (kept.size >= maximumKept) kept.clear();
+    keptSize += size + 100;
+    if (keptSize > maximumKeptSize) {
+      kept.clear();
+      keptSize = size;
+    }
     kept.set(pattern, compiled);
   }
   return compiled;

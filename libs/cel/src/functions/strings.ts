@@ -1,4 +1,5 @@
-import { typeName } from '../values/values';
+import { checkLength } from '../cost/weights';
+import { sizeOf, typeName } from '../values/values';
 import { type Functions } from './declarations';
 import { format } from './format';
 
@@ -15,25 +16,20 @@ export function addStrings(functions: Functions): void {
       return characters[position(index, characters.length)] ?? '';
     })
     .add('(string).indexOf(string): int', 'string_index_of_string', (text: string, part: string) =>
-      indexOf([...text], [...part], 0n),
+      indexOf(text, part, 0n),
     )
     .add(
       '(string).indexOf(string, int): int',
       'string_index_of_string_int',
-      (text: string, part: string, from: bigint) => indexOf([...text], [...part], from),
+      (text: string, part: string, from: bigint) => indexOf(text, part, from),
     )
-    .add('(string).lastIndexOf(string): int', 'string_last_index_of_string', (text: string, part: string) => {
-      const characters = [...text];
-      return lastIndexOf(characters, [...part], BigInt(characters.length));
-    })
+    .add('(string).lastIndexOf(string): int', 'string_last_index_of_string', (text: string, part: string) =>
+      inCodePoints(text, text.lastIndexOf(part)),
+    )
     .add(
       '(string).lastIndexOf(string, int): int',
       'string_last_index_of_string_int',
-      (text: string, part: string, from: bigint) => {
-        const characters = [...text];
-        if (part !== '' && from >= characters.length) return -1n;
-        return lastIndexOf(characters, [...part], from);
-      },
+      (text: string, part: string, from: bigint) => search(text, part, from, 'lastIndexOf'),
     )
     .add('(string).lowerAscii(): string', 'string_lower_ascii', (text: string) =>
       text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()),
@@ -56,7 +52,7 @@ export function addStrings(functions: Functions): void {
       return characters.slice(position(start, characters.length)).join('');
     })
     .add('(string).substring(int, int): string', 'string_substring_int_int', substring)
-    .add('(string).trim(): string', 'string_trim', (text: string) => text.trim())
+    .add('(string).trim(): string', 'string_trim', trim)
     .add('(string).format(list<dyn>): string', 'string_format', format)
     .add('strings.quote(string): string', 'strings_quote', quote)
     .add('(list<string>).join(): string', 'list_join', (list: readonly unknown[]) => join(list, ''))
@@ -72,22 +68,30 @@ function position(index: bigint, length: number): number {
   return Number(index);
 }
 
-function indexOf(text: readonly string[], part: readonly string[], from: bigint): bigint {
-  if (from < 0n) throw new RangeError(`index out of range: ${from}`);
-  if (part.length === 0) return from > text.length ? BigInt(text.length) : from;
-  for (let start = Number(from); start <= text.length - part.length; start++) {
-    if (part.every((character, index) => text[start + index] === character)) return BigInt(start);
-  }
-  return -1n;
+function indexOf(text: string, part: string, from: bigint): bigint {
+  return search(text, part, from, 'indexOf');
 }
 
-function lastIndexOf(text: readonly string[], part: readonly string[], from: bigint): bigint {
+/** Like cel-go, finds an empty part at any position, also outside of the text. */
+function search(text: string, part: string, from: bigint, method: 'indexOf' | 'lastIndexOf'): bigint {
+  if (part === '') return from;
   if (from < 0n) throw new RangeError(`index out of range: ${from}`);
-  if (part.length === 0) return from > text.length ? BigInt(text.length) : from;
-  for (let start = Math.min(Number(from), text.length - part.length); start >= 0; start--) {
-    if (part.every((character, index) => text[start + index] === character)) return BigInt(start);
-  }
-  return -1n;
+  const characters = [...text];
+  if (from >= characters.length) return -1n;
+  return inCodePoints(text, text[method](part, characters.slice(0, Number(from)).join('').length));
+}
+
+function inCodePoints(text: string, index: number): bigint {
+  return index < 0 ? -1n : BigInt(sizeOf(text.slice(0, index)));
+}
+
+/** Unlike JavaScript, Go trims U+0085 and keeps U+FEFF. */
+function trim(text: string): string {
+  const start = text.search(/\P{White_Space}/u);
+  if (start < 0) return '';
+  let end = text.length;
+  while (/\p{White_Space}/u.test(text.charAt(end - 1))) end -= 1;
+  return text.slice(start, end);
 }
 
 function substring(text: string, start: bigint, end: bigint): string {
@@ -99,6 +103,9 @@ function substring(text: string, start: bigint, end: bigint): string {
 /** @param count a negative one replaces all */
 function replace(text: string, from: string, to: string, count: bigint): string {
   const parts = from === '' ? ['', ...text, ''] : text.split(from);
+  checkLength(
+    text.length + Math.min(parts.length - 1, count < 0n ? Infinity : Number(count)) * (to.length - from.length),
+  );
   if (count < 0n || count >= parts.length - 1) return parts.join(to);
   const head = parts.slice(0, Number(count) + 1).join(to);
   return [head, ...parts.slice(Number(count) + 1)].join(from);
@@ -116,6 +123,7 @@ function split(text: string, separator: string, limit: bigint): readonly string[
 function join(list: readonly unknown[], separator: string): string {
   const wrong = list.find((item) => typeof item !== 'string');
   if (wrong !== undefined) throw new RangeError(`join: invalid input of type ${typeName(wrong)}`);
+  checkLength(list.length * separator.length);
   return list.join(separator);
 }
 

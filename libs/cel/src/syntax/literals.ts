@@ -10,7 +10,7 @@ const escapes: Readonly<Record<string, string>> = {
 
 /** The text of a string literal, without its quotes and escapes. */
 export function unquote(literal: string): string {
-  return decode(literal, (code) => String.fromCodePoint(code));
+  return decode(withLineFeeds(literal), (code) => String.fromCodePoint(code));
 }
 
 /** The value of a literal such as `b"abc"`. Escapes with numbers are bytes, all other characters are encoded in UTF-8. */
@@ -18,7 +18,7 @@ export function unquoteBytes(literal: string): Uint8Array {
   const parts: Buffer[] = [];
   let plain = '';
   decode(
-    literal.slice(1),
+    withLineFeeds(literal.slice(1)),
     (code, isNumber) => {
       if (isNumber) {
         parts.push(Buffer.from(plain), Buffer.of(code));
@@ -59,4 +59,9 @@ function decode(
     else result += escaped(Number.parseInt(part.slice(2), 16), /x/i.test(letter));
   }
   return result;
+}
+
+/** All line ends within a literal count as `\n`. */
+function withLineFeeds(literal: string): string {
+  return literal.replace(/\r\n?/g, '\n');
 }

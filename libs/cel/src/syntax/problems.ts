@@ -18,11 +18,15 @@ export class CompilationError extends Error {
   }
 }
 
+/** Upstream's limits. */
 const maximumLine = 16_384;
+const maximumProblems = 100;
 
 /** Upstream's text: each problem with its line, and a mark below the position. */
 function formatProblems(source: string, problems: readonly Problem[]): string {
-  return [...problems]
+  const omitted = problems.length - maximumProblems;
+  return problems
+    .slice(0, maximumProblems)
     .sort((a, b) => a.at - b.at)
     .map(({ at, message }) => {
       const before = source.slice(0, at).split('\n');
@@ -36,5 +40,6 @@ function formatProblems(source: string, problems: readonly Problem[]): string {
       const mark = Buffer.byteLength(next) > 1 ? '＾' : '^';
       return `${head}\n | ${line.replaceAll('\t', ' ')}\n | ${dots}${mark}`;
     })
+    .concat(omitted > 0 ? [`${omitted} more errors were truncated`] : [])
     .join('\n');
 }

@@ -51,14 +51,14 @@ export class Timestamp {
     const milliseconds = Date.parse(`${seconds}${zone}`);
     // JavaScript moves the 30th of February into March.
     const isDay = new Date(`${seconds.slice(0, 10)}T00:00:00Z`).toJSON()?.startsWith(seconds.slice(0, 10)) === true;
-    if (seconds === '' || Number.isNaN(milliseconds) || !isDay) return undefined;
+    if (seconds === '' || Number.isNaN(milliseconds) || !isDay || seconds.startsWith('0000')) return undefined;
     return new Timestamp(BigInt(milliseconds) * 1_000_000n + BigInt(fraction.padEnd(9, '0')));
   }
 
   /** @throws RangeError outside of the years 1 to 9999 */
   static of(nanos: bigint): Timestamp {
     const seconds = nanos / SECOND;
-    if (seconds < -62_135_596_800n || seconds > 253_402_300_799n) throw new RangeError('timestamp overflow');
+    if (nanos < -62_135_596_800_000_000_000n || seconds > 253_402_300_799n) throw new RangeError('timestamp overflow');
     return new Timestamp(nanos);
   }
 

@@ -114,8 +114,7 @@ export function typeName(value: unknown): string {
 /** Equality of any two values. Numbers of different types are equal if they have the same value. */
 export function equals(a: unknown, b: unknown): boolean {
   if (isNumber(a) && isNumber(b)) {
-    const [left, right] = [plain(a), plain(b)];
-    return left <= right && left >= right;
+    return compare(a, b) === 0;
   }
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return (a ?? null) === (b ?? null);
   if (Array.isArray(a) || Array.isArray(b)) {
@@ -143,7 +142,11 @@ export function equals(a: unknown, b: unknown): boolean {
 
 /** Less than zero if the first value is less. Undefined for values that have no order. */
 export function compare(a: unknown, b: unknown): number | undefined {
-  if (isNumber(a) && isNumber(b)) return order(plain(a), plain(b));
+  if (isNumber(a) && isNumber(b)) {
+    const [left, right] = [plain(a), plain(b)];
+    // Like cel-go, round an integer to compare it with a double.
+    return typeof left === typeof right ? order(left, right) : order(Number(left), Number(right));
+  }
   if (typeof a === 'string' && typeof b === 'string') return Buffer.compare(Buffer.from(a), Buffer.from(b));
   if (typeof a === 'boolean' && typeof b === 'boolean') return order(Number(a), Number(b));
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);
