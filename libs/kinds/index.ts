@@ -6,6 +6,7 @@ export { cleanupFinalizer } from './src/extensions/custom-resource-definitions';
 export { isSchema, type Schema } from './src/extensions/schema';
 export { type FeatureGate, featureGates } from './src/feature-gates';
 export { appArmorPrefix } from './src/pods/app-armor';
+export { validateAnnotations } from './src/pods/pod-annotations-validation';
 export { podConfigMapNames, podSecretNames } from './src/pods/pod-references';
 export { strategyFor } from './src/registry';
 export { nodeVisibleSecrets } from './src/storage/volume-secrets';

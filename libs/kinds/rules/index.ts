@@ -1,6 +1,7 @@
-/** CEL values by schema, and the rules (`x-kubernetes-validations`) of custom resources. Loads the language on demand. */
+/** Validation of custom resources by their schemas and rules, and CEL values by schema. Loads the language on demand. */
 export { toCelValue } from '../src/extensions/cel-values';
 export { ruleTypeOf } from '../src/extensions/rule-types';
-export { isUnchanged, oldItemFinder, oldMember } from '../src/extensions/correlation';
 export { ValidationRules } from '../src/extensions/validation-rules';
 export { expressionProblem, policyVariableTypes } from '../src/admission-registration/expression-validation';
+export { SchemaValidator } from '../src/extensions/schema-validator';
+export { typedSchema } from '../src/extensions/typed-schema';

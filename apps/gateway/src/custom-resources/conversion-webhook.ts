@@ -1,24 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { type WebhookConversion } from '#api';
-import {
-  aggregate,
-  type ApiError,
-  type DeepReadonly,
-  encodeJson,
-  FieldPath,
-  formatFieldError,
-  goQuote,
-  isObject,
-  type JsonObject,
-  JsonSyntaxError,
-  type JsonValue,
-  jsonEquals,
-  type KubernetesObject,
-  parseJson,
-  unknownError,
-  validateLabels,
-} from '#machinery';
-import { validateAnnotations } from '../registry/object-meta-validation';
+import { validateAnnotations } from '#kinds';
+import { aggregate, type ApiError, type DeepReadonly, encodeJson, FieldPath, formatFieldError, goQuote, isObject, type JsonObject, JsonSyntaxError, type JsonValue, jsonEquals, type KubernetesObject, parseJson, unknownError, validateLabels, withValidationBudget } from '#machinery';
 import { SimulatedWebhookError, type WebhookCaller, WebhookError } from '../proxy/webhook-caller';
 
 /** Objects of one ConversionReview. Upstream sends lists as a whole; limits keep a long one from exhausting the webhook's memory. */
@@ -178,7 +161,7 @@ function problemOf(name: 'labels' | 'annotations', value: JsonValue, before: unk
   }
   if (jsonEquals(value, before)) return undefined;
   const texts = value as Readonly<Record<string, string>>;
-  const errors =
-    name === 'labels' ? validateLabels(texts, FieldPath.of('metadata', 'labels')) : validateAnnotations(texts);
-  return errors.length === 0 ? undefined : aggregate(errors.map(formatFieldError));
+  const validate = name === 'labels' ? validateLabels : validateAnnotations;
+  const errors = withValidationBudget(() => validate(texts, FieldPath.of('metadata', name)));
+  return errors.length === 0 ? undefined : aggregate(errors.slice(0, 100).map(formatFieldError));
 }

@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, type CustomResourceDefinitionVersion, type ResourceDefinition } from '#api';
 import { type Conversion, type FieldSelectorGetter, type ResourceStrategy, type Schema } from '#kinds';
-import { ValidationRules } from '#kinds/rules';
+import { SchemaValidator, ValidationRules } from '#kinds/rules';
 import {
   type DeepReadonly,
   type FieldError,
@@ -9,15 +9,16 @@ import {
   type JsonValue,
   jsonEquals,
   type KubernetesObject,
+  requestEntityTooLarge,
+  withValidationBudget,
 } from '#machinery';
-import { applyDefaults } from './defaults';
+import { applyDefaults, maximumDefaultBytes } from './defaults';
 import { isTerminating } from './definition-status';
 import { validateEmbeddedObjects } from './embedded-objects';
 import { finalizerWarnings } from './finalizer-warnings';
 import { validateListTypes } from './list-types';
 import { printerTable } from './printer-columns';
 import { validateScaleSpec, validateScaleStatus, valueAt } from './scale-paths';
-import { SchemaValidator } from './schema-validator';
 
 export { VersionConversion } from './version-conversion';
 
@@ -71,7 +72,10 @@ export function customStrategy({ custom, version, resource, conversion }: Custom
   };
   return {
     resource,
-    setDefaults: (object) => applyDefaults(object as unknown as JsonValue, own),
+    setDefaults(object) {
+      if (applyDefaults(object as unknown as JsonValue, own)) return;
+      throw requestEntityTooLarge(`the defaults of the schema add more than ${maximumDefaultBytes} bytes`);
+    },
     prepareForCreate(object) {
       if (!isTerminating(custom)) return;
       const cause = 'create not allowed while custom resource definition is terminating';
@@ -106,7 +110,7 @@ function newErrors(
 ): FieldError[] {
   const errors = check(value);
   if (errors.length === 0 || old === undefined) return errors;
-  const known = new Set(check(old).map(formatFieldError));
+  const known = new Set(withValidationBudget(() => check(old)).map(formatFieldError));
   return errors.filter((error) => !known.has(formatFieldError(error)));
 }
 

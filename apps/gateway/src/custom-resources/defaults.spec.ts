@@ -46,3 +46,12 @@ it('does not share the values of defaults', () => {
   applyDefaults(third, schema);
   expect([one.spec.size, third.spec!.size]).toEqual([0, 3]);
 });
+
+it('stops when the defaults are larger than any stored object', () => {
+  const list = { type: 'array', items: { type: 'object', properties: { text: { default: 'x'.repeat(1000) } } } };
+  const items = (length: number): JsonValue => Array.from({ length }, () => ({}));
+  expect(applyDefaults(items(3000), list)).toBe(true);
+  const value = items(50_000);
+  expect(applyDefaults(value, list)).toBe(false);
+  expect(JSON.stringify(value).length).toBeLessThan(4 << 20);
+});

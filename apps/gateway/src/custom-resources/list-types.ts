@@ -1,5 +1,5 @@
 import { isSchema, type Schema } from '#kinds';
-import { field, type FieldError, FieldPath, isObject, jsonEquals, type JsonValue } from '#machinery';
+import { encodeJson, field, type FieldError, FieldPath, isObject, type JsonValue } from '#machinery';
 
 /** Reports duplicates in lists of the types `set` and `map`. */
 export function validateListTypes(value: JsonValue, schema: Schema | undefined, path = FieldPath.root): FieldError[] {
@@ -23,14 +23,25 @@ function duplicates(items: readonly JsonValue[], schema: Schema, path: FieldPath
   const listType = schema['x-kubernetes-list-type'];
   if (listType !== 'set' && listType !== 'map') return [];
   const identities = items.map((item) => (listType === 'set' ? item : keysOf(item, schema)));
-  const seen = new Map<string, JsonValue[]>();
+  const seen = new Map<string, number>();
   return identities.flatMap((identity, index) => {
-    const text = JSON.stringify(identity, (_, part: unknown) => (typeof part === 'bigint' ? String(part) : part));
-    const same = seen.get(text) ?? [];
-    const isDuplicate = same.some((other) => jsonEquals(other, identity));
-    seen.set(text, [...same, identity]);
-    return isDuplicate ? [field.duplicate(path.index(index), identity)] : [];
+    const text = encodeJson(sorted(identity));
+    const earlier = seen.get(text) ?? 0;
+    seen.set(text, earlier + 1);
+    // Like upstream, report each value once.
+    return earlier === 1 ? [field.duplicate(path.index(index), identity)] : [];
   });
+}
+
+/** The value with the fields of its objects in one order. */
+function sorted(value: JsonValue): JsonValue {
+  if (Array.isArray(value)) return value.map(sorted);
+  if (!isObject(value)) return value;
+  return Object.fromEntries(
+    Object.keys(value)
+      .sort()
+      .map((name) => [name, sorted(value[name] ?? null)]),
+  );
 }
 
 /** The fields that identify an element of a map, with their defaults. */

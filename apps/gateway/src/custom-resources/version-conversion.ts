@@ -1,5 +1,6 @@
 import { type CustomResourceDefinition, type ResourceDefinition } from '#api';
 import { type Conversion, type Schema } from '#kinds';
+import { typedSchema } from '#kinds/rules';
 import {
   copyJson,
   decodeValue,
@@ -11,7 +12,6 @@ import {
 import { type WebhookCaller } from '../proxy/webhook-caller';
 import { ConversionWebhook } from './conversion-webhook';
 import { applyDefaults } from './defaults';
-import { typedSchema } from './typed-schema';
 
 interface VersionSchema {
   readonly own: Schema | undefined;
@@ -74,9 +74,10 @@ export class VersionConversion {
   /** Sets the defaults of the object's own version, and removes unknown fields. */
   private complete(object: DeepReadonly<KubernetesObject>): KubernetesObject {
     const { own, typed } = this.schemaOf(object.apiVersion ?? '');
-    const { value } = decodeValue(copyJson(object) as unknown as JsonValue, typed);
-    applyDefaults(value, own);
-    return value as unknown as KubernetesObject;
+    const decode = (): JsonValue => decodeValue(copyJson(object) as unknown as JsonValue, typed).value;
+    const value = decode();
+    // Defaults that were added to the CRD later must not make a stored object unreadable.
+    return (applyDefaults(value, own) ? value : decode()) as unknown as KubernetesObject;
   }
 
   private prune(object: DeepReadonly<KubernetesObject>, apiVersion: string): KubernetesObject {

@@ -1,4 +1,4 @@
-import { type NameRule } from '#kinds';
+import { type NameRule, validateAnnotations } from '#kinds';
 import {
   type DeepReadonly,
   type FieldError,
@@ -15,7 +15,6 @@ import {
 
 const metadata = FieldPath.of('metadata');
 const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
-const maximumAnnotationBytes = 256 * 1024;
 
 /** `ValidateObjectMeta`: the rules for metadata of a new object. */
 export function validateObjectMeta(
@@ -94,7 +93,7 @@ export function metadataChecks({ group, resource }: GroupResource): number {
   return checkedOnce.has(`${group}/${resource}`) ? 1 : 2;
 }
 
-/** Kinds whose finalizers may have any name. */
+/** Kinds whose finalizers need no domain. */
 const anyFinalizers = new Set([
   '/events',
   'admissionregistration.k8s.io/mutatingadmissionpolicies',
@@ -113,21 +112,9 @@ const anyFinalizers = new Set([
 function validateCommon(meta: DeepReadonly<ObjectMeta>): FieldError[] {
   return [
     ...validateLabels(meta.labels, metadata.child('labels')),
-    ...validateAnnotations(meta.annotations),
+    ...validateAnnotations(meta.annotations, metadata.child('annotations')),
     ...validateOwnerReferences(meta.ownerReferences ?? []),
   ];
-}
-
-export function validateAnnotations(annotations: Readonly<Record<string, string>> = {}): FieldError[] {
-  const path = metadata.child('annotations');
-  const errors: FieldError[] = [];
-  let bytes = 0;
-  for (const [key, value] of Object.entries(annotations)) {
-    for (const message of isQualifiedName(key.toLowerCase())) errors.push(field.invalid(path, key, message));
-    bytes += Buffer.byteLength(key) + Buffer.byteLength(value);
-  }
-  if (bytes > maximumAnnotationBytes) errors.push(field.tooLong(path, maximumAnnotationBytes));
-  return errors;
 }
 
 function validateOwnerReferences(references: readonly DeepReadonly<OwnerReference>[]): FieldError[] {
@@ -161,12 +148,12 @@ export function validateFinalizers(
   { group, resource }: GroupResource,
   { finalizers = [] }: DeepReadonly<ObjectMeta>,
 ): FieldError[] {
-  if (anyFinalizers.has(`${group}/${resource}`)) return [];
+  const needsDomain = !anyFinalizers.has(`${group}/${resource}`);
   const path = metadata.child('finalizers');
   const errors: FieldError[] = [];
   finalizers.forEach((finalizer, index) => {
     const messages = isQualifiedName(finalizer);
-    if (!finalizer.includes('/') && !standardFinalizers.has(finalizer)) {
+    if (needsDomain && !finalizer.includes('/') && !standardFinalizers.has(finalizer)) {
       const detail = 'name is neither a standard finalizer name nor is it fully qualified';
       errors.push(field.invalid(path.index(index), finalizer, detail));
     }

@@ -6,6 +6,7 @@ import {
   type KubernetesObject,
   type ObjectMeta,
   badRequest,
+  withValidationBudget,
   zeroStruct,
 } from '#machinery';
 import { type ServedResource } from '../resources/served-resource';
@@ -41,13 +42,13 @@ export function prepareNew(
   if (resource.hasSubresource('status') && strategy.keepsStatusOnCreate !== true) dropStatus(resource, object);
   if (tracksGeneration(resource)) meta.generation = 1;
   strategy.prepareForCreate?.(object, context);
-  const first = strategy.validateFirst?.(object) ?? [];
+  const first = withValidationBudget(() => strategy.validateFirst?.(object) ?? []);
   if (first.length > 0) throw refused(resource, object, first);
-  const errors = [
+  const errors = withValidationBudget(() => [
     ...validateObjectMeta(meta, definition.namespaced, strategy.nameRule ?? defaultNameRule(resource)),
     ...(resource.isCustom ? [] : validateFinalizers(resource.groupResource, meta)),
     ...(strategy.validateCreate?.(object, context) ?? []),
-  ];
+  ]);
   if (errors.length > 0) throw refused(resource, object, errors);
   strategy.canonicalize?.(object);
   for (const warning of strategy.warningsOnCreate?.(object) ?? []) warn(warning);
@@ -83,19 +84,21 @@ export function prepareChanged(
   if (oldMeta.deletionGracePeriodSeconds !== undefined) {
     meta.deletionGracePeriodSeconds ??= oldMeta.deletionGracePeriodSeconds;
   }
-  const refuse = (found: readonly FieldError[]): void => {
-    const errors = withoutStored(found, resource, old, context);
+  const refuse = (validate: () => readonly FieldError[]): void => {
+    const errors = withoutStored(withValidationBudget(validate), resource, old, context);
     if (errors.length > 0) throw refused(resource, object, errors);
   };
-  refuse(subresource === '' ? (strategy.validateFirst?.(object) ?? []) : []);
-  const metaErrors = validateObjectMetaUpdate(meta, oldMeta);
-  const repeated = Array.from({ length: metadataChecks(resource.groupResource) - 1 }, () => metaErrors).flat();
-  refuse([
-    ...metaErrors,
-    ...(subresource === '' && !resource.isCustom ? validateFinalizers(resource.groupResource, meta) : []),
-    ...(own?.validateUpdate?.(object, old, context) ?? []),
-    ...repeated,
-  ]);
+  if (subresource === '') refuse(() => strategy.validateFirst?.(object) ?? []);
+  refuse(() => {
+    const metaErrors = validateObjectMetaUpdate(meta, oldMeta);
+    const repeated = Array.from({ length: metadataChecks(resource.groupResource) - 1 }, () => metaErrors).flat();
+    return [
+      ...metaErrors,
+      ...(resource.isCustom ? [] : validateFinalizers(resource.groupResource, meta)),
+      ...(own?.validateUpdate?.(object, old, context) ?? []),
+      ...repeated,
+    ];
+  });
   for (const warning of own?.warningsOnUpdate?.(object, old) ?? []) warn(warning);
 }
 

@@ -1,5 +1,12 @@
 import { type StrategyContext } from '#kinds';
-import { type DeepReadonly, type FieldError, formatFieldError, type KubernetesObject } from '#machinery';
+import {
+  type DeepReadonly,
+  type FieldError,
+  formatFieldError,
+  type KubernetesObject,
+  validationStopped,
+  withValidationBudget,
+} from '#machinery';
 import { validateFinalizers, validateObjectMetaUpdate } from './object-meta-validation';
 import { type ServedResource } from '../resources/served-resource';
 
@@ -16,13 +23,17 @@ export function withoutStored(
   if (errors.length === 0) return errors;
   const { metadata = {} } = stored;
   const known = new Set(
-    [
+    withValidationBudget(() => [
       ...validateObjectMetaUpdate(metadata, metadata),
       ...validateFinalizers(groupResource, metadata),
       ...(strategy.validateFirst?.(stored) ?? []),
       // The strategy of a custom resource ratchets by upstream's rules, which are stricter.
       ...(isCustom ? [] : (strategy.validateCreate?.(stored, context) ?? [])),
-    ].map(formatFieldError),
+      ...(isCustom || context.subresource !== 'status'
+        ? []
+        : (strategy.subresources?.['status']?.validateUpdate?.(stored, stored, context) ?? [])),
+    ]).map(formatFieldError),
   );
-  return errors.filter((error) => !known.has(formatFieldError(error)));
+  // What a stopped validation has not looked at may be new.
+  return errors.filter((error) => error === validationStopped || !known.has(formatFieldError(error)));
 }

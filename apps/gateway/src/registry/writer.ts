@@ -95,29 +95,22 @@ export class Writer {
 
   /** @param object decoded and with defaults; the writer modifies it */
   async create(resource: ServedResource, object: KubernetesObject, context: WriteContext): Promise<VersionedObject> {
-    const meta = (object.metadata ??= {});
-    // Like upstream, ignore a resourceVersion that is not a number, and any in a dry run.
-    const { resourceVersion = '' } = meta;
-    if (!context.options.dryRun && /^\d+$/.test(resourceVersion) && Number(resourceVersion) !== 0) {
-      throw unknownError('resourceVersion should not be set on objects to be created');
-    }
-    matchNamespace(resource, meta, context.namespace);
+    matchNamespace(resource, (object.metadata ??= {}), context.namespace);
     await recordUpdate(resource, object, undefined, context, this.clock.now());
-    return this.insert(resource, object, context);
-  }
-
-  /** Creates an object whose managedFields are already current. */
-  async insert(resource: ServedResource, object: KubernetesObject, context: WriteContext): Promise<VersionedObject> {
     const proposal = context.options.isNameGenerated === true ? withdrawName(object) : undefined;
     const request = admissionRequest('CREATE', resource, context, object, undefined);
     if (isLarge(context)) await nextStep();
     await this.admission.mutate(request);
     const meta = (object.metadata ??= {});
     const generated = (meta.name ?? '') === '' && (meta.generateName ?? '') !== '';
+    // Like upstream, ignore a resourceVersion that is not a number, and any in a dry run.
+    const hasRevision = !context.options.dryRun && /^0*[1-9]\d*$/.test(meta.resourceVersion ?? '');
     for (let attempt = 1; ; attempt++) {
       if (generated) meta.name = proposal ?? generateName(meta.generateName ?? '', this.random);
       if (attempt === 1 && !context.options.dryRun) this.reservationsOf(resource)?.begin?.(object);
       if (attempt === 1) await this.admitNew(resource, object, context, request);
+      // Upstream's storage finds this, after admission and validation.
+      if (hasRevision) throw unknownError('resourceVersion should not be set on objects to be created');
       const key = resource.key(meta.namespace ?? '', meta.name ?? '');
       if (isLarge(context)) await nextStep();
       try {

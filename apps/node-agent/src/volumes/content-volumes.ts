@@ -78,13 +78,13 @@ async function projected(
   context: VolumeContext,
   services: VolumeServices,
 ): Promise<{ files: Files; refreshAt?: number }> {
-  const { sources = [], defaultMode: mode = defaultMode } = context.volume.projected!;
+  const { sources, defaultMode: mode = defaultMode } = context.volume.projected!;
   const files: Files = new Map();
   let refreshAt: number | undefined;
   const { previous } = context;
   const validUntil = previous?.refreshAt ?? 0;
   const isFresh = services.clock.now() < validUntil;
-  for (const source of sources) {
+  for (const source of sources ?? []) {
     const { serviceAccountToken } = source;
     if (serviceAccountToken === undefined) {
       for (const [name, file] of await projectionFiles(context, services, source, mode)) files.set(name, file);

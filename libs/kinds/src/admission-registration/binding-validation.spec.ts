@@ -28,7 +28,7 @@ describe('validation of bindings', () => {
       [
         'spec.paramRef.name: Forbidden: name and selector are mutually exclusive',
         'spec.paramRef.selector: Forbidden: name and selector are mutually exclusive',
-        'spec.paramRef.parameterNotFoundAction: Unsupported value: "Odd": supported values: "Allow", "Deny"',
+        'spec.paramRef.parameterNotFoundAction: Unsupported value: "Odd": supported values: "Deny", "Allow"',
       ],
     ],
   ])('%j', (spec, expected) => expect(problems(spec)).toEqual(expected));

@@ -101,7 +101,7 @@ export function validateMutation(
   isPatch: boolean,
   scope: ExpressionScope,
 ): FieldError[] {
-  if (source === undefined || source.trim() === '') return [field.required(path, 'expression is not specified')];
+  if (source === undefined || source.trim() === '') return [field.required(path)];
   const wanted = isPatch ? listOf(patchType) : objectType;
   try {
     const { type } = checkTypes(source, {

@@ -16,6 +16,7 @@ import { type ResourceStrategy, type TableDefinition } from '../strategy';
 import {
   mutatingBindingValidation,
   mutatingPolicyValidation,
+  validatePolicyStatus,
   validatingBindingValidation,
   validatingPolicyValidation,
 } from './policy-validation';
@@ -71,7 +72,7 @@ export const validatingAdmissionPolicies: ResourceStrategy<ValidatingAdmissionPo
   resource: resources.validatingAdmissionPolicies,
   ...validatingPolicyValidation,
   setDefaults: setPolicyDefaults,
-  subresources: { status: { prepareForUpdate: keepMetadata } },
+  subresources: { status: { prepareForUpdate: keepMetadata, validateUpdate: validatePolicyStatus } },
   resetFields: { '': ['status'], status: ['metadata', 'spec'] },
   allowUnconditionalUpdate: false,
   table: tableOf(resources.validatingAdmissionPolicies, [

@@ -3,6 +3,7 @@ import {
   type MatchResources,
   type MutatingAdmissionPolicy,
   type MutatingAdmissionPolicyBinding,
+  type Mutation,
   type ParamKind,
   type ParamRef,
   type ValidatingAdmissionPolicy,
@@ -15,6 +16,7 @@ import {
   type FieldError,
   FieldPath,
   isDns1035Label,
+  isDns1123Subdomain,
   isPathSegmentName,
   jsonEquals,
   type KubernetesObject,
@@ -31,10 +33,13 @@ import {
   qualifiedName,
   required,
   requiredOneOf,
+  unique,
 } from '../validation/checks';
+import { validateConditions } from '../validation/conditions';
 import { type Validation } from '../validation/validation';
 import { type ExpressionScope } from './expression-types';
 import type * as expressionValidation from './expression-validation';
+import { validateRule as validateRequestRule } from './webhook-validation';
 
 const spec = FieldPath.of('spec');
 const failurePolicies = ['Fail', 'Ignore'];
@@ -133,12 +138,23 @@ function validateParamKind(kind: DeepReadonly<ParamKind> | undefined): FieldErro
   const errors =
     apiVersion.split('/').length > 2
       ? [field.invalid(path.child('apiVersion'), apiVersion, `unexpected GroupVersion string: ${apiVersion}`)]
-      : required(apiVersion, path.child('apiVersion'));
+      : validateApiVersion(apiVersion, path.child('apiVersion'));
   if (name === '') return [...errors, field.required(path.child('kind'))];
   const problems = isDns1035Label(name.toLowerCase());
   if (problems.length === 0) return errors;
   const text = `may have mixed case, but should otherwise match: ${problems.join(',')}`;
   return [...errors, field.invalid(path.child('kind'), name, text)];
+}
+
+function validateApiVersion(apiVersion: string, path: FieldPath): FieldError[] {
+  if (apiVersion === '') return [field.required(path)];
+  const [version = '', group = ''] = apiVersion.split('/').reverse();
+  const joined = (value: string, problems: readonly string[]): FieldError[] =>
+    problems.length === 0 ? [] : [field.invalid(path, value, problems.join(','))];
+  return [
+    ...(group === '' ? [] : joined(group, isDns1123Subdomain(group))),
+    ...joined(version, version === '' ? ['version must be specified'] : isDns1035Label(version)),
+  ];
 }
 
 export const mutatingPolicyValidation = unlessSame<MutatingAdmissionPolicy>(({ spec: own }) => {
@@ -153,29 +169,46 @@ export const mutatingPolicyValidation = unlessSame<MutatingAdmissionPolicy>(({ s
   return [
     ...optionalOneOf(own?.failurePolicy, failurePolicies, spec.child('failurePolicy')),
     ...validateConstraints(own?.matchConstraints),
+    ...validateMutatedOperations(own?.matchConstraints, spec.child('matchConstraints')),
     ...validateParamKind(paramKind),
     ...errors,
     ...required(mutations, spec.child('mutations'), 'mutations must contain at least one item'),
-    ...each(mutations, spec.child('mutations'), ({ patchType, applyConfiguration, jsonPatch }, path) => {
-      const isPatch = patchType === 'JSONPatch';
-      const part = path.child(isPatch ? 'jsonPatch' : 'applyConfiguration');
-      const source = isPatch ? jsonPatch : applyConfiguration;
-      if (source === undefined) return [];
-      return expressions.validateMutation(source.expression, part.child('expression'), isPatch, scope);
-    }),
-    ...required(own?.reinvocationPolicy, spec.child('reinvocationPolicy')),
+    ...each(mutations, spec.child('mutations'), (mutation, path) => validateMutation(mutation, path, scope)),
+    ...requiredOneOf(own?.reinvocationPolicy, ['IfNeeded', 'Never'], spec.child('reinvocationPolicy')),
   ];
 });
+
+function validateMutation(mutation: DeepReadonly<Mutation>, path: FieldPath, scope: ExpressionScope): FieldError[] {
+  const { patchType } = mutation;
+  const errors = requiredOneOf(patchType, ['ApplyConfiguration', 'JSONPatch'], path.child('patchType'));
+  if (errors.length > 0) return errors;
+  const isPatch = patchType === 'JSONPatch';
+  const [used, unused] = isPatch
+    ? (['jsonPatch', 'applyConfiguration'] as const)
+    : (['applyConfiguration', 'jsonPatch'] as const);
+  const source = mutation[used];
+  return [
+    ...(source === undefined
+      ? [field.required(path.child(used), `must be specified when patchType is ${patchType}`)]
+      : loadExpressions().validateMutation(source.expression, path.child(used, 'expression'), isPatch, scope)),
+    ...(mutation[unused] === undefined
+      ? []
+      : [field.invalid(path.child(unused), `{${unused}}`, `must not be specified when patchType is ${patchType}`)]),
+  ];
+}
 
 export const validatingBindingValidation = always<ValidatingAdmissionPolicyBinding>(({ spec: own }) => [
   ...validatePolicyName(own?.policyName),
   ...validateParamRef(own?.paramRef),
+  ...validateMatch(own?.matchResources, spec.child('matchResources')),
   ...validateActions(own?.validationActions, spec.child('validationActions')),
 ]);
 
 export const mutatingBindingValidation = always<MutatingAdmissionPolicyBinding>(({ spec: own }) => [
   ...validatePolicyName(own?.policyName),
   ...validateParamRef(own?.paramRef),
+  ...validateMatch(own?.matchResources, spec.child('matchResources')),
+  ...validateMutatedOperations(own?.matchResources, spec.child('matchResources')),
 ]);
 
 function validatePolicyName(name = ''): FieldError[] {
@@ -216,7 +249,7 @@ function validateParamRef(reference: DeepReadonly<ParamRef> | undefined): FieldE
   }
   return [
     ...errors,
-    ...requiredOneOf(parameterNotFoundAction, ['Allow', 'Deny'], path.child('parameterNotFoundAction')),
+    ...requiredOneOf(parameterNotFoundAction, ['Deny', 'Allow'], path.child('parameterNotFoundAction')),
   ];
 }
 
@@ -236,7 +269,50 @@ function always<T extends KubernetesObject>(validate: (object: DeepReadonly<T>) 
 
 function validateConstraints(constraints: DeepReadonly<MatchResources> | undefined): FieldError[] {
   const path = spec.child('matchConstraints');
-  return constraints === undefined
-    ? required(undefined, path)
-    : required(constraints.resourceRules, path.child('resourceRules'));
+  if (constraints === undefined) return required(undefined, path);
+  return [...validateMatch(constraints, path), ...required(constraints.resourceRules, path.child('resourceRules'))];
+}
+
+function validateMatch(match: DeepReadonly<MatchResources> | undefined, path: FieldPath): FieldError[] {
+  return [
+    ...optionalOneOf(match?.matchPolicy, ['Equivalent', 'Exact'], path.child('matchPolicy')),
+    ...validateLabelSelector(match?.namespaceSelector, path.child('namespaceSelector')),
+    ...validateLabelSelector(match?.objectSelector, path.child('objectSelector')),
+    ...(['resourceRules', 'excludeResourceRules'] as const).flatMap((list) =>
+      each(match?.[list], path.child(list), (rule, place) => {
+        const isNew = unique();
+        return [
+          ...each(rule.resourceNames, place.child('resourceNames'), (name, at) => [
+            ...invalids(isPathSegmentName(name), at, name),
+            ...isNew(name, at),
+          ]),
+          ...validateRequestRule(rule, place),
+        ];
+      }),
+    ),
+  ];
+}
+
+/** A deleted object cannot be mutated. */
+function validateMutatedOperations(match: DeepReadonly<MatchResources> | undefined, path: FieldPath): FieldError[] {
+  return (match?.resourceRules ?? [])
+    .flatMap(({ operations = [] }) => operations)
+    .flatMap((operation) =>
+      oneOf(operation, ['*', 'CONNECT', 'CREATE', 'UPDATE'], path.child('resourceRules', 'operations')),
+    );
+}
+
+export function validatePolicyStatus({ status }: DeepReadonly<ValidatingAdmissionPolicy>): FieldError[] {
+  const path = FieldPath.of('status');
+  return [
+    ...each(
+      status?.typeChecking?.expressionWarnings,
+      path.child('typeChecking', 'expressionWarnings'),
+      (warning, place) => [
+        ...required(warning.warning, place.child('warning')),
+        ...required(warning.fieldRef.trim(), place.child('fieldRef')),
+      ],
+    ),
+    ...validateConditions(status?.conditions, path.child('conditions')),
+  ];
 }

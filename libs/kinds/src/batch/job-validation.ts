@@ -11,6 +11,7 @@ import { hostNameWarnings, warnAt } from '../common/warnings';
 import { validatePodTemplate } from '../pods/pod-validation';
 import { podTemplateWarnings } from '../pods/pod-warnings';
 import { domainPrefixedPath, immutable, nonNegative, oneOf, sameValue } from '../validation/checks';
+import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
 import { matcherOf, validateMatch } from '../workloads/template-validation';
 import { generatedLabels } from './generated-labels';
@@ -68,7 +69,10 @@ function validateGeneratedSelector({ metadata, spec: own }: DeepReadonly<Job>, o
   const former = old === undefined ? generated : (old.spec?.template.metadata?.labels ?? {});
   const errors = Object.entries(generated)
     .filter(([key, value]) => labels[key] !== value && former[key] === value)
-    .map(([key, value]) => field.invalid(template.child('metadata', 'labels').key(key), labels, `must be '${value}'`));
+    .map(([key, value]) => {
+      const [path, text] = [template.child('metadata', 'labels').key(key), `must be '${value}'`];
+      return Object.hasOwn(labels, key) ? field.invalid(path, labels, text) : field.required(path, text);
+    });
   if (matcherOf(own.selector)?.matches(generated) === false) {
     errors.push(field.invalid(spec.child('selector'), own.selector, '`selector` not auto-generated'));
   }
@@ -202,7 +206,9 @@ function validateImmutableFields({ spec: own }: DeepReadonly<Job>, oldJob: DeepR
     'managedBy',
     'successPolicy',
   ] as const) {
-    errors.push(...immutable(own?.[name], old?.[name], spec.child(name)));
+    const struct = name === 'podFailurePolicy' ? 'PodFailurePolicy' : name === 'successPolicy' ? 'SuccessPolicy' : '';
+    const [value, before] = [own, old].map((one) => (struct === '' ? one?.[name] : goStruct(one?.[name], struct)));
+    errors.push(...immutable(value, before, spec.child(name)));
   }
   return errors;
 }
@@ -210,10 +216,8 @@ function validateImmutableFields({ spec: own }: DeepReadonly<Job>, oldJob: DeepR
 /** Indexed jobs can be resized (KEP-3715) while completions equal parallelism. */
 function validateCompletions(own: Spec, old: Spec): FieldError[] {
   const path = spec.child('completions');
-  if (own?.completionMode !== 'Indexed' || own.completions === undefined || old?.completions === undefined) {
-    return immutable(own?.completions, old?.completions, path);
-  }
-  if (own.completions === old.completions) return [];
+  if (own?.completionMode !== 'Indexed') return immutable(own?.completions, old?.completions, path);
+  if (own.completions === undefined || own.completions === old?.completions) return [];
   return own.completions === own.parallelism
     ? []
     : [field.invalid(path, own.completions, 'can only be modified in tandem with spec.parallelism')];
@@ -235,7 +239,7 @@ function fixedPart(own: Spec): unknown {
   return {
     ...pod,
     podAffinity,
-    containers: own?.template.spec?.containers.map(withoutResources),
+    containers: own?.template.spec?.containers?.map(withoutResources),
     initContainers: own?.template.spec?.initContainers?.map(withoutResources),
   };
 }

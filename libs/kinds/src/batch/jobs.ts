@@ -25,7 +25,7 @@ export const jobs: ResourceStrategy<Job> = {
     setJobSpecDefaults(spec);
     copyTemplateLabels(job, spec);
     if (spec.podFailurePolicy !== undefined) {
-      for (const { onPodConditions = [] } of spec.podFailurePolicy.rules) {
+      for (const { onPodConditions = [] } of spec.podFailurePolicy.rules ?? []) {
         for (const pattern of onPodConditions) pattern.status ||= 'True';
       }
     }

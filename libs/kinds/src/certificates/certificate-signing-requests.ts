@@ -1,5 +1,5 @@
 import { type CertificateSigningRequest, type CertificateSigningRequestCondition, resources } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, isPathSegmentName } from '#machinery';
 import { humanDuration } from '../common/duration';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE } from '../common/text';
@@ -10,6 +10,7 @@ type Condition = CertificateSigningRequestCondition;
 
 export const certificateSigningRequests: ResourceStrategy<CertificateSigningRequest> = {
   resource: resources.certificateSigningRequests,
+  nameRule: (name) => isPathSegmentName(name),
 
   prepareForCreate({ spec }, { user }) {
     // The server sets the requesting user.

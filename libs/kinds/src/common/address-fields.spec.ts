@@ -105,7 +105,11 @@ describe('updates accept stored addresses at other places', () => {
     expect(updateProblemsOf(pods, pod('10.0.0.1'), pod('10.0.0.01'), 'status')).toEqual([
       `status.podIPs[0]: Invalid value: "10.0.0.01": ${zeros}`,
     ]);
-    const balanced = (ip: string): object => ({ metadata, status: { loadBalancer: { ingress: [{ ip }] } } });
+    const balanced = (ip: string): object => ({
+      metadata,
+      spec: { type: 'LoadBalancer' },
+      status: { loadBalancer: { ingress: [{ ip }] } },
+    });
     for (const strategy of [services, ingresses] as unknown as ResourceStrategy[]) {
       expect(updateProblemsOf(strategy, balanced('192.0.2.01'), balanced('192.0.2.01'), 'status')).toEqual([]);
       expect(updateProblemsOf(strategy, balanced('192.0.2.1'), balanced('192.0.2.01'), 'status')).toEqual([

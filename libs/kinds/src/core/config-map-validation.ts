@@ -1,3 +1,4 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { type ConfigMap, type Secret } from '#api';
 import {
   type DeepReadonly,
@@ -66,7 +67,29 @@ export const secretValidation: Validation<Secret> = {
     ...validateImmutability(secret, old),
     ...validateSecret(secret),
   ],
+  warningsOnCreate: keyPairWarnings,
+  warningsOnUpdate: keyPairWarnings,
 };
+
+/** Warns about a TLS Secret that no server could use, with Go's texts. */
+function keyPairWarnings({ type, data: own = {} }: DeepReadonly<Secret>): string[] {
+  if (type !== 'kubernetes.io/tls') return [];
+  const [certificate = '', key = ''] = ['tls.crt', 'tls.key'].map((name) =>
+    Buffer.from(own[name] ?? '', 'base64').toString(),
+  );
+  if (!certificate.includes('-----BEGIN ')) return ['tls: failed to find any PEM data in certificate input'];
+  if (!key.includes('-----BEGIN ')) return ['tls: failed to find any PEM data in key input'];
+  let problem = 'x509: malformed certificate';
+  try {
+    const parsed = new X509Certificate(certificate);
+    problem = 'tls: failed to parse private key';
+    // Without a passphrase OpenSSL would ask for one.
+    if (parsed.checkPrivateKey(createPrivateKey({ key, passphrase: '' }))) return [];
+    return ['tls: private key does not match public key'];
+  } catch {
+    return [problem];
+  }
+}
 
 function validateSecret(secret: DeepReadonly<Secret>): FieldError[] {
   const errors: FieldError[] = [];
@@ -101,7 +124,7 @@ function validateSecretType({ type = '', data: own = {}, metadata }: DeepReadonl
   }
   for (const key of requiredKeys.get(type) ?? []) {
     const value = own[key];
-    if (value === undefined) errors.push(field.required(data.key(key)));
+    if (value === undefined || (value === '' && key === 'ssh-privatekey')) errors.push(field.required(data.key(key)));
     else if (key.startsWith('.docker')) {
       const problem = jsonProblem(Buffer.from(value, 'base64').toString());
       // Like upstream, do not show the value.

@@ -1,20 +1,9 @@
-import { type Namespace, type Node } from '#api';
-import {
-  type DeepReadonly,
-  field,
-  type FieldError,
-  FieldPath,
-  isQualifiedName,
-  isValidLabelValue,
-  validateLabelName,
-} from '#machinery';
-import { cidr, cidrWarnings } from '../validation/address-forms';
-import { isCidr, isIpv6 } from '../validation/addresses';
-import { each, invalids, isUnset, oneOf } from '../validation/checks';
-import { resourceQuantity } from '../validation/resources';
+import { type Namespace } from '#api';
+import { type DeepReadonly, field, type FieldError, FieldPath, isQualifiedName } from '#machinery';
+import { each, invalids } from '../validation/checks';
 import { type Validation } from '../validation/validation';
 
-const spec = FieldPath.of('spec');
+const finalizers = FieldPath.of('spec', 'finalizers');
 const standardFinalizers = ['kubernetes', 'foregroundDeletion', 'orphan'];
 
 export const namespaceValidation: Validation<Namespace> = {
@@ -22,100 +11,27 @@ export const namespaceValidation: Validation<Namespace> = {
   validateUpdate: validateNamespace,
 };
 
+function validateNamespace({ spec }: DeepReadonly<Namespace>): FieldError[] {
+  return (spec?.finalizers ?? []).flatMap((name) => validateFinalizer(name, finalizers));
+}
+
+/** For the subresource `finalize`. Finalizers that the namespace already has may stay. */
+export function validateFinalizers({ spec }: DeepReadonly<Namespace>, old: DeepReadonly<Namespace>): FieldError[] {
+  const known = new Set(old.spec?.finalizers);
+  return each(spec?.finalizers, finalizers, (name, place) => (known.has(name) ? [] : validateFinalizer(name, place)));
+}
+
 /** Finalizer names must be qualified with a domain. */
-export function validateNamespace({ spec: own }: DeepReadonly<Namespace>): FieldError[] {
-  const path = spec.child('finalizers');
-  return (own?.finalizers ?? []).flatMap((name) => {
-    const errors = invalids(isQualifiedName(name), path, name);
-    if (name.includes('/') || standardFinalizers.includes(name)) return errors;
-    return [
-      ...errors,
-      field.invalid(path, name, 'name is neither a standard finalizer name nor is it fully qualified'),
-    ];
-  });
+function validateFinalizer(name: string, path: FieldPath): FieldError[] {
+  const errors = invalids(isQualifiedName(name), path, name);
+  if (name.includes('/') || standardFinalizers.includes(name)) return errors;
+  return [...errors, field.invalid(path, name, 'name is neither a standard finalizer name nor is it fully qualified')];
 }
 
-export const nodeValidation: Validation<Node> = {
-  validateCreate: validateNode,
-  validateUpdate: (node, old) => [...validateNode(node), ...validateNodeImmutableFields(node, old)],
-  warningsOnCreate: nodeWarnings,
-  warningsOnUpdate: nodeWarnings,
-};
-
-function nodeWarnings({ spec: own }: DeepReadonly<Node>): string[] {
-  return [
-    ...(own?.configSource === undefined ? [] : ['spec.configSource: the feature is removed']),
-    ...((own?.externalID ?? '') === ''
-      ? []
-      : ['spec.externalID: this field is deprecated, and is unused by Kubernetes']),
-    ...(own?.podCIDRs ?? []).flatMap((range, index) => cidrWarnings(range, spec.child('podCIDRs').index(index))),
-  ];
-}
-
-const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-
-function validateNodeResources({ status }: DeepReadonly<Node>): FieldError[] {
-  return (['capacity', 'allocatable'] as const).flatMap((list) =>
-    Object.entries(status?.[list] ?? {}).flatMap(([name, value]) => {
-      const path = FieldPath.of('status', list).child(name);
-      return resourceQuantity(name, value, path);
-    }),
-  );
-}
-
-function validateNode(node: DeepReadonly<Node>): FieldError[] {
-  const { spec: own } = node;
-  const seen = new Set<string>();
-  const errors = each(
-    own?.taints,
-    FieldPath.of('metadata', 'taints'),
-    ({ key = '', value = '', effect = '' }, place) => {
-      const problems = validateLabelName(key, place.child('key'));
-      const messages = isValidLabelValue(value);
-      if (messages.length > 0) problems.push(field.invalid(place.child('value'), value, messages.join(';')));
-      problems.push(
-        ...(effect === '' ? [field.required(place.child('effect'))] : oneOf(effect, effects, place.child('effect'))),
-      );
-      const same = `${key}:${effect}`;
-      if (seen.has(same)) {
-        const duplicate = field.duplicate(place, { key, ...(value === '' ? {} : { value }), effect });
-        const text = `${duplicate.message}: taints must be unique by key and effect pair`;
-        problems.push({ ...duplicate, message: text });
-      }
-      seen.add(same);
-      return problems;
-    },
-  );
-  return [
-    ...errors,
-    ...validateNodeResources(node),
-    ...each(own?.podCIDRs, spec.child('podCIDRs'), (range, place) => cidr(range, place)),
-    ...validateFamilies(own?.podCIDRs ?? []),
-  ];
-}
-
-function validateFamilies(ranges: readonly string[]): FieldError[] {
-  if (new Set(ranges.map(isIpv6)).size === ranges.length || !ranges.every(isCidr)) return [];
-  const text = 'may specify no more than one CIDR for each IP family';
-  return [field.invalid(spec.child('podCIDRs'), ranges, text)];
-}
-
-/** A node's address ranges and provider ID can be set once. */
-function validateNodeImmutableFields(
-  { spec: own }: DeepReadonly<Node>,
-  { spec: old }: DeepReadonly<Node>,
-): FieldError[] {
-  const errors: FieldError[] = [];
-  if (!isUnset(old?.podCIDRs) && JSON.stringify(own?.podCIDRs) !== JSON.stringify(old?.podCIDRs)) {
-    const text = 'node updates may not change podCIDR except from "" to valid';
-    errors.push(field.forbidden(spec.child('podCIDRs'), text));
-  }
-  if (!isUnset(old?.providerID) && own?.providerID !== old?.providerID) {
-    const text = 'node updates may not change providerID except from "" to valid';
-    errors.push(field.forbidden(spec.child('providerID'), text));
-  }
-  if ((own?.externalID ?? '') !== (old?.externalID ?? '')) {
-    errors.push(field.forbidden(spec.child('externalID'), 'may not be updated'));
-  }
-  return errors;
+export function validatePhase({ metadata, status }: DeepReadonly<Namespace>): FieldError[] {
+  const [phase, text] =
+    metadata?.deletionTimestamp === undefined
+      ? ['Active', "may only be 'Active' if `deletionTimestamp` is empty"]
+      : ['Terminating', "may only be 'Terminating' if `deletionTimestamp` is not empty"];
+  return status?.phase === phase ? [] : [field.invalid('status.Phase', status?.phase ?? '', text)];
 }

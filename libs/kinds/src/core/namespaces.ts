@@ -2,7 +2,7 @@ import { type Namespace, resources } from '#api';
 import { nameIsDnsLabel } from '../common/name-rules';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
-import { namespaceValidation } from './namespace-validation';
+import { namespaceValidation, validateFinalizers, validatePhase } from './namespace-validation';
 
 /** The namespace controller removes this finalizer when the namespace is empty. */
 const FINALIZER = 'kubernetes';
@@ -35,6 +35,7 @@ export const namespaces: ResourceStrategy<Namespace> = {
     if (finalizers === undefined) delete namespace.spec.finalizers;
   },
 
+  subresources: { status: { validateUpdate: validatePhase }, finalize: { validateUpdate: validateFinalizers } },
   fieldSelectors: { 'status.phase': ({ status }) => status?.phase ?? '' },
   generation: 'none',
   returnsDeletedObject: false,

@@ -4,7 +4,7 @@ import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE } from '../common/text';
 import { roundResourceList } from '../pods/resource-defaults';
 import { type ResourceStrategy } from '../strategy';
-import { nodeValidation } from './namespace-validation';
+import { nodeValidation, validateNodeStatus } from './node-validation';
 
 const ROLE_PREFIX = 'node-role.kubernetes.io/';
 const OLD_ROLE_LABEL = 'kubernetes.io/role';
@@ -29,9 +29,17 @@ export const nodes: ResourceStrategy<Node> = {
 
   prepareForCreate: dropDynamicConfig,
   prepareForUpdate(node, old) {
-    if (old.spec?.configSource === undefined) dropDynamicConfig(node);
+    if (old.spec?.configSource === undefined) delete node.spec?.configSource;
   },
 
+  subresources: {
+    status: {
+      prepareForUpdate({ status }, old) {
+        if (old.status?.config === undefined) delete status?.config;
+      },
+      validateUpdate: validateNodeStatus,
+    },
+  },
   keepsStatusOnCreate: true,
   fieldSelectors: { 'spec.unschedulable': ({ spec }) => String(spec?.unschedulable ?? false) },
   generation: 'none',

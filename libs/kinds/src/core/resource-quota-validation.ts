@@ -43,23 +43,34 @@ export const resourceQuotaValidation: Validation<ResourceQuota> = {
   validateCreate: validateQuota,
   validateUpdate: (quota, old) => [
     ...validateQuota(quota),
-    ...(sameValue([...(quota.spec?.scopes ?? [])].sort(), [...(old.spec?.scopes ?? [])].sort())
+    ...(sameValue(scopesOf(quota), scopesOf(old))
       ? []
       : [field.invalid(spec.child('scopes'), quota.spec?.scopes, 'field is immutable')]),
   ],
 };
 
+function scopesOf({ spec: own }: DeepReadonly<ResourceQuota>): string[] {
+  return [...new Set(own?.scopes)].sort();
+}
+
 function validateQuota({ spec: own = {} }: DeepReadonly<ResourceQuota>): FieldError[] {
-  const errors: FieldError[] = [];
-  for (const [name, value] of Object.entries(own.hard ?? {})) {
-    const place = spec.child('hard').key(name);
-    errors.push(...resourceName(name, place));
-    if (!name.includes('/') && !isQuotaResource(name)) {
-      errors.push(field.invalid(place, name, 'must be a standard resource for quota'));
-    }
-    errors.push(...resourceQuantity(name, value, place));
-  }
-  return [...errors, ...validateScopes(own), ...validateScopeSelector(own)];
+  return [...validateAmounts(own.hard, spec.child('hard')), ...validateScopes(own), ...validateScopeSelector(own)];
+}
+
+export function validateQuotaStatus({ status }: DeepReadonly<ResourceQuota>): FieldError[] {
+  return (['hard', 'used'] as const).flatMap((list) => validateAmounts(status?.[list], FieldPath.of('status', list)));
+}
+
+function validateAmounts(amounts: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
+  return Object.entries(amounts ?? {}).flatMap(([name, value]) => {
+    const place = path.key(name);
+    const isKnown = name.includes('/') || isQuotaResource(name);
+    return [
+      ...resourceName(name, place),
+      ...(isKnown ? [] : [field.invalid(place, name, 'must be a standard resource for quota')]),
+      ...resourceQuantity(name, value, place),
+    ];
+  });
 }
 
 function isQuotaResource(name: string): boolean {
@@ -97,12 +108,11 @@ function validateScopeSet(
  * can be limited. VolumeAttributesClass selects claims.
  */
 function isScoped(scope: string, resource: string): boolean {
+  if (!isQuotaResource(resource)) return true;
   if (scope === 'BestEffort') return resource === 'pods';
-  if (scope === 'VolumeAttributesClass' && (computeResources.has(resource) || countable.has(resource))) {
+  if (scope === 'VolumeAttributesClass')
     return resource === 'persistentvolumeclaims' || resource === 'requests.storage';
-  }
-  if (!podScopes.includes(scope)) return true;
-  return resource === 'pods' || computeResources.has(resource) || !countable.has(resource);
+  return !podScopes.includes(scope) || /^(?:pods|(?:requests\.|limits\.)?(?:cpu|memory))$/.test(resource);
 }
 
 function validateScopeSelector(own: DeepReadonly<ResourceQuotaSpec>): FieldError[] {

@@ -3,7 +3,7 @@ import { type DeepReadonly } from '#machinery';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { roundResourceList } from '../pods/resource-defaults';
 import { type ResourceStrategy } from '../strategy';
-import { resourceQuotaValidation } from './resource-quota-validation';
+import { resourceQuotaValidation, validateQuotaStatus } from './resource-quota-validation';
 
 export const resourceQuotas: ResourceStrategy<ResourceQuota> = {
   resource: resources.resourceQuotas,
@@ -15,6 +15,7 @@ export const resourceQuotas: ResourceStrategy<ResourceQuota> = {
     roundResourceList(status?.used);
   },
 
+  subresources: { status: { validateUpdate: validateQuotaStatus } },
   generation: 'none',
   returnsDeletedObject: true,
 

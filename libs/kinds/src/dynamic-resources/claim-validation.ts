@@ -3,18 +3,31 @@ import {
   type DeviceConstraint,
   type DeviceRequest,
   type DeviceSubRequest,
+  type DeviceToleration,
   type ExactDeviceRequest,
   type ResourceClaimTemplate,
   type ResourceResourceClaim,
 } from '#api';
-import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { dnsLabel, dnsSubdomain, immutable, isUnset, type List, optionalOneOf, sameValue } from '../validation/checks';
+import { type DeepReadonly, field, type FieldError, FieldPath, isValidLabelValue, validateLabelName } from '#machinery';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  immutable,
+  invalids,
+  isUnset,
+  type List,
+  oneOf,
+  optionalOneOf,
+  requiredOneOf,
+  sameValue,
+} from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
 import {
   limited,
   limitedSet,
   MAXIMUM_LIST,
+  taintEffects,
   validateConfiguration,
   validateFullyQualified,
   validateSelectors,
@@ -37,13 +50,17 @@ export const resourceClaimTemplateValidation: Validation<ResourceClaimTemplate> 
 };
 
 /** Names of requests, each with the names of its alternatives. */
-type Names = ReadonlyMap<string, ReadonlySet<string>>;
+export type RequestNames = ReadonlyMap<string, ReadonlySet<string>>;
+
+export function requestNamesOf(devices: DeepReadonly<DeviceClaim> | undefined): RequestNames {
+  return new Map(
+    devices?.requests?.map(({ name, firstAvailable }) => [name, new Set(firstAvailable?.map((one) => one.name))]),
+  );
+}
 
 function validateDevices(devices: DeepReadonly<DeviceClaim> | undefined, path: FieldPath): FieldError[] {
   const { requests, constraints, config } = devices ?? {};
-  const names: Names = new Map(
-    (requests ?? []).map(({ name, firstAvailable }) => [name, new Set((firstAvailable ?? []).map((one) => one.name))]),
-  );
+  const names = requestNamesOf(devices);
   return [
     ...limitedSet(requests, MAXIMUM_LIST, path.child('requests'), ({ name }) => name, validateRequest),
     ...limited(constraints, MAXIMUM_LIST, path.child('constraints'), (constraint, place) =>
@@ -56,7 +73,11 @@ function validateDevices(devices: DeepReadonly<DeviceClaim> | undefined, path: F
   ];
 }
 
-function validateConstraint(constraint: DeepReadonly<DeviceConstraint>, names: Names, path: FieldPath): FieldError[] {
+function validateConstraint(
+  constraint: DeepReadonly<DeviceConstraint>,
+  names: RequestNames,
+  path: FieldPath,
+): FieldError[] {
   const { requests, matchAttribute, distinctAttribute } = constraint;
   const errors = validateNamedRequests(requests, names, path.child('requests'));
   if ((matchAttribute === undefined) === (distinctAttribute === undefined)) {
@@ -70,23 +91,25 @@ function validateConstraint(constraint: DeepReadonly<DeviceConstraint>, names: N
   return errors;
 }
 
-/** Validates references to requests, or to alternatives as `request/alternative`. */
-function validateNamedRequests(references: List<string>, names: Names, path: FieldPath): FieldError[] {
-  const text = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
+export function validateNamedRequests(references: List<string>, names: RequestNames, path: FieldPath): FieldError[] {
   return limitedSet(
     references,
     MAXIMUM_LIST,
     path,
     (name) => name,
-    (reference, place) => {
-      const [request = '', alternative, ...more] = reference.split('/');
-      if (more.length > 0) return [field.invalid(place, reference, text)];
-      const errors = reference.split('/').flatMap((part) => dnsLabel(part, place));
-      const alternatives = names.get(request);
-      const isKnown = alternatives !== undefined && (alternative === undefined || alternatives.has(alternative));
-      return isKnown ? errors : [...errors, field.invalid(place, reference, text)];
-    },
+    (name, place) => validateRequestName(name, names, place),
   );
+}
+
+/** Validates a reference to a request, or to an alternative as `request/alternative`. */
+export function validateRequestName(reference: string, names: RequestNames, path: FieldPath): FieldError[] {
+  const text = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
+  const [request = '', alternative, ...more] = reference.split('/');
+  if (more.length > 0) return [field.invalid(path, reference, text)];
+  const errors = reference.split('/').flatMap((part) => dnsLabel(part, path));
+  const alternatives = names.get(request);
+  const isKnown = alternatives !== undefined && (alternative === undefined || alternatives.has(alternative));
+  return isKnown ? errors : [...errors, field.invalid(path, reference, text)];
 }
 
 function validateRequest(
@@ -136,5 +159,19 @@ function validateExact(request: DeepReadonly<ExactDeviceRequest | DeviceSubReque
     const text = "must not be specified when allocationMode is 'All'";
     errors.push(field.invalid(path.child('count'), count, text));
   }
-  return errors;
+  return [...errors, ...limited(request.tolerations, 16, path.child('tolerations'), validateToleration)];
+}
+
+function validateToleration(
+  { key = '', operator, value = '', effect = '' }: DeepReadonly<DeviceToleration>,
+  path: FieldPath,
+): FieldError[] {
+  const valueProblems =
+    operator !== 'Exists' ? isValidLabelValue(value) : value === '' ? [] : ['must be empty for operator `Exists`'];
+  return [
+    ...(key === '' ? [] : validateLabelName(key, path.child('key'))),
+    ...requiredOneOf(operator, ['Equal', 'Exists'], path.child('operator')),
+    ...invalids(valueProblems, path.child('value'), value),
+    ...(effect === '' ? [] : oneOf(effect, taintEffects, path.child('effect'))),
+  ];
 }

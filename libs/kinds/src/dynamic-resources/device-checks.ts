@@ -1,7 +1,7 @@
 import { type DeviceSelector, type OpaqueDeviceConfiguration } from '#api';
 import { type DeepReadonly, field, type FieldError, type FieldPath, isCIdentifier, isObject } from '#machinery';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { count, each, invalids, type List } from '../validation/checks';
+import { atMostBytes, count, dnsSubdomain, each, invalids, type List, qualifiedName } from '../validation/checks';
 import { validateDeviceExpression } from './device-expressions';
 
 /** Checks that device claims, classes and slices share. */
@@ -100,4 +100,27 @@ function validateIdentifier(id: string, path: FieldPath): FieldError[] {
     ...(Buffer.byteLength(id) > MAXIMUM_IDENTIFIER_BYTES ? [field.tooLong(path, MAXIMUM_IDENTIFIER_BYTES)] : []),
     ...invalids(isCIdentifier(id), path, id),
   ];
+}
+
+export const taintEffects = ['NoExecute', 'NoSchedule', 'None'];
+
+export function validatePoolName(name: string, path: FieldPath): FieldError[] {
+  if (name === '') return [field.required(path)];
+  return [...atMostBytes(name, 253, path), ...name.split('/').flatMap((part) => dnsSubdomain(part, path))];
+}
+
+/** The conditions that let a pod bind and those that fail it only make sense together. */
+export function validateBindingConditions(
+  device: { readonly bindingConditions?: readonly string[]; readonly bindingFailureConditions?: readonly string[] },
+  path: FieldPath,
+): FieldError[] {
+  const lists = ['bindingConditions', 'bindingFailureConditions'] as const;
+  return lists.flatMap((list, index) => {
+    const other = lists[1 - index] ?? list;
+    const isMissing = count(device[list]) === 0 && count(device[other]) > 0;
+    return [
+      ...limitedSet(device[list], 4, path.child(list), (type) => type, qualifiedName),
+      ...(isMissing ? [field.invalid(path.child(list), null, `${list} are required to use ${other}`)] : []),
+    ];
+  });
 }

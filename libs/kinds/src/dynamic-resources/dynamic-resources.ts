@@ -7,10 +7,10 @@ import {
   resources,
 } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { keepMetadata } from '../common/status';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { UNSET } from '../common/text';
 import { type ResourceStrategy } from '../strategy';
+import { resourceClaimStatus } from './claim-status';
 import { resourceClaimTemplateValidation, resourceClaimValidation } from './claim-validation';
 import { deviceClassValidation } from './device-class-validation';
 import { resourceSliceValidation } from './resource-slice-validation';
@@ -48,7 +48,7 @@ export const resourceClaims: ResourceStrategy<ResourceResourceClaim> = {
   resource: resources.resourceClaims,
   ...resourceClaimValidation,
   setDefaults: ({ spec }) => setClaimDefaults(spec),
-  subresources: { status: { prepareForUpdate: keepMetadata } },
+  subresources: { status: resourceClaimStatus },
   resetFields: { '': ['status'], status: ['metadata', 'spec'] },
   generation: 'none',
   returnsDeletedObject: true,

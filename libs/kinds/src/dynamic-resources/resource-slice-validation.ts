@@ -1,10 +1,10 @@
 import { type CounterSet, type Device, type DeviceAttribute, type ResourceSlice, type ResourceSliceSpec } from '#api';
-import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
+import { type DeepReadonly, field, type FieldError, FieldPath, isValidLabelValue, validateLabelName } from '#machinery';
 import { validateNodeSelector } from '../pods/affinity-validation';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { count, dnsLabel, dnsSubdomain, immutable, isUnset } from '../validation/checks';
+import { count, dnsLabel, dnsSubdomain, each, immutable, invalids, isUnset, required, requiredOneOf } from '../validation/checks';
 import { type Validation } from '../validation/validation';
-import { limitedSet, validateQualified } from './device-checks';
+import { limited, limitedSet, taintEffects, validateBindingConditions, validatePoolName, validateQualified } from './device-checks';
 
 const spec = FieldPath.of('spec');
 const pool = spec.child('pool');
@@ -14,7 +14,6 @@ const MAXIMUM_ADVANCED_DEVICES = 64;
 const MAXIMUM_COUNTER_SETS = 8;
 const MAXIMUM_VALUES = 32;
 const MAXIMUM_VALUE_BYTES = 64;
-const MAXIMUM_POOL_NAME_BYTES = 253;
 
 type Spec = DeepReadonly<ResourceSliceSpec>;
 
@@ -58,14 +57,7 @@ function validateSlice(own: Spec): FieldError[] {
 }
 
 function validatePool({ pool: { name, resourceSliceCount, generation } }: Spec): FieldError[] {
-  const errors: FieldError[] = [];
-  if (isUnset(name)) errors.push(field.required(pool.child('name')));
-  else {
-    if (Buffer.byteLength(name) > MAXIMUM_POOL_NAME_BYTES) {
-      errors.push(field.tooLong(pool.child('name'), MAXIMUM_POOL_NAME_BYTES));
-    }
-    for (const part of name.split('/')) errors.push(...dnsSubdomain(part, pool.child('name')));
-  }
+  const errors = validatePoolName(name, pool.child('name'));
   if (resourceSliceCount <= 0) {
     errors.push(field.invalid(pool.child('resourceSliceCount'), resourceSliceCount, 'must be greater than zero'));
   }
@@ -140,7 +132,20 @@ function validateDevice(device: DeepReadonly<Device>, hasOwnNodes: boolean, path
       errors.push(field.forbidden(place, 'allowMultipleAllocations must be true'));
     }
   }
-  return [...errors, ...validateDeviceNodes(device, hasOwnNodes, path)];
+  return [
+    ...errors,
+    ...limited(device.taints, 16, path.child('taints'), ({ key, value = '', effect }, place) => [
+      ...validateLabelName(key, place.child('key')),
+      ...invalids(isValidLabelValue(value), place.child('value'), value),
+      ...requiredOneOf(effect, taintEffects, place.child('effect')),
+    ]),
+    ...each(device.consumesCounters, path.child('consumesCounters'), ({ counterSet, counters }, place) => [
+      ...(counterSet === '' ? [field.required(place.child('counterSet'))] : dnsLabel(counterSet, place.child('counterSet'))),
+      ...required(Object.keys(counters ?? {}), place.child('counters')),
+    ]),
+    ...validateBindingConditions(device, path),
+    ...validateDeviceNodes(device, hasOwnNodes, path),
+  ];
 }
 
 function validateDeviceNodes(device: DeepReadonly<Device>, hasOwnNodes: boolean, path: FieldPath): FieldError[] {

@@ -4,9 +4,13 @@ import {
   type CustomResourceDefinitionVersion,
   resources,
 } from '#api';
-import { keepMetadata } from '../common/status';
 import { type ResourceStrategy } from '../strategy';
-import { validateDefinition, validateDefinitionUpdate } from './definition-validation';
+import {
+  formatWarnings,
+  validateDefinition,
+  validateDefinitionStatus,
+  validateDefinitionUpdate,
+} from './definition-validation';
 
 const HTTPS_PORT = 443;
 /** Keeps a definition until all its custom resources are deleted. */
@@ -40,10 +44,10 @@ export const customResourceDefinitions: ResourceStrategy<CustomResourceDefinitio
     definition.status = { ...status, storedVersions: [...(status.storedVersions ?? []), stored] };
   },
 
-  // `validateDefinition` checks the name against the spec.
-  nameRule: () => [],
   validateCreate: (definition) => validateDefinition(definition),
   validateUpdate: validateDefinitionUpdate,
+  warningsOnCreate: formatWarnings,
+  warningsOnUpdate: formatWarnings,
 
   heldDeletion: {
     begin(definition) {
@@ -65,7 +69,7 @@ export const customResourceDefinitions: ResourceStrategy<CustomResourceDefinitio
     isHeld: ({ metadata }) =>
       metadata?.deletionTimestamp === undefined || metadata.finalizers?.includes(cleanupFinalizer) === true,
   },
-  subresources: { status: { prepareForUpdate: keepMetadata } },
+  subresources: { status: { validateUpdate: validateDefinitionStatus } },
   resetFields: { '': ['status'], status: ['metadata', 'spec'] },
   allowUnconditionalUpdate: false,
 };

@@ -1,4 +1,4 @@
-import { problemsOf, updateProblemsOf } from '../common/strategy.fixture';
+import { defaulted, problemsOf, updateProblemsOf } from '../common/strategy.fixture';
 import { customResourceDefinitions } from './custom-resource-definitions';
 
 const schema = { openAPIV3Schema: { type: 'object' } };
@@ -105,8 +105,61 @@ describe('validation of custom resource definitions', () => {
     );
   });
 
-  it('accepts updates of stored definitions that are invalid', () => {
-    const stored = { ...definition({ scope: 'Odd' }), status: { storedVersions: ['v1'] } };
-    expect(updateProblemsOf(customResourceDefinitions, stored, stored)).toEqual([]);
+  const stored = (established: string): object => ({
+    ...definition({}),
+    status: { storedVersions: ['v1'], conditions: [{ type: 'Established', status: established }] },
+  });
+  const updated = (spec: object, established = 'True'): string[] =>
+    updateProblemsOf(customResourceDefinitions, stored(established), { ...stored(established), ...definition(spec) });
+
+  it('keeps the scope and the kind once the CRD is established', () => {
+    const change = { scope: 'Cluster', names: { ...names, kind: 'Gadget' } };
+    expect(updated(change, 'False')).toEqual([]);
+    expect(updated(change)).toEqual([
+      'spec.scope: Invalid value: "Cluster": field is immutable',
+      'spec.names.kind: Invalid value: "Gadget": field is immutable',
+    ]);
+  });
+
+  it('keeps a version in which objects may be stored', () => {
+    expect(updated({ versions: [{ ...version, name: 'v2' }] })).toContainEqual(
+      expect.stringContaining('status.storedVersions[0]: Invalid value: "v1": missing from spec.versions'),
+    );
+  });
+
+  const withField = (field: object): object =>
+    definition({
+      versions: [{ ...version, schema: { openAPIV3Schema: { type: 'object', properties: { a: field } } } }],
+    });
+  const nested = (depth: number): object =>
+    depth === 0 ? { type: 'string' } : { type: 'array', items: nested(depth - 1) };
+  const list = { type: 'array', items: { type: 'string', nullable: true } };
+
+  it.each<[string, object, string]>([
+    ['a default of another type', { type: 'string', default: 1 }, 'must be of type string'],
+    ['a default with unknown fields', { type: 'object', default: { b: 1 } }, 'must not have unknown fields'],
+    [
+      'a default that breaks a rule',
+      { type: 'integer', default: 1, 'x-kubernetes-validations': [{ rule: 'self > 1' }] },
+      'failed rule',
+    ],
+    ['an invalid pattern', { type: 'string', pattern: '[z-a]' }, 'invalid character class range'],
+    ['a huge pattern', { type: 'string', pattern: 'a{1000}'.repeat(100) }, 'expression too large'],
+    ['nullable items of a set', { ...list, 'x-kubernetes-list-type': 'set' }, 'cannot be nullable'],
+    [
+      'null as a schema below items',
+      { type: 'array', items: { type: 'object', properties: { b: null } } },
+      'must not be empty',
+    ],
+    ['$schema', { type: 'string', $schema: 'x' }, "'schema' is not supported"],
+    ['deep nesting', nested(300), 'must not be nested more than 200 levels'],
+  ])('refuses %s', (_name, field, problem) => {
+    expect(problemsOf(customResourceDefinitions, withField(field))).toEqual([expect.stringContaining(problem)]);
+  });
+
+  it('warns about a format that has no effect', () => {
+    const crd = defaulted(customResourceDefinitions, withField({ type: 'string', format: 'colour' }));
+    expect(customResourceDefinitions.warningsOnCreate?.(crd)).toEqual(['unrecognized format "colour"']);
+    expect(customResourceDefinitions.warningsOnUpdate?.(crd, crd)).toEqual([]);
   });
 });

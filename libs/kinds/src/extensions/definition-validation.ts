@@ -9,16 +9,17 @@ import {
   field,
   type FieldError,
   FieldPath,
+  goQuote,
   isDns1035Label,
   isDns1123Subdomain,
   jsonEquals,
 } from '#machinery';
-import { each, isUnset, oneOf, required, requiredOneOf } from '../validation/checks';
+import { each, immutable, isUnset, type List, required, requiredOneOf } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { validateReviewVersions, validateWebhookClient } from '../admission-registration/webhook-validation';
-import type * as ruleChecks from './rule-checks';
-import { membersOf, type Schema } from './schema';
-import { validateSchema } from './schema-validation';
+import { isKnownFormat } from './formats';
+import { allSchemas } from './schema';
+import type * as schemaValidation from './schema-validation';
 import { validateColumns, validateDeprecation, validateScale, validateSelectableFields } from './version-validation';
 
 type Definition = DeepReadonly<CustomResourceDefinition>;
@@ -27,8 +28,8 @@ type Version = DeepReadonly<CustomResourceDefinitionVersion>;
 const spec = FieldPath.of('spec');
 
 /**
- * `ValidateCustomResourceDefinition`, except for whether defaults match their schema.
- * @param old the definition before an update. Its rules may stay as they are
+ * `ValidateCustomResourceDefinition`.
+ * @param old the CRD before an update. Its schemas may stay as they are
  */
 export function validateDefinition({ metadata, spec: own, status }: Definition, old?: Definition): FieldError[] {
   const name = metadata?.name ?? '';
@@ -48,17 +49,73 @@ export function validateDefinition({ metadata, spec: own, status }: Definition, 
       'cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead';
     errors.push(field.invalid(spec.child('preserveUnknownFields'), true, text));
   }
-  errors.push(...validateConversion(own));
-  if (isUnset(status?.storedVersions)) {
-    errors.push(field.invalid('status.storedVersions', null, 'must have at least one stored version'));
+  if (own.preserveUnknownFields === true && own.conversion?.strategy !== 'None') {
+    const text = 'must be None if spec.preserveUnknownFields is true';
+    errors.push(field.invalid(spec.child('conversion', 'strategy'), own.conversion?.strategy, text));
   }
-  return errors;
+  errors.push(...validateConversion(own));
+  return [...errors, ...validateStoredVersions(status?.storedVersions, own.versions)];
 }
 
-/** Definitions that older versions accepted although they are invalid can still be updated. */
 export function validateDefinitionUpdate(definition: Definition, old: Definition): FieldError[] {
-  if (jsonEquals(definition.spec, old.spec) && jsonEquals(definition.status, old.status)) return [];
-  return validateDefinition(old, old).length > 0 ? [] : validateDefinition(definition, old);
+  const [own, before] = [definition.spec, old.spec];
+  const isEstablished = old.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True');
+  return [
+    ...validateDefinition(definition, old),
+    // Stored objects depend on these.
+    ...(isEstablished === true
+      ? [
+          ...immutable(own.scope, before.scope, spec.child('scope')),
+          ...immutable(own.names.kind, before.names.kind, spec.child('names', 'kind')),
+          ...validateCaBundle(own, before),
+        ]
+      : []),
+    ...immutable(own.group, before.group, spec.child('group')),
+    ...immutable(own.names.plural, before.names.plural, spec.child('names', 'plural')),
+  ];
+}
+
+export function validateDefinitionStatus({ status }: Definition): FieldError[] {
+  return status?.acceptedNames === undefined
+    ? []
+    : validateNameForms(status.acceptedNames, FieldPath.of('status', 'acceptedNames'));
+}
+
+/** Warns about formats that have no effect, unless the CRD already had them. */
+export function formatWarnings(definition: Definition, old?: Definition): string[] {
+  const unknownIn = (versions: List<Version>): string[] =>
+    (versions ?? [])
+      .flatMap(({ schema }) => [...allSchemas(schema?.openAPIV3Schema ?? {})])
+      .filter((schema) => !isKnownFormat(schema))
+      .map(({ format = '' }) => format);
+  const found = new Set(unknownIn(definition.spec.versions));
+  if (found.size > 0) for (const format of unknownIn(old?.spec.versions)) found.delete(format);
+  return [...found].map((format) => `unrecognized format ${goQuote(format)}`);
+}
+
+/** A version must remain while objects may be stored in it. */
+function validateStoredVersions(stored: List<string>, versions: List<Version>): FieldError[] {
+  const path = FieldPath.of('status', 'storedVersions');
+  if (isUnset(stored)) return [field.invalid(path, null, 'must have at least one stored version')];
+  const names = new Set(versions?.map(({ name }) => name));
+  return [
+    ...(versions ?? [])
+      .filter(({ name, storage }) => storage && stored?.includes(name) !== true)
+      .map(({ name }) => field.invalid(path, stored, `must have the storage version ${name}`)),
+    ...each(stored, path, (name, place) => {
+      const text = `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`;
+      return names.has(name) ? [] : [field.invalid(place, name, text)];
+    }),
+  ];
+}
+
+/** Installers create CRDs with a placeholder, so only a change from a usable bundle to an unusable one is an error. */
+function validateCaBundle(own: Definition['spec'], before: Definition['spec']): FieldError[] {
+  const [bundle = '', old = ''] = [own, before].map(({ conversion }) => conversion?.webhook?.clientConfig?.caBundle);
+  const isUsable = (text: string): boolean => text === '' || atob(text).includes('-----BEGIN CERTIFICATE-----');
+  if (isUsable(bundle) || !isUsable(old)) return [];
+  const text = 'unable to load root certificates: unable to parse bytes as PEM block';
+  return [field.invalid(spec.child('conversion', 'webhookClientConfig', 'caBundle'), bundle, text)];
 }
 
 function validateGroup(group: string): FieldError[] {
@@ -117,11 +174,11 @@ const partChecks: Readonly<Record<Part, PartCheck>> = {
   schema({ schema, subresources }, path, old) {
     const { openAPIV3Schema: own } = schema ?? {};
     if (own === undefined) return [];
-    const place = path.child('openAPIV3Schema');
-    const errors = validateSchema(own, place, subresources?.status !== undefined);
-    if (errors.length > 0 || rulesOf(own).length === 0) return errors;
-    const known = new Set((old?.spec.versions ?? []).flatMap((version) => rulesOf(version.schema?.openAPIV3Schema)));
-    return loadRuleChecks().validateRules(own, place, known);
+    const hasStatus = subresources?.status !== undefined;
+    const isKnown = old?.spec.versions?.some(
+      (one) => (one.subresources?.status !== undefined) === hasStatus && jsonEquals(one.schema?.openAPIV3Schema, own),
+    );
+    return isKnown === true ? [] : loadSchemaValidation().validateSchema(own, path.child('openAPIV3Schema'), hasStatus);
   },
   subresources: ({ subresources }, path) => validateScale(subresources?.scale, path.child('scale')),
   additionalPrinterColumns: ({ additionalPrinterColumns: columns }, path) => validateColumns(columns, path),
@@ -148,19 +205,10 @@ function validateParts(versions: readonly Version[], path: FieldPath, old: Defin
   });
 }
 
-/** The rules of a schema and of its parts. */
-function rulesOf(schema: Schema | undefined): readonly string[] {
-  if (schema === undefined) return [];
-  return [
-    ...(schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule),
-    ...membersOf(schema, spec).flatMap(([member]) => rulesOf(member)),
-  ];
-}
-
-/** Loads the language of rules on demand: most clusters have no custom resources. */
-function loadRuleChecks(): typeof ruleChecks {
+/** Loads CEL and regular expressions on demand: most clusters have no custom resources. */
+function loadSchemaValidation(): typeof schemaValidation {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./rule-checks') as typeof ruleChecks;
+  return require('./schema-validation') as typeof schemaValidation;
 }
 
 /** A version as upstream's internal type holds it. */
@@ -172,16 +220,24 @@ function internalVersion(version: Version, versions: readonly Version[]): unknow
 
 function validateNames(names: DeepReadonly<CustomResourceDefinitionNames>): FieldError[] {
   const path = spec.child('names');
+  return [
+    ...(['plural', 'singular', 'kind', 'listKind'] as const).flatMap((name) => required(names[name], path.child(name))),
+    ...validateNameForms(names, path),
+  ];
+}
+
+function validateNameForms(names: DeepReadonly<CustomResourceDefinitionNames>, path: FieldPath): FieldError[] {
   const { plural, singular = '', kind, listKind = '', shortNames, categories } = names;
+  const mixedCase = (value: string, name: string): FieldError[] => {
+    const problems = value === '' ? [] : isDns1035Label(value.toLowerCase());
+    const text = `may have mixed case, but should otherwise match: ${problems.join(',')}`;
+    return problems.length === 0 ? [] : [field.invalid(path.child(name), value, text)];
+  };
   const errors = [
-    ...required(plural, path.child('plural')),
-    ...required(singular, path.child('singular')),
-    ...required(kind, path.child('kind')),
-    ...required(listKind, path.child('listKind')),
     ...(plural === '' ? [] : label(plural, path.child('plural'))),
     ...(singular === '' ? [] : label(singular, path.child('singular'))),
-    ...(kind === '' ? [] : label(kind, path.child('kind'), kind.toLowerCase())),
-    ...(listKind === '' ? [] : label(listKind, path.child('listKind'), listKind.toLowerCase())),
+    ...mixedCase(kind, 'kind'),
+    ...mixedCase(listKind, 'listKind'),
   ];
   if (kind !== '' && kind === listKind) {
     errors.push(field.invalid(path.child('listKind'), listKind, 'kind and listKind may not be the same'));
@@ -197,8 +253,7 @@ function validateConversion({ conversion }: DeepReadonly<CustomResourceDefinitio
   if (conversion === undefined) return [];
   const path = spec.child('conversion');
   const { strategy, webhook } = conversion;
-  if (strategy === '') return [field.required(path.child('strategy'))];
-  const errors = oneOf(strategy, ['None', 'Webhook'], path.child('strategy'));
+  const errors = requiredOneOf(strategy, ['None', 'Webhook'], path.child('strategy'));
   const client = path.child('webhookClientConfig');
   const reviewVersions = path.child('conversionReviewVersions');
   const { clientConfig, conversionReviewVersions: given } = webhook ?? {};
@@ -216,8 +271,7 @@ function validateConversion({ conversion }: DeepReadonly<CustomResourceDefinitio
   ];
 }
 
-/** @param checked the text to check, if it differs from the shown value */
-function label(value: string, path: FieldPath, checked = value): FieldError[] {
-  const problems = isDns1035Label(checked);
+function label(value: string, path: FieldPath): FieldError[] {
+  const problems = isDns1035Label(value);
   return problems.length === 0 ? [] : [field.invalid(path, value, problems.join(','))];
 }

@@ -1,6 +1,6 @@
 import { FieldPath, formatFieldError } from '#machinery';
 import { type Schema } from './schema';
-import { validateRules } from './rule-checks';
+import { validateSchema } from './schema-validation';
 
 const text = { type: 'string' };
 const spec = (rules: readonly object[], properties: object = {}): Schema =>
@@ -8,8 +8,8 @@ const spec = (rules: readonly object[], properties: object = {}): Schema =>
     type: 'object',
     properties: { spec: { type: 'object', properties, 'x-kubernetes-validations': rules } },
   }) as unknown as Schema;
-const problems = (schema: Schema, known?: ReadonlySet<string>): readonly string[] =>
-  validateRules(schema, FieldPath.of('schema'), known).map(formatFieldError);
+const problems = (schema: Schema): readonly string[] =>
+  validateSchema(schema, FieldPath.of('schema'), false).map(formatFieldError);
 
 const at = 'schema.properties[spec].x-kubernetes-validations[0]';
 const advice =
@@ -71,10 +71,6 @@ it('refuses rules about changes of items that have no identity', () => {
   expect(problem).toContain(
     'oldSelf cannot be used on the uncorrelatable portion of the schema within schema.properties',
   );
-});
-
-it('accepts the rules that a definition already had', () => {
-  expect(problems(spec([{ rule: 'self.gone' }]), new Set(['self.gone']))).toEqual([]);
 });
 
 it('checks rules of an object although those of its parts do not compile', () => {

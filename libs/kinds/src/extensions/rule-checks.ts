@@ -31,38 +31,24 @@ interface Place {
   readonly type: RuleType | undefined;
 }
 
-/**
- * Checks the rules in a valid structural schema: their types and costs.
- * @param known rules that the definition already had; they may stay as they are
- */
-export function validateRules(schema: Schema, path: FieldPath, known: ReadonlySet<string> = new Set()): FieldError[] {
-  const checks = new RuleChecks(known);
+/** Checks the rules in a valid structural schema: their types and costs. */
+export function validateRules(schema: Schema, path: FieldPath): FieldError[] {
+  const checks = new RuleChecks();
   const root = { schema, path, count: 1, unmatched: undefined, isObject: true, type: undefined };
-  return [...checks.validate(root).errors, ...checks.totalErrors(path)];
-}
-
-interface Verdict {
-  readonly errors: FieldError[];
-  /** Whether all fields of all rules at and below the place are valid. Only then can rules be compiled with its type. */
-  readonly isWellFormed: boolean;
+  return [...checks.validate(root), ...checks.totalErrors(path)];
 }
 
 class RuleChecks {
   private total = 0;
   private expensive: { readonly at: FieldPath; readonly cost: number }[] = [];
 
-  constructor(private readonly known: ReadonlySet<string>) {}
-
-  validate(place: Place): Verdict {
+  validate(place: Place): FieldError[] {
     const { schema, path } = place;
     const rules = schema['x-kubernetes-validations'] ?? [];
     const type = place.type ?? (rules.length === 0 ? undefined : ruleTypeOf(schema, place.isObject, 'selfType'));
-    const parts = partsOf({ ...place, type }).map((part) => this.validate(part));
-    const at = path.child('x-kubernetes-validations');
-    const formal = rules.flatMap((rule, index) => validateForm(rule, schema, at.index(index)));
-    const isWellFormed = formal.length === 0 && parts.every((part) => part.isWellFormed);
-    const own = isWellFormed && rules.length > 0 ? this.validateExpressions(rules, place, type, at) : formal;
-    return { errors: [...parts.flatMap(({ errors }) => errors), ...own], isWellFormed };
+    const errors = partsOf({ ...place, type }).flatMap((part) => this.validate(part));
+    if (rules.length === 0) return errors;
+    return [...errors, ...this.validateExpressions(rules, place, type, path.child('x-kubernetes-validations'))];
   }
 
   private validateExpressions(
@@ -79,7 +65,6 @@ class RuleChecks {
   }
 
   private validateRule(rule: Rule, place: Place, type: RuleType, path: FieldPath): FieldError[] {
-    if (this.known.has(rule.rule)) return [];
     const oldType = rule.optionalOldSelf === true ? optionalOf(type.type) : type.type;
     const variables = new Map([
       ['self', type.type],
@@ -206,6 +191,14 @@ function fieldType(type: RuleType | undefined, name: string): RuleType | undefin
   return escaped === undefined ? undefined : type?.fields?.get(escaped);
 }
 
+/** Checks the fields of the rules of one schema, without compiling them. */
+export function validateRuleFields(schema: Schema, path: FieldPath): FieldError[] {
+  const at = path.child('x-kubernetes-validations');
+  return (schema['x-kubernetes-validations'] ?? []).flatMap((rule, index) =>
+    validateForm(rule, schema, at.index(index)),
+  );
+}
+
 function validateForm(rule: Rule, schema: Schema, path: FieldPath): FieldError[] {
   const { message = '', messageExpression = '', fieldPath = '', reason } = rule;
   const errors: FieldError[] = [];
@@ -228,7 +221,7 @@ function validateForm(rule: Rule, schema: Schema, path: FieldPath): FieldError[]
   const at = path.child('fieldPath');
   if (fieldPath.trim() === '') errors.push(field.invalid(at, fieldPath, 'must be non-empty if specified'));
   if (hasLines(fieldPath)) errors.push(field.invalid(at, fieldPath, 'must not contain line breaks'));
-  if (resolveFieldPath(fieldPath, schema) === undefined) {
+  if ('problem' in resolveFieldPath(fieldPath, schema)) {
     errors.push(field.invalid(at, fieldPath, 'must be a valid path'));
   }
   return errors;

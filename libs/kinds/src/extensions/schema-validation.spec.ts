@@ -96,8 +96,8 @@ describe('validation of schemas', () => {
 
   it('restricts the root', () => {
     expect(problemsOf({ type: 'object', nullable: true, additionalProperties: string })).toEqual([
-      'S.additionalProperties: Forbidden: must not be used at the root',
       'S.nullable: Forbidden: nullable cannot be true at the root',
+      'S.additionalProperties: Forbidden: must not be used at the root',
     ]);
     expect(problemsOf({ type: 'object', required: ['a'], allOf: [] }, true)).toEqual([
       expect.stringContaining('only [Description Type Format Title Maximum ExclusiveMaximum Minimum'),

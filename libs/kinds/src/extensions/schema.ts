@@ -1,5 +1,5 @@
 import { type JSONSchemaProps } from '#api';
-import { type DeepReadonly, type FieldPath } from '#machinery';
+import { type DeepReadonly, FieldPath } from '#machinery';
 
 export type Schema = DeepReadonly<JSONSchemaProps>;
 
@@ -16,7 +16,7 @@ export function conditionsOf(schema: Schema, path: FieldPath): (readonly [Schema
   return schema.not === undefined ? parts : [...parts, [schema.not, path.child('not')]];
 }
 
-/** The schemas of fields. Below `items` one can be null, which Go reads as an empty schema. */
+/** The schemas of fields. In CRDs stored by older versions one can be null, which Go reads as an empty schema. */
 export function propertiesOf({ properties = {} }: Schema): (readonly [name: string, Schema])[] {
   return Object.entries<Schema | null>(properties).map(([name, property]) => [name, property ?? {}]);
 }
@@ -29,4 +29,17 @@ export function membersOf(schema: Schema, path: FieldPath): (readonly [Schema, F
     ...(isSchema(additionalProperties) ? [[additionalProperties, path.child('additionalProperties')] as const] : []),
     ...(isSchema(items) ? [[items, path.child('items')] as const] : []),
   ];
+}
+
+/** A schema and all its subschemas. */
+export function* allSchemas(schema: Schema): Generator<Schema> {
+  const pending = [schema];
+  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
+    yield next;
+    for (const [child] of childrenOf(next, FieldPath.root)) pending.push(child);
+  }
+}
+
+export function childrenOf(schema: Schema, path: FieldPath): (readonly [Schema, FieldPath])[] {
+  return [...membersOf(schema, path), ...conditionsOf(schema, path)];
 }

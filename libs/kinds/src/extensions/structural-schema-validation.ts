@@ -1,3 +1,4 @@
+import { compilePattern } from '#cel';
 import { field, type FieldError, type FieldPath } from '#machinery';
 import { conditionsOf, isSchema, membersOf, propertiesOf, type Schema } from './schema';
 
@@ -14,8 +15,10 @@ const missingType: Readonly<Record<Place, string>> = {
  * conditions for fields that are also specified outside of them. Pruning and defaulting depend on this.
  */
 export function validateStructure(schema: Schema, path: FieldPath): FieldError[] {
-  const errors = validateLevel(schema, path, 'root');
-  return errors.length > 0 ? errors : validateCompleteness(schema, schema, path, path);
+  return [
+    ...validateLevel(schema, path, 'root'),
+    ...conditionsOf(schema, path).flatMap(([part, at]) => validateCompleteness(part, schema, at, path)),
+  ];
 }
 
 function validateLevel(schema: Schema, path: FieldPath, place: Place): FieldError[] {
@@ -23,9 +26,13 @@ function validateLevel(schema: Schema, path: FieldPath, place: Place): FieldErro
   const errors = membersOf(schema, path).flatMap(([member, at]) =>
     validateLevel(member, at, member === schema.items ? 'items' : 'fields'),
   );
-  if (type === 'array' && schema.items === undefined)
+  if (type === 'array' && !isSchema(schema.items))
     errors.push(field.required(path.child('items'), 'must be specified'));
   errors.push(...conditionsOf(withoutIntOrString(schema), path).flatMap(([part, at]) => validateCondition(part, at)));
+  errors.push(...validatePattern(schema, path), ...validateIntOrString(schema, path));
+  if (place === 'root' && schema.additionalProperties !== undefined) {
+    errors.push(field.forbidden(path.child('additionalProperties'), 'must not be used at the root'));
+  }
   const isEmbedded = schema['x-kubernetes-embedded-resource'] === true;
   const isFree =
     schema['x-kubernetes-int-or-string'] === true || schema['x-kubernetes-preserve-unknown-fields'] === true;
@@ -34,7 +41,25 @@ function validateLevel(schema: Schema, path: FieldPath, place: Place): FieldErro
   if (place === 'root' && type !== '' && type !== 'object') {
     errors.push(field.invalid(path.child('type'), type, 'must be object at the root'));
   }
-  return isEmbedded || place === 'root' ? [...errors, ...validateTypeMeta(schema, path)] : errors;
+  return isEmbedded || place === 'root' ? [...errors, ...validateTypeMeta(schema, path, place)] : errors;
+}
+
+function validatePattern({ pattern = '' }: Schema, path: FieldPath): FieldError[] {
+  try {
+    if (pattern !== '') compilePattern(pattern);
+    return [];
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    const text = `must be a valid regular expression, but isn't: ${error.message}`;
+    return [field.invalid(path.child('pattern'), pattern, text)];
+  }
+}
+
+function validateIntOrString(schema: Schema, path: FieldPath): FieldError[] {
+  if (schema['x-kubernetes-int-or-string'] !== true) return [];
+  return (['x-kubernetes-preserve-unknown-fields', 'x-kubernetes-embedded-resource'] as const)
+    .filter((name) => schema[name] === true)
+    .map((name) => field.invalid(path.child(name), true, 'must be false if x-kubernetes-int-or-string is true'));
 }
 
 function validateEmbedded(schema: Schema, path: FieldPath): FieldError[] {
@@ -54,8 +79,8 @@ function validateEmbedded(schema: Schema, path: FieldPath): FieldError[] {
   return [...errors, field.forbidden(path.child('additionalProperties'), text)];
 }
 
-/** Checks `apiVersion`, `kind` and `metadata`, which every object has. Of the metadata, a schema can only restrict names. */
-function validateTypeMeta({ properties = {} }: Schema, path: FieldPath): FieldError[] {
+/** Checks `apiVersion`, `kind` and `metadata`, which every object has. Of the root's metadata, a schema can only restrict names. */
+function validateTypeMeta({ properties = {} }: Schema, path: FieldPath, level: Place): FieldError[] {
   const place = path.child('properties');
   const errors = ['apiVersion', 'kind'].flatMap((name) => {
     const { type = '' } = properties[name] ?? { type: 'string' };
@@ -69,14 +94,15 @@ function validateTypeMeta({ properties = {} }: Schema, path: FieldPath): FieldEr
   const isRestriction = Object.keys(metadata.properties ?? {}).every(
     (name) => name === 'name' || name === 'generateName',
   );
-  if (isRestriction && metadata.additionalProperties === undefined) return errors;
+  const ignored = ['type', 'default', 'properties', 'example', 'externalDocs'];
+  if (level !== 'root' || (isRestriction && Object.keys(metadata).every((name) => ignored.includes(name))))
+    return errors;
   const text = 'must not specify anything other than name and generateName, but metadata is implicitly specified';
   return [...errors, field.forbidden(at, text)];
 }
 
 /** Removes the `anyOf` that may repeat `x-kubernetes-int-or-string` in terms of plain OpenAPI. */
 function withoutIntOrString(schema: Schema): Schema {
-  if (schema['x-kubernetes-int-or-string'] !== true) return schema;
   if (isIntOrString(schema.anyOf)) return { ...schema, anyOf: undefined };
   const [first, ...others] = schema.allOf ?? [];
   return isIntOrString(first?.anyOf) ? { ...schema, allOf: [{ ...first, anyOf: undefined }, ...others] } : schema;
@@ -105,8 +131,12 @@ const forbidden = [
 
 function validateCondition(schema: Schema, path: FieldPath): FieldError[] {
   const errors = forbidden
-    .filter(([name]) => schema[name] !== undefined && schema[name] !== false && schema[name] !== '')
+    .filter(([name]) => schema[name] !== undefined && schema[name] !== false)
     .map(([name, wanted]) => field.forbidden(path.child(name), `must be ${wanted} to be structural`));
+  errors.push(...validatePattern(schema, path));
+  if (schema.properties?.metadata !== undefined) {
+    errors.push(field.forbidden(path.child('properties').key('metadata'), 'must not be specified in a nested context'));
+  }
   const parts = [...membersOf({ ...schema, additionalProperties: undefined }, path), ...conditionsOf(schema, path)];
   return [...errors, ...parts.flatMap(([part, at]) => validateCondition(part, at))];
 }
@@ -117,19 +147,14 @@ function validateCompleteness(part: Schema, whole: Schema, path: FieldPath, whol
     validateCompleteness(condition, whole, at, wholePath),
   );
   for (const [name, property] of propertiesOf(part)) {
-    const specified = whole.properties?.[name] ?? anyProperty(whole);
+    const specified = Object.hasOwn(whole.properties ?? {}, name) ? whole.properties?.[name] : undefined;
     const at = path.child('properties').key(name);
     const place = wholePath.child('properties').key(name);
     if (specified === undefined) errors.push(field.required(place, `because it is defined in ${at.toString()}`));
     else errors.push(...validateCompleteness(property, specified, at, place));
   }
-  if (isSchema(part.items) && isSchema(whole.items)) {
-    errors.push(...validateCompleteness(part.items, whole.items, path.child('items'), wholePath.child('items')));
-  }
-  return errors;
-}
-
-function anyProperty({ additionalProperties }: Schema): Schema | undefined {
-  if (isSchema(additionalProperties)) return additionalProperties;
-  return additionalProperties === true ? {} : undefined;
+  if (!isSchema(part.items)) return errors;
+  const [at, place] = [path.child('items'), wholePath.child('items')];
+  if (!isSchema(whole.items)) return [...errors, field.required(place, `because it is defined in ${at.toString()}`)];
+  return [...errors, ...validateCompleteness(part.items, whole.items, at, place)];
 }

@@ -48,15 +48,23 @@ export class ValidationRules {
   /**
    * @param old the state before an update, for rules about changes
    * @param errors what is already wrong with the object; rules expect valid types
+   * @param path the field that holds the value
+   * @param ratchets whether unchanged values may stay invalid
    */
-  validate(value: JsonValue, old: JsonValue | undefined, errors: readonly FieldError[]): readonly FieldError[] {
+  validate(
+    value: JsonValue,
+    old: JsonValue | undefined,
+    errors: readonly FieldError[],
+    path = '',
+    ratchets = true,
+  ): readonly FieldError[] {
     if (this.root === undefined) return [];
     if (errors.some(({ reason }) => blocking.has(reason))) {
       const text =
         'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
       return [field.invalid(NO_FIELD, null, text)];
     }
-    return new Evaluator().evaluate(this.root, value, old, '', false);
+    return new Evaluator(ratchets).evaluate(this.root, value, old, path, false);
   }
 }
 
@@ -103,6 +111,8 @@ class Evaluator {
   private readonly meter: Meter = { spent: 0 };
   private isExhausted = false;
 
+  constructor(private readonly ratchets: boolean) {}
+
   /** @param isParentUnchanged the update did not change an enclosing object or list */
   evaluate(
     node: RuleNode,
@@ -112,7 +122,7 @@ class Evaluator {
     isParentUnchanged: boolean,
   ): FieldError[] {
     if (value === null || this.isExhausted) return [];
-    const isKept = isParentUnchanged || isUnchanged(value, old);
+    const isKept = this.ratchets && (isParentUnchanged || isUnchanged(value, old));
     const errors = node.rules.length === 0 ? [] : this.evaluateRules(node, value, old, path, isKept);
     if (Array.isArray(value) && node.items !== undefined) {
       const { items } = node;
@@ -180,8 +190,8 @@ class Evaluator {
         return errors;
       }
       const text = messageOf(compiled, { self, oldSelf }, this.meter);
-      const target = rule.fieldPath === undefined ? undefined : resolveFieldPath(rule.fieldPath, schema);
-      const at = target === undefined ? path : join(path, target);
+      const target = resolveFieldPath(rule.fieldPath ?? '', schema);
+      const at = 'path' in target && target.path !== '' ? join(path, target.path) : path;
       errors.push(
         failure(rule, at || NO_FIELD, value, text ?? ((rule.message ?? '') === '' ? `failed rule: ${shown}` : shown)),
       );

@@ -6,21 +6,23 @@ import {
 } from '#api';
 import { type DeepReadonly, field, type FieldError, type FieldPath } from '#machinery';
 import { each, isUnset, type List, required } from '../validation/checks';
-import { isSchema, type Schema } from './schema';
+import { resolveFieldPath } from './field-paths';
+import { type Schema } from './schema';
 
 const columnTypes = ['boolean', 'date', 'integer', 'number', 'string'];
 const columnFormats = ['byte', 'date', 'date-time', 'double', 'float', 'int32', 'int64', 'password'];
 const MAX_WARNING = 256;
+const MAX_SELECTABLE_FIELDS = 8;
 
 export function validateDeprecation(
   { deprecated = false, deprecationWarning: warning }: DeepReadonly<CustomResourceDefinitionVersion>,
   path: FieldPath,
 ): FieldError[] {
   if (warning === undefined) return [];
+  if (!deprecated) return [field.invalid(path, warning, 'can only be set for deprecated versions')];
   const texts: string[] = [];
-  if (!deprecated) texts.push('can only be set for deprecated versions');
   if (warning === '') texts.push('must not be an empty string');
-  if (warning.length > MAX_WARNING) texts.push(`must be <= ${MAX_WARNING} characters long`);
+  if (Buffer.byteLength(warning) > MAX_WARNING) texts.push(`must be <= ${MAX_WARNING} characters long`);
   const index = warning.search(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u);
   if (index !== -1) {
     texts.push(
@@ -59,7 +61,7 @@ export function validateScale(
   if (scale === undefined) return [];
   const { specReplicasPath, statusReplicasPath, labelSelectorPath = '' } = scale;
   const check = (name: string, value: string, roots: readonly string[], shown: string): FieldError[] => {
-    if (value === '') return [field.required(path.child(name))];
+    if (!value.startsWith('.')) return validatePath(value, path.child(name));
     if (roots.some((root) => value.startsWith(`.${root}.`))) return [];
     return [field.invalid(path.child(name), value, `should be a json path under ${shown}`)];
   };
@@ -78,25 +80,25 @@ export function validateSelectableFields(
   path: FieldPath,
 ): FieldError[] {
   const seen = new Set<string>();
-  return each(fields, path, ({ jsonPath }, place) => {
+  const errors = each(fields, path, ({ jsonPath }, place) => {
     const at = place.child('jsonPath');
     if (isUnset(jsonPath)) return [field.required(at)];
-    if (seen.has(jsonPath)) return [field.duplicate(at, jsonPath)];
-    seen.add(jsonPath);
-    const [first = ''] = jsonPath;
-    if (first !== '.') return [field.invalid(at, jsonPath, `is an invalid path: expected [ or . but got: ${first}`)];
-    const names = jsonPath.slice(1).split('.');
-    let target = names[0] === 'metadata' ? undefined : schema;
-    for (const name of names) {
-      const next: Schema | undefined = target?.properties?.[name];
-      target = isSchema(next) ? next : undefined;
+    const target = resolveFieldPath(jsonPath, schema ?? {}, false);
+    if ('problem' in target) return [field.invalid(at, jsonPath, `is an invalid path: ${target.problem}`)];
+    const problems: FieldError[] = [];
+    if (/^metadata(?:$|[.[])/.test(target.path)) {
+      problems.push(field.invalid(at, jsonPath, 'must not point to fields in metadata'));
     }
-    if (target === undefined) {
-      return [field.invalid(at, jsonPath, 'is an invalid path: does not refer to a valid field')];
+    if (!['string', 'boolean', 'integer'].includes(target.schema.type ?? '')) {
+      const text =
+        'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.';
+      problems.push(field.invalid(at, jsonPath, text));
     }
-    if (['string', 'boolean', 'integer'].includes(target.type ?? '')) return [];
-    const text =
-      'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.';
-    return [field.invalid(at, jsonPath, text)];
+    if (seen.has(target.path)) problems.push(field.duplicate(at, jsonPath));
+    seen.add(target.path);
+    return problems;
   });
+  return seen.size > MAX_SELECTABLE_FIELDS
+    ? [...errors, field.tooMany(path, seen.size, MAX_SELECTABLE_FIELDS)]
+    : errors;
 }

@@ -1,13 +1,23 @@
 import { type FlowSchema, type PriorityLevelConfiguration, resources } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, type FieldError, FieldPath } from '#machinery';
 import { keepMetadata } from '../common/status';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE } from '../common/text';
 import { type ResourceStrategy, type TableCell } from '../strategy';
+import { each, required, unique } from '../validation/checks';
 import { flowSchemaValidation } from './flow-schema-validation';
 import { priorityLevelValidation } from './priority-level-validation';
 
-const status = { prepareForUpdate: keepMetadata };
+const status = {
+  prepareForUpdate: keepMetadata,
+  validateUpdate({ status: own }: DeepReadonly<FlowSchema | PriorityLevelConfiguration>): FieldError[] {
+    const isNew = unique();
+    return each(own?.conditions, FieldPath.of('status', 'conditions'), ({ type = '' }, place) => [
+      ...isNew(type, place.child('type')),
+      ...required(type, place.child('type')),
+    ]);
+  },
+};
 const resetFields = { '': ['status'], status: ['metadata', 'spec'] };
 
 export const flowSchemas: ResourceStrategy<FlowSchema> = {

@@ -1,6 +1,6 @@
 import { type FlowSchema } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
-import { each, isUnset } from '../validation/checks';
+import { dnsSubdomain, each, isUnset } from '../validation/checks';
 import { type Validation } from '../validation/validation';
 import { validateResourceRule, validateSubject, validateUrlRule } from './policy-rule-validation';
 
@@ -32,6 +32,10 @@ function validateFlowSchema({ spec: own }: DeepReadonly<FlowSchema>): FieldError
   }
   if (isUnset(priorityLevelConfiguration?.name)) {
     errors.push(field.required(spec.child('priorityLevelConfiguration', 'name'), 'must reference a priority level'));
+  } else {
+    errors.push(
+      ...dnsSubdomain(priorityLevelConfiguration?.name ?? '', spec.child('priorityLevelConfiguration', 'name')),
+    );
   }
   return [
     ...errors,

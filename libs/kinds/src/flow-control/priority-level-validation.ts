@@ -17,7 +17,7 @@ function validatePriorityLevel({ metadata, spec: own }: DeepReadonly<PriorityLev
   const { type = '', limited, exempt } = own ?? {};
   const errors = oneOf(type, ['Exempt', 'Limited'], spec.child('type'));
   if ((metadata?.name === 'exempt') !== (type === 'Exempt')) {
-    const text = "type must be 'Exempt' if and only if name is 'exempt'";
+    const text = "must be 'Exempt' if and only if `name` is 'exempt'";
     errors.push(field.invalid(spec.child('type'), type, text));
   }
   if (type === 'Exempt') {

@@ -80,7 +80,7 @@ describe('validation of priority levels', () => {
   it('allows only one exempt level', () => {
     expect(level({ type: 'Exempt' }, 'exempt')).toEqual([]);
     expect(level({ type: 'Exempt' })).toEqual([
-      `spec.type: Invalid value: "Exempt": type must be 'Exempt' if and only if name is 'exempt'`,
+      `spec.type: Invalid value: "Exempt": must be 'Exempt' if and only if \`name\` is 'exempt'`,
     ]);
   });
 });

@@ -41,9 +41,9 @@ function validateServiceCidr({ spec: own }: DeepReadonly<ServiceCIDR>): FieldErr
 
 export const ipAddressValidation: Validation<IPAddress> = {
   validateCreate: validateIpAddress,
-  validateUpdate: ({ spec: own }, { spec: before }) => {
-    const [parent, former] = [own, before].map((one) => goStruct(one?.parentRef, 'ParentReference'));
-    return immutable(parent, former, spec.child('parentRef'));
+  validateUpdate: (object, old) => {
+    const [parent, former] = [object, old].map((one) => goStruct(one.spec?.parentRef, 'ParentReference'));
+    return [...validateIpAddress(object), ...immutable(parent, former, spec.child('parentRef'))];
   },
 };
 

@@ -1,4 +1,5 @@
 import { type IPAddress, type ServiceCIDR, resources } from '#api';
+import { keepMetadata } from '../common/status';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
 import { canonicalAddressProblem } from '../validation/address-forms';
@@ -7,6 +8,7 @@ import { ipAddressValidation, serviceCidrValidation } from './address-range-vali
 export const serviceCidrs: ResourceStrategy<ServiceCIDR> = {
   resource: resources.serviceCIDRs,
   ...serviceCidrValidation,
+  subresources: { status: { prepareForUpdate: keepMetadata } },
   generation: 'none',
   table: tableOf(resources.serviceCIDRs, [
     nameColumn,

@@ -1,7 +1,7 @@
 import { type Ingress, type IngressClass, resources } from '#api';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE, firstOf } from '../common/text';
-import { loadBalancerStatus } from '../services/load-balancer-status';
+import { ingressStatus } from '../services/load-balancer-status';
 import { loadBalancerAddresses } from '../services/service-text';
 import { type ResourceStrategy } from '../strategy';
 import { ingressValidation } from './ingress-validation';
@@ -12,7 +12,7 @@ const HOSTS_SHOWN = 3;
 export const ingresses: ResourceStrategy<Ingress> = {
   resource: resources.ingresses,
   ...ingressValidation,
-  subresources: { status: loadBalancerStatus },
+  subresources: { status: ingressStatus },
   table: tableOf(resources.ingresses, [
     nameColumn,
     {

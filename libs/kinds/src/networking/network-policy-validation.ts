@@ -73,12 +73,12 @@ function validateNetworkPolicy({ spec: own }: DeepReadonly<NetworkPolicy>, store
   }
   return [
     ...errors,
-    ...each(types, spec.child('policyTypes'), (type, place) => oneOf(type, ['Egress', 'Ingress'], place)),
+    ...each(types, spec.child('policyTypes'), (type, place) => oneOf(type, ['Ingress', 'Egress'], place)),
   ];
 }
 
 function validatePort({ protocol, port, endPort }: DeepReadonly<NetworkPolicyPort>, path: FieldPath): FieldError[] {
-  const errors = optionalOneOf(protocol, ['SCTP', 'TCP', 'UDP'], path.child('protocol'));
+  const errors = optionalOneOf(protocol, ['TCP', 'UDP', 'SCTP'], path.child('protocol'));
   if (typeof port === 'number') {
     errors.push(...invalids(isValidPortNumber(port), path.child('port'), port));
     if (endPort !== undefined && endPort < port) {

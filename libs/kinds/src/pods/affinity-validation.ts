@@ -32,7 +32,7 @@ export function validateAffinity(affinity: DeepReadonly<Affinity> | undefined, p
     errors.push(
       ...each(preferred, place.child(PREFERRED), ({ weight, preference }, term) => [
         ...validateWeight(weight, term),
-        ...validateNodeTerm(preference, term.child('preference')),
+        ...validateNodeTerm(preference, term.child('preference'), false),
       ]),
     );
   }
@@ -54,12 +54,13 @@ export function validateNodeSelector(selector: DeepReadonly<NodeSelector>, path:
   if (count(selector.nodeSelectorTerms) === 0) {
     return [field.required(terms, 'must have at least one node selector term')];
   }
-  return each(selector.nodeSelectorTerms, terms, validateNodeTerm);
+  return each(selector.nodeSelectorTerms, terms, (term, place) => validateNodeTerm(term, place));
 }
 
-function validateNodeTerm(term: DeepReadonly<NodeSelectorTerm> | undefined, path: FieldPath): FieldError[] {
+/** @param checksValues false for preferred terms, whose invalid values only get a warning */
+function validateNodeTerm(term: DeepReadonly<NodeSelectorTerm> | undefined, path: FieldPath, checksValues = true): FieldError[] {
   return [
-    ...each(term?.matchExpressions, path.child('matchExpressions'), validateExpression),
+    ...each(term?.matchExpressions, path.child('matchExpressions'), (one, place) => validateExpression(one, place, checksValues)),
     ...each(term?.matchFields, path.child('matchFields'), validateFieldRequirement),
   ];
 }
@@ -67,11 +68,12 @@ function validateNodeTerm(term: DeepReadonly<NodeSelectorTerm> | undefined, path
 function validateExpression(
   { key = '', operator, values }: DeepReadonly<NodeSelectorRequirement>,
   path: FieldPath,
+  checksValues: boolean,
 ): FieldError[] {
   return [
     ...validateOperator(operator, count(values), path),
     ...validateLabelName(key, path.child('key')),
-    ...each(values, path.child('values'), (value, place) => invalids(isValidLabelValue(value), place, value)),
+    ...each(checksValues ? values : [], path.child('values'), (value, place) => invalids(isValidLabelValue(value), place, value)),
   ];
 }
 

@@ -251,7 +251,6 @@ function validateRestart({ restartPolicy, restartPolicyRules = [] }: AnyContaine
       const codes = place.child('exitCodes');
       if (exitCodes === undefined) return [...problems, field.required(codes, 'must be specified')];
       problems.push(...oneOf(exitCodes.operator, ['In', 'NotIn'], codes.child('operator')));
-      if (count(exitCodes.values) === 0) problems.push(field.required(codes.child('values')));
       if (count(exitCodes.values) > MAXIMUM_EXIT_CODES) {
         problems.push(field.tooMany(codes.child('values'), count(exitCodes.values), MAXIMUM_EXIT_CODES));
       }

@@ -8,7 +8,7 @@ const MAXIMUM_NAMESERVERS = 3;
 const MAXIMUM_SEARCH_PATHS = 32;
 const MAXIMUM_SEARCH_CHARACTERS = 2048;
 
-const policies = ['ClusterFirst', 'ClusterFirstWithHostNet', 'Default', 'None'];
+const policies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
 
 export function validateDnsPolicy(policy: string | undefined, path: FieldPath): FieldError[] {
   return requiredOneOf(policy, policies, path);

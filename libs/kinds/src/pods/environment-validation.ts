@@ -19,6 +19,7 @@ import {
 } from '#machinery';
 import {
   configKey,
+  dnsLabel,
   dnsSubdomain,
   each,
   invalids,
@@ -112,7 +113,9 @@ function validateFileKeyRef(reference: DeepReadonly<FileKeySelector>, path: Fiel
     ...(isUnset(key)
       ? [field.required(path.child('key'))]
       : invalids(isRelaxedEnvVarName(key), path.child('key'), key)),
-    ...required(reference.volumeName, path.child('volumeName')),
+    ...(isUnset(reference.volumeName)
+      ? [field.required(path.child('volumeName'))]
+      : dnsLabel(reference.volumeName, path.child('volumeName'))),
     ...required(reference.path, path.child('path')),
     ...localPath(reference.path ?? '', path.child('path')),
   ];

@@ -1,4 +1,4 @@
-import { type Container, type Pod, type PodSpec, type PodTemplateSpec } from '#api';
+import { type Container, type Pod, type PodSpec, type PodStatus, type PodTemplateSpec } from '#api';
 import { formatQuantity } from '#machinery';
 import { containerResources, isPodLevelResource } from '#pods';
 import { setContainerDefaults } from './container-defaults';
@@ -38,6 +38,20 @@ export function setPodDefaults(pod: Pod): void {
     setRequestsToLimits(container.resources);
   }
   setPodLevelRequests(spec);
+  if (pod.status !== undefined) setStatusDefaults(pod.status);
+}
+
+function setStatusDefaults(status: PodStatus): void {
+  // `podIP` is the first of `podIPs`. It decides, since older clients only change `podIP`.
+  const first = status.podIPs?.[0]?.ip;
+  if (status.podIP && first !== status.podIP) status.podIPs = [{ ip: status.podIP }];
+  else if (first) status.podIP = first;
+  for (const list of [status.containerStatuses, status.initContainerStatuses, status.ephemeralContainerStatuses]) {
+    for (const container of list ?? []) {
+      roundResourceList(container.allocatedResources);
+      roundResources(container.resources);
+    }
+  }
 }
 
 /** Keeps `serviceAccount`, the deprecated name of `serviceAccountName`, equal to it. */

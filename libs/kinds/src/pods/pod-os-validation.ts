@@ -35,7 +35,7 @@ const linuxOnlyInContainers = [
 export function validatePodOs(spec: DeepReadonly<PodSpec>, path: FieldPath): FieldError[] {
   if (spec.os === undefined) return [];
   const { name } = spec.os;
-  if (isUnset(name)) return [field.required(path.child('os', 'name'), 'cannot be empty')];
+  if (isUnset(name)) return [field.required(path.child('os', 'name'))];
   if (!systems.includes(name)) return [field.notSupported(path.child('os'), name, systems)];
   return name === 'linux' ? validateLinux(spec, path) : validateWindows(spec, path);
 }

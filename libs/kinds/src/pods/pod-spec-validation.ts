@@ -30,6 +30,7 @@ import {
 import { validatePodSecurity } from './security-validation';
 import { type PodContext } from './volume-parts-validation';
 import { validateVolumes } from './volume-validation';
+import { validateHostProcess } from './windows-validation';
 
 const MAXIMUM_INT32 = 2 ** 31 - 1;
 
@@ -64,6 +65,7 @@ export function validatePodSpec(spec: DeepReadonly<PodSpec>, pod: PodContext, pa
     ...validateReadinessGates(spec.readinessGates, path.child('readinessGates')),
     ...validateSchedulingGates(spec.schedulingGates, path.child('schedulingGates')),
     ...validateSpread(spec.topologySpreadConstraints, path.child('topologySpreadConstraints')),
+    ...validateHostProcess(spec, path),
     ...validateHostUsers(spec, path),
     ...validateNames(spec, path),
     ...validateTolerations(spec.tolerations, path.child('tolerations')),
@@ -139,7 +141,7 @@ function validateNames(spec: DeepReadonly<PodSpec>, path: FieldPath): FieldError
 /** Validates the hostname override (KEP-4762). Linux limits host names to 64 bytes. */
 function validateHostnameOverride(spec: DeepReadonly<PodSpec>, path: FieldPath): FieldError[] {
   const name = spec.hostnameOverride;
-  if (name === undefined || name === '') return [];
+  if (name === undefined) return [];
   const place = path.child('hostnameOverride');
   const errors = [...isDns1123Subdomain(name)].map((message) => field.invalid(place, name, message));
   if (name.length > 64) errors.push(field.tooLong(place, 64));
@@ -163,7 +165,7 @@ function validateScheduling(spec: DeepReadonly<PodSpec>, path: FieldPath): Field
     errors.push(
       ...(preemptionPolicy === ''
         ? [field.required(path.child('preemptionPolicy'))]
-        : oneOf(preemptionPolicy, ['Never', 'PreemptLowerPriority'], path.child('preemptionPolicy'))),
+        : oneOf(preemptionPolicy, ['PreemptLowerPriority', 'Never'], path.child('preemptionPolicy'))),
     );
   }
   if (overhead !== undefined) errors.push(...resourceRequirements({ limits: overhead }, path.child('overhead')));

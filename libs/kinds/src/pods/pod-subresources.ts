@@ -15,12 +15,12 @@ export function keepAllButEphemeralContainers(pod: Pod, old: DeepReadonly<Pod>):
  * passed on, so that validation rejects them.
  */
 export function keepAllButResources(pod: Pod, old: DeepReadonly<Pod>): void {
-  const { containers = [], initContainers, resources } = pod.spec ?? {};
+  const { containers, initContainers, resources } = pod.spec ?? {};
   keepEverything(pod, old);
   const { resources: _resources, initContainers: oldInit, ...spec } = old.spec as NonNullable<Pod['spec']>;
   pod.spec = {
     ...spec,
-    containers: resized(spec.containers, containers),
+    containers: resized(spec.containers, containers ?? []),
     ...(initContainers === undefined ? {} : { initContainers: resized(oldInit ?? [], initContainers) }),
     ...(resources === undefined ? {} : { resources }),
   };

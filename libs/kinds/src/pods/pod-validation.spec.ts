@@ -1,7 +1,9 @@
 import { type Container, type Pod, type PodSpec } from '#api';
 import { formatFieldError } from '#machinery';
+import { updateProblemsOf } from '../common/strategy.fixture';
 import { setPodDefaults } from './pod-defaults';
-import { validateEphemeralContainersUpdate, validatePodStatusUpdate } from './pod-subresources-validation';
+import { validateEphemeralContainersUpdate } from './pod-subresources-validation';
+import { pods } from './pods';
 import { validateResize } from './resize-validation';
 import { validatePodUpdate } from './pod-update-validation';
 import { validatePodCreate } from './pod-validation';
@@ -249,10 +251,10 @@ describe('subresources of pods', () => {
     });
     const before = { ...ended, status: state('terminated') } as Pod;
     const after = { ...ended, status: state('running') } as Pod;
-    expect(validatePodStatusUpdate(after, before).map(formatFieldError)).toEqual([
+    expect(updateProblemsOf(pods, before, after, 'status')).toEqual([
       'status.containerStatuses[0].state: Forbidden: may not be transitioned to non-terminated state',
     ]);
-    expect(validatePodStatusUpdate(before, after)).toEqual([]);
+    expect(updateProblemsOf(pods, after, before, 'status')).toEqual([]);
   });
 });
 

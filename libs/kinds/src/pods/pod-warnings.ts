@@ -8,8 +8,9 @@ import {
   warnAt,
 } from '../common/warnings';
 import { addressWarnings } from '../validation/address-forms';
-import { isUnset } from '../validation/checks';
+import { isUnset, type List } from '../validation/checks';
 import { appArmorPrefix, isEffectiveAnnotation } from './app-armor';
+import { overlapWarnings } from './volume-warnings';
 
 const oldAnnotations: readonly (readonly [RegExp, string])[] = [
   [
@@ -69,10 +70,24 @@ function warnings(
     ),
     ...nodeAffinityWarnings(own, spec.child('affinity', 'nodeAffinity')),
     ...spreadWarnings(own, spec.child('topologySpreadConstraints')),
+    ...duplicateWarnings(own.hostAliases, 'ip', spec.child('hostAliases')),
+    ...duplicateWarnings(own.imagePullSecrets, 'name', spec.child('imagePullSecrets')),
     ...(own.imagePullSecrets ?? []).flatMap(({ name = '' }, index) =>
       name === '' ? [warnAt(spec.child('imagePullSecrets').index(index).child('name'), 'invalid empty name ""')] : [],
     ),
     ...(own.volumes ?? []).flatMap((volume, index) => volumeWarnings(volume, spec.child('volumes').index(index))),
+    ...(own.volumes ?? []).flatMap(overlapWarnings),
+    ...['ephemeral-storage', 'memory'].flatMap((name) =>
+      fractionWarnings(own.overhead?.[name], spec.child('overhead').key(name)),
+    ),
+    ...((own.terminationGracePeriodSeconds ?? 0) < 0
+      ? [
+          warnAt(
+            spec.child('terminationGracePeriodSeconds'),
+            'must be >= 0; negative values are invalid and will be treated as 1',
+          ),
+        ]
+      : []),
     ...(['initContainers', 'containers'] as const).flatMap((list) =>
       (own[list] ?? []).flatMap((container, index) => containerWarnings(container, spec.child(list).index(index))),
     ),
@@ -85,6 +100,20 @@ function warnings(
       addressWarnings(ip, spec.child('hostAliases').index(index).child('ip')),
     ),
   ];
+}
+
+function duplicateWarnings<K extends string>(
+  items: List<Partial<Record<K, string>>>,
+  key: K,
+  path: FieldPath,
+): string[] {
+  const seen = new Set<string>();
+  return (items ?? []).flatMap((item, index) => {
+    const value = item[key] ?? '';
+    if (seen.has(value)) return [warnAt(path.index(index).child(key), `duplicate ${key} ${goQuote(value)}`)];
+    seen.add(value);
+    return [];
+  });
 }
 
 function annotationWarnings(

@@ -77,7 +77,7 @@ describe('subresources of pods', () => {
       (object) => {
         delete object.metadata?.deletionTimestamp;
         object.metadata!.ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name: 'n', uid: 'u' }];
-        object.status = { phase: 'Running', qosClass: 'Guaranteed' };
+        object.status = { phase: 'Running' };
       },
       'status',
     );

@@ -1,16 +1,13 @@
 import { type Pod, type PodCondition, resources } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { computeQosClass, isPodTerminal } from '#pods';
-import { keepFields } from '../common/status';
 import { type ResourceStrategy } from '../strategy';
 import { syncAppArmorProfiles } from './app-armor';
+import { dropDisabledFields, hasDisabledFields } from './disabled-fields';
 import { mergeLabelKeys } from './label-keys';
 import { setPodDefaults } from './pod-defaults';
-import {
-  podStatusWarnings,
-  validateEphemeralContainersUpdate,
-  validatePodStatusUpdate,
-} from './pod-subresources-validation';
+import { podStatus } from './pod-status';
+import { validateEphemeralContainersUpdate } from './pod-subresources-validation';
 import { validateResize } from './resize-validation';
 import { keepAllButEphemeralContainers, keepAllButResources } from './pod-subresources';
 import { podTable } from './pod-table';
@@ -23,7 +20,7 @@ export const pods: ResourceStrategy<Pod> = {
   setDefaults: setPodDefaults,
 
   prepareForCreate(pod, { now }) {
-    dropDisabledFields(pod);
+    dropDisabledFields(pod.spec);
     mergeLabelKeys(pod);
     syncAppArmorProfiles(pod);
     raiseGracePeriod(pod);
@@ -34,23 +31,18 @@ export const pods: ResourceStrategy<Pod> = {
     };
   },
 
-  prepareForUpdate: raiseGracePeriod,
+  prepareForUpdate(pod, old) {
+    // A pod stored by an older version may have them, and its spec is immutable.
+    if (!hasDisabledFields(old.spec)) dropDisabledFields(pod.spec);
+    raiseGracePeriod(pod);
+  },
 
   validateCreate: validatePodCreate,
   validateUpdate: validatePodUpdate,
   warningsOnCreate: podWarnings,
 
   subresources: {
-    status: {
-      validateUpdate: validatePodStatusUpdate,
-      warningsOnUpdate: podStatusWarnings,
-      prepareForUpdate(pod, old) {
-        // Status updates must not change the deletion timestamp or the owners.
-        keepFields(pod, old, ['deletionTimestamp', 'ownerReferences']);
-        const { qosClass } = old.status ?? {};
-        if (pod.status !== undefined && qosClass !== undefined) pod.status.qosClass = qosClass;
-      },
-    },
+    status: podStatus,
     ephemeralcontainers: {
       prepareForUpdate: keepAllButEphemeralContainers,
       validateUpdate: validateEphemeralContainersUpdate,
@@ -91,15 +83,6 @@ export const pods: ResourceStrategy<Pod> = {
 /** Upstream treats a negative grace period as one second. */
 function raiseGracePeriod({ spec }: Pod): void {
   if (spec !== undefined && (spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
-}
-
-/** Removes fields of feature gates that are disabled in this version (`ContainerStopSignals`). */
-function dropDisabledFields({ spec }: Pod): void {
-  for (const container of [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]) {
-    if (container.lifecycle?.stopSignal === undefined) continue;
-    delete container.lifecycle.stopSignal;
-    if (Object.keys(container.lifecycle).length === 0) delete container.lifecycle;
-  }
 }
 
 /** Adds the condition for pods with scheduling gates (KEP-3521). */

@@ -8,12 +8,13 @@ import {
 import { type DeepReadonly, field, type FieldError, type FieldPath } from '#machinery';
 import { each, inRange, isUnset, localPath, oneOf, optionalOneOf } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
+import { validateWindowsOptions } from './windows-validation';
 
 const MAXIMUM_ID = 2 ** 31 - 1;
 const sysctlPattern = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
 const sysctlExpression = new RegExp(sysctlPattern);
 
-function userOrGroupId(id: number | undefined, path: FieldPath): FieldError[] {
+export function userOrGroupId(id: number | undefined, path: FieldPath): FieldError[] {
   return id === undefined ? [] : inRange(id, 0, MAXIMUM_ID, path);
 }
 
@@ -45,7 +46,11 @@ export function validateContainerSecurity(
       if (name === 'CAP_SYS_ADMIN') errors.push(cannot('`capabilities.Add` CAP_SYS_ADMIN'));
     }
   }
-  return [...errors, ...validateAppArmor(context.appArmorProfile, path.child('appArmorProfile'))];
+  return [
+    ...errors,
+    ...validateWindowsOptions(context.windowsOptions, path.child('windowsOptions')),
+    ...validateAppArmor(context.appArmorProfile, path.child('appArmorProfile')),
+  ];
 }
 
 function validateSeccomp(profile: DeepReadonly<SeccompProfile> | undefined, path: FieldPath): FieldError[] {
@@ -108,6 +113,7 @@ export function validatePodSecurity(
     ...validateSysctls(context, spec, path.child('sysctls')),
     ...optionalOneOf(context.fsGroupChangePolicy, ['Always', 'OnRootMismatch'], path.child('fsGroupChangePolicy')),
     ...validateSeccomp(context.seccompProfile, path.child('seccompProfile')),
+    ...validateWindowsOptions(context.windowsOptions, path.child('windowsOptions')),
     ...validateAppArmor(context.appArmorProfile, path.child('appArmorProfile')),
     ...optionalOneOf(context.supplementalGroupsPolicy, ['Merge', 'Strict'], path.child('supplementalGroupsPolicy')),
     ...optionalOneOf(context.seLinuxChangePolicy, ['MountOption', 'Recursive'], path.child('seLinuxChangePolicy')),

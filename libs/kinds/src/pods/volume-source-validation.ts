@@ -10,6 +10,7 @@ import {
   zeroQuantity,
 } from '#machinery';
 import {
+  dnsSubdomain,
   each,
   inRange,
   isUnset,
@@ -18,11 +19,13 @@ import {
   namedReference,
   noBacksteps,
   oneOf,
+  optionalOneOf,
   required,
   requiredOneOf,
 } from '../validation/checks';
 import { validateClaimSpec } from '../storage/claim-spec-validation';
 import { validateResourceFieldRef, validateVolumeFieldRef } from './environment-validation';
+import { validateAnnotations } from './pod-annotations-validation';
 import { type PodContext, validateDriverName, validateKeyToPath, validateMode } from './volume-parts-validation';
 
 type Source = DeepReadonly<Volume>;
@@ -70,7 +73,7 @@ export const volumeSources: readonly (readonly [keyof Volume, Check])[] = [
   needs('rbd', 'monitors', 'image'),
   needs('cinder', 'volumeID'),
   needs('cephfs', 'monitors'),
-  needs('quobyte', 'registry', 'volume'),
+  ['quobyte', validateQuobyte],
   [
     'downwardAPI',
     ({ downwardAPI }, path) => [
@@ -85,7 +88,7 @@ export const volumeSources: readonly (readonly [keyof Volume, Check])[] = [
   needs('vsphereVolume', 'volumePath'),
   needs('photonPersistentDisk', 'pdID'),
   needs('portworxVolume', 'volumeID'),
-  needs('azureDisk', 'diskName', 'diskURI'),
+  ['azureDisk', validateAzureDisk],
   needs('storageos', 'volumeName'),
   ['projected', ({ projected }, path) => (projected === undefined ? [] : validateProjected(projected, path))],
   needs('scaleIO', 'gateway', 'system', 'volumeName'),
@@ -94,6 +97,7 @@ export const volumeSources: readonly (readonly [keyof Volume, Check])[] = [
     ({ csi }, path) => [
       ...validateDriverName(csi?.driver, path.child('driver')),
       ...namedReference(csi?.nodePublishSecretRef, path.child('nodePublishSecretRef')),
+      ...(csi?.nodePublishSecretRef?.name ? dnsSubdomain(csi.nodePublishSecretRef.name, path.child('name')) : []),
     ],
   ],
   ['ephemeral', validateEphemeral],
@@ -144,7 +148,42 @@ function validateIscsi({ iscsi }: Source, path: FieldPath): FieldError[] {
   else if (!/^(iqn|eui|naa)/.test(iqn)) {
     errors.push(field.invalid(path.child('iqn'), iqn, 'must be valid format starting with iqn, eui, or naa'));
   }
-  return [...errors, ...inRange(lun, 0, 255, path.child('lun'))];
+  errors.push(...inRange(lun, 0, 255, path.child('lun')));
+  const { chapAuthDiscovery, chapAuthSession, secretRef, initiatorName } = iscsi ?? {};
+  if (chapAuthDiscovery === true || chapAuthSession === true)
+    errors.push(...required(secretRef, path.child('secretRef')));
+  if (initiatorName !== undefined && !/^(iqn|eui|naa)/.test(initiatorName)) {
+    errors.push(
+      field.invalid(path.child('initiatorname'), initiatorName, 'must be valid format starting with iqn, eui, or naa'),
+    );
+  }
+  return errors;
+}
+
+function validateQuobyte({ quobyte }: Source, path: FieldPath): FieldError[] {
+  const { registry = '', volume } = quobyte ?? {};
+  const text = 'must be a host:port pair or multiple pairs separated by commas';
+  const isValid = registry === '' || registry.split(',').every((pair) => /^(?:\[[^\]]*\]|[^:]*):[^:]*$/.test(pair));
+  return [
+    ...required(registry, path.child('registry'), text),
+    ...(isValid ? [] : [field.invalid(path.child('registry'), registry, text)]),
+    ...required(volume, path.child('volume')),
+  ];
+}
+
+function validateAzureDisk({ azureDisk }: Source, path: FieldPath): FieldError[] {
+  const { diskName, diskURI = '', cachingMode, kind } = azureDisk ?? {};
+  const [prefix, form] =
+    kind === 'Managed'
+      ? ['/subscriptions/', '{sub-id}/resourcegroups/{group-name}/providers/microsoft.compute/disks/{disk-id}']
+      : ['https://', '{account-name}.blob.core.windows.net/{container-name}/{disk-name}.vhd'];
+  return [
+    ...required(diskName, path.child('diskName')),
+    ...required(diskURI, path.child('diskURI')),
+    ...optionalOneOf(cachingMode, ['None', 'ReadOnly', 'ReadWrite'], path.child('cachingMode')),
+    ...optionalOneOf(kind, ['Dedicated', 'Managed', 'Shared'], path.child('kind')),
+    ...(diskURI.startsWith(prefix) ? [] : [field.notSupported(path.child('diskURI'), diskURI, [prefix + form])]),
+  ];
 }
 
 function validateFlocker({ flocker }: Source, path: FieldPath): FieldError[] {
@@ -185,8 +224,11 @@ function validateEphemeral({ ephemeral }: Source, path: FieldPath): FieldError[]
   const template = ephemeral?.volumeClaimTemplate;
   const place = path.child('volumeClaimTemplate');
   if (template === undefined) return [field.required(place)];
+  const { labels, annotations, ...others } = template.metadata ?? {};
   return [
-    ...validateLabels(template.metadata?.labels, place.child('metadata', 'labels')),
+    ...validateAnnotations(annotations, place.child('metadata', 'annotations')),
+    ...validateLabels(labels, place.child('metadata', 'labels')),
+    ...Object.keys(others).map((name) => field.forbidden(place.child('metadata', name), 'cannot be set')),
     ...validateClaimSpec(template.spec, place.child('spec')),
   ];
 }
@@ -247,9 +289,12 @@ function validateProjection(
     const projection = source[name];
     if (projection === undefined) continue;
     errors.push(...required(projection.name, path.child(name, 'name')));
-    for (const item of projection.items ?? []) {
-      errors.push(...validateKeyToPath(item, path.child(name)), ...claim(item.path, projection.name ?? ''));
-    }
+    errors.push(
+      ...each(projection.items, path.child(name, 'items'), (item, place) => [
+        ...validateKeyToPath(item, place),
+        ...claim(item.path, projection.name ?? ''),
+      ]),
+    );
   }
   for (const file of source.downwardAPI?.items ?? []) {
     errors.push(...validateDownwardFile(file, path.child('downwardAPI')), ...claim(file.path, file.path));
@@ -258,7 +303,7 @@ function validateProjection(
   if (token !== undefined) {
     const place = path.child('serviceAccountToken');
     errors.push(...validateTokenLifetime(token.expirationSeconds, place.child('expirationSeconds')));
-    if (isUnset(token.path)) errors.push(field.required(place.child('path')));
+    if (isUnset(token.path)) errors.push(field.required(volume.child('path')));
     else errors.push(...localUnreservedPath(token.path, volume.child('path')), ...claim(token.path, token.path));
   }
   const kinds = [

@@ -28,9 +28,12 @@ function validateSource(volume: DeepReadonly<Volume>, pod: PodContext, path: Fie
   let found = false;
   for (const [name, validate] of volumeSources) {
     if (volume[name] === undefined) continue;
-    const place = path.child(name);
-    if (found) errors.push(field.forbidden(place, 'may not specify more than 1 volume type'));
-    else errors.push(...validate(volume, place, pod));
+    // Upstream spells two of the fields differently.
+    if (found)
+      errors.push(
+        field.forbidden(path.child(name === 'cephfs' ? 'cephFS' : name), 'may not specify more than 1 volume type'),
+      );
+    else errors.push(...validate(volume, path.child(name === 'gcePersistentDisk' ? 'persistentDisk' : name), pod));
     found = true;
   }
   if (volume.ephemeral !== undefined && !pod.isTemplate && !isUnset(pod.metadata?.name)) {

@@ -1,6 +1,7 @@
 import { type PodDisruptionBudget } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath, validateLabelSelector } from '#machinery';
-import { optionalOneOf } from '../validation/checks';
+import { nonNegative, optionalOneOf } from '../validation/checks';
+import { validateConditions } from '../validation/conditions';
 import { type Validation } from '../validation/validation';
 import { atMostAll, validateIntOrPercent } from '../workloads/int-or-percent-validation';
 
@@ -25,5 +26,14 @@ function validateBudget({ spec: own = {} }: DeepReadonly<PodDisruptionBudget>): 
     ...errors,
     ...validateLabelSelector(own.selector, spec.child('selector')),
     ...optionalOneOf(own.unhealthyPodEvictionPolicy, policies, spec.child('unhealthyPodEvictionPolicy')),
+  ];
+}
+
+export function validateBudgetStatus({ status }: DeepReadonly<PodDisruptionBudget>): FieldError[] {
+  const path = FieldPath.of('status');
+  const counters = ['disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods'] as const;
+  return [
+    ...validateConditions(status?.conditions, path.child('conditions')),
+    ...counters.flatMap((name) => nonNegative(status?.[name], path.child(name))),
   ];
 }

@@ -2,7 +2,7 @@ import { type PodDisruptionBudget, resources } from '#api';
 import { isPathSegmentName } from '#machinery';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
-import { podDisruptionBudgetValidation } from './pod-disruption-budget-validation';
+import { podDisruptionBudgetValidation, validateBudgetStatus } from './pod-disruption-budget-validation';
 
 const NOT_GIVEN = 'N/A';
 
@@ -10,6 +10,7 @@ export const podDisruptionBudgets: ResourceStrategy<PodDisruptionBudget> = {
   resource: resources.podDisruptionBudgets,
   ...podDisruptionBudgetValidation,
   nameRule: (name) => isPathSegmentName(name),
+  subresources: { status: { validateUpdate: validateBudgetStatus } },
   allowUnconditionalUpdate: false,
   table: tableOf(resources.podDisruptionBudgets, [
     nameColumn,

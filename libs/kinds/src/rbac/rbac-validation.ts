@@ -130,6 +130,6 @@ function validateSubject(
       if (apiGroup !== group) errors.push(field.notSupported(path.child('apiGroup'), apiGroup, [group]));
       return errors;
     default:
-      return [...errors, field.notSupported(path.child('kind'), kind, ['Group', 'ServiceAccount', 'User'])];
+      return [...errors, field.notSupported(path.child('kind'), kind, ['ServiceAccount', 'User', 'Group'])];
   }
 }

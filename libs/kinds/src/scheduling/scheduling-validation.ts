@@ -1,7 +1,8 @@
 import { type Lease, type PriorityClass, type RuntimeClass } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath, validateLabels } from '#machinery';
 import { validateTolerations } from '../pods/scheduling-validation';
-import { dnsLabel, each, immutable, oneOf, optionalOneOf, sameValue } from '../validation/checks';
+import { dnsLabel, each, immutable, optionalOneOf, unique } from '../validation/checks';
+import { goStruct } from '../validation/go-struct';
 import { resourceRequirements } from '../validation/resources';
 import { nodeLabelWarnings } from '../common/warnings';
 import { type Validation } from '../validation/validation';
@@ -49,7 +50,10 @@ const scheduling = FieldPath.of('scheduling');
 
 export const runtimeClassValidation: Validation<RuntimeClass> = {
   validateCreate: validateRuntimeClass,
-  validateUpdate: (object, old) => immutable(object.handler, old.handler, handler),
+  validateUpdate: (object, old) => [
+    ...validateRuntimeClass(object),
+    ...immutable(object.handler, old.handler, handler),
+  ],
   warningsOnCreate: runtimeClassWarnings,
   warningsOnUpdate: runtimeClassWarnings,
 };
@@ -64,14 +68,14 @@ function validateRuntimeClass(object: DeepReadonly<RuntimeClass>): FieldError[] 
   if (object.overhead?.podFixed !== undefined) {
     errors.push(...resourceRequirements({ limits: object.overhead.podFixed }, FieldPath.of('overhead')));
   }
+  const isNew = unique();
   return [
     ...errors,
     ...validateLabels(object.scheduling?.nodeSelector, scheduling.child('nodeSelector')),
-    ...each(object.scheduling?.tolerations, scheduling.child('tolerations'), (toleration, path, index) =>
-      (object.scheduling?.tolerations ?? []).slice(0, index).some((other) => sameValue(other, toleration))
-        ? [field.duplicate(path, toleration)]
-        : [],
-    ),
+    ...each(object.scheduling?.tolerations, scheduling.child('tolerations'), (toleration, path) => {
+      const identity = goStruct({ ...toleration, tolerationSeconds: undefined }, 'Toleration');
+      return isNew(JSON.stringify(identity), path, goStruct(toleration, 'Toleration'));
+    }),
     ...validateTolerations(object.scheduling?.tolerations, scheduling.child('tolerations')),
   ];
 }
@@ -82,17 +86,13 @@ export const leaseValidation: Validation<Lease> = { validateCreate: validateLeas
 
 function validateLease({ spec: own }: DeepReadonly<Lease>): FieldError[] {
   const errors: FieldError[] = [];
-  const { leaseDurationSeconds: seconds, leaseTransitions, strategy, preferredHolder } = own ?? {};
+  const { leaseDurationSeconds: seconds, leaseTransitions } = own ?? {};
   if (seconds !== undefined && seconds <= 0) {
     errors.push(field.invalid(spec.child('leaseDurationSeconds'), seconds, 'must be greater than 0'));
   }
   if (leaseTransitions !== undefined && leaseTransitions < 0) {
     const text = 'must be greater than or equal to 0';
     errors.push(field.invalid(spec.child('leaseTransitions'), leaseTransitions, text));
-  }
-  if (strategy !== undefined) errors.push(...oneOf(strategy, ['OldestEmulationVersion'], spec.child('strategy')));
-  if (preferredHolder !== undefined && preferredHolder !== '' && strategy === undefined) {
-    errors.push(field.forbidden(spec.child('preferredHolder'), 'may only be specified when `strategy` is defined'));
   }
   return errors;
 }

@@ -30,6 +30,7 @@ export const priorityClasses: ResourceStrategy<PriorityClass> = {
 export const runtimeClasses: ResourceStrategy<RuntimeClass> = {
   resource: resources.runtimeClasses,
   ...runtimeClassValidation,
+  allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
   table: tableOf(resources.runtimeClasses, [
     nameColumn,
@@ -41,6 +42,8 @@ export const runtimeClasses: ResourceStrategy<RuntimeClass> = {
 export const leases: ResourceStrategy<Lease> = {
   resource: resources.leases,
   ...leaseValidation,
+  prepareForCreate: dropCoordination,
+  prepareForUpdate: dropCoordination,
   allowCreateOnUpdate: true,
   allowUnconditionalUpdate: false,
   table: tableOf(resources.leases, [
@@ -49,3 +52,9 @@ export const leases: ResourceStrategy<Lease> = {
     ageColumn,
   ]),
 };
+
+/** The feature gate `CoordinatedLeaderElection` is off. */
+function dropCoordination({ spec }: Lease): void {
+  delete spec?.strategy;
+  delete spec?.preferredHolder;
+}

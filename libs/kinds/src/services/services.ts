@@ -3,7 +3,7 @@ import { nameIsDnsLabel } from '../common/name-rules';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE, labelsText } from '../common/text';
 import { type ResourceStrategy } from '../strategy';
-import { loadBalancerStatus } from './load-balancer-status';
+import { serviceStatus } from './load-balancer-status';
 import { externalAddresses, portsText } from './service-text';
 import { dropFieldsOfOldType, followClusterIp, isReachableFromOutside, keepAddress } from './service-type';
 import { serviceValidation } from './service-validation';
@@ -15,8 +15,10 @@ export const services: ResourceStrategy<Service> = {
   ...serviceValidation,
   nameRule: nameIsDnsLabel,
 
-  setDefaults({ spec }) {
+  setDefaults({ spec, status }) {
     if (spec !== undefined) setServiceSpecDefaults(spec);
+    if (spec?.type !== 'LoadBalancer') return;
+    for (const ingress of status?.loadBalancer?.ingress ?? []) if (ingress.ip) ingress.ipMode ??= 'VIP';
   },
 
   prepareForCreate({ spec }) {
@@ -25,15 +27,17 @@ export const services: ResourceStrategy<Service> = {
     if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
   },
 
-  prepareForUpdate({ spec }, old) {
+  prepareForUpdate(service, old) {
+    const { spec } = service;
     if (spec === undefined || old.spec === undefined) return;
+    if (spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
     followClusterIp(spec, old.spec);
     keepAddress(spec, old.spec);
     dropFieldsOfOldType(spec, old.spec);
     if (spec.type === 'ExternalName') delete spec.internalTrafficPolicy;
   },
 
-  subresources: { status: loadBalancerStatus },
+  subresources: { status: serviceStatus },
 
   fieldSelectors: {
     'spec.clusterIP': ({ spec }) => spec?.clusterIP ?? '',

@@ -1,7 +1,16 @@
 import { type PersistentVolumeClaim, type PersistentVolumeClaimSpec } from '#api';
-import { compareQuantities, type DeepReadonly, field, type FieldError, FieldPath, parseQuantity } from '#machinery';
-import { immutable, sameValue } from '../validation/checks';
+import {
+  compareQuantities,
+  type DeepReadonly,
+  field,
+  type FieldError,
+  FieldPath,
+  milliValue,
+  parseQuantity,
+} from '#machinery';
+import { immutable, oneOf, qualifiedName, sameValue } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
+import { isNative } from '../validation/resources';
 import { unifiedDiff } from '../validation/unified-diff';
 import { fractionWarnings, volumeAnnotationWarnings } from '../common/warnings';
 import { type Validation } from '../validation/validation';
@@ -33,7 +42,7 @@ function validateClaimUpdate(claim: Claim, old: Claim): FieldError[] {
   if (isBound && size !== undefined) {
     fixed['resources'] = { ...own.resources, requests: { ...own.resources?.requests, storage: oldSize } };
   }
-  if (isBound || before.volumeAttributesClassName !== undefined) {
+  if (isBound) {
     fixed['volumeAttributesClassName'] = before.volumeAttributesClassName;
   }
   if (!sameSpec(fixed, before)) {
@@ -73,4 +82,41 @@ function claimWarnings({ metadata, spec: own }: Claim): string[] {
     ...storage('requests'),
     ...storage('limits'),
   ];
+}
+
+const status = FieldPath.of('status');
+const resizeStates = [
+  'ControllerResizeInProgress',
+  'ControllerResizeInfeasible',
+  'NodeResizeInProgress',
+  'NodeResizeInfeasible',
+  'NodeResizePending',
+];
+
+export function validateClaimStatus({ status: own }: Claim): FieldError[] {
+  const [states, allocated] = [status.child('allocatedResourceStatuses'), status.child('allocatedResources')];
+  return [
+    ...Object.entries(own?.capacity ?? {}).flatMap(([name, size]) =>
+      validateSize(size, status.child('capacity').key(name)),
+    ),
+    ...Object.entries(own?.allocatedResourceStatuses ?? {}).flatMap(([name, state]) => [
+      ...validateResourceKey(name, states),
+      // Upstream shows the key.
+      ...(resizeStates.includes(state) ? [] : [field.notSupported(states, name, resizeStates)]),
+    ]),
+    ...Object.entries(own?.allocatedResources ?? {}).flatMap(([name, size]) => {
+      const errors = validateResourceKey(name, allocated);
+      return errors.length > 0 ? errors : validateSize(size, allocated.key(name));
+    }),
+  ];
+}
+
+function validateResourceKey(name: string, path: FieldPath): FieldError[] {
+  const errors = qualifiedName(name, path);
+  return errors.length === 0 && isNative(name) ? oneOf(name, ['storage'], path) : errors;
+}
+
+function validateSize(size: string, path: FieldPath): FieldError[] {
+  const bytes = milliValue(parseQuantity(size)) / 1000n;
+  return isLess(size, '0') ? [field.invalid(path, bytes, 'must be a valid resource quantity')] : [];
 }

@@ -22,7 +22,9 @@ export const csiDrivers: ResourceStrategy<CSIDriver> = {
     spec.seLinuxMount ??= false;
   },
 
+  prepareForCreate: dropDisabledFields,
   prepareForUpdate(driver, old) {
+    if (old.spec?.preventPodSchedulingIfMissing === undefined) dropDisabledFields(driver);
     // The generation of this kind starts at 0.
     const meta = (driver.metadata ??= {});
     if (!jsonEquals(driver.spec, old.spec)) meta.generation = (old.metadata?.generation ?? 0) + 1;
@@ -95,3 +97,8 @@ export const csiStorageCapacities: ResourceStrategy<CSIStorageCapacity> = {
   ...csiStorageCapacityValidation,
   allowUnconditionalUpdate: false,
 };
+
+/** The feature gate `VolumeLimitScaling` is off. */
+function dropDisabledFields({ spec }: CSIDriver): void {
+  delete spec?.preventPodSchedulingIfMissing;
+}

@@ -6,7 +6,7 @@ import { roundResourceList } from '../pods/resource-defaults';
 import { type ResourceStrategy } from '../strategy';
 import { accessModesText, storageClassOf } from './access-modes';
 import { setClaimSpecDefaults } from './claim-defaults';
-import { claimValidation } from './claim-validation';
+import { claimValidation, validateClaimStatus } from './claim-validation';
 
 export function setClaimDefaults(claim: PersistentVolumeClaim): void {
   claim.spec ??= {};
@@ -14,6 +14,7 @@ export function setClaimDefaults(claim: PersistentVolumeClaim): void {
   claim.status.phase ||= 'Pending';
   setClaimSpecDefaults(claim.spec);
   roundResourceList(claim.status.capacity);
+  roundResourceList(claim.status.allocatedResources);
 }
 
 export const persistentVolumeClaims: ResourceStrategy<PersistentVolumeClaim> = {
@@ -35,6 +36,7 @@ export const persistentVolumeClaims: ResourceStrategy<PersistentVolumeClaim> = {
     mirrorDataSource(claim.spec);
   },
 
+  subresources: { status: { validateUpdate: validateClaimStatus } },
   generation: 'none',
   returnsDeletedObject: true,
 

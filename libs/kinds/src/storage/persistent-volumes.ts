@@ -32,9 +32,12 @@ export const persistentVolumes: ResourceStrategy<PersistentVolume> = {
   subresources: {
     status: {
       prepareForUpdate({ status }, old, { now }) {
-        if (status === undefined || status.phase === old.status?.phase) return;
-        if (status.lastPhaseTransitionTime === old.status?.lastPhaseTransitionTime)
-          status.lastPhaseTransitionTime = now;
+        if (status === undefined) return;
+        const before = old.status?.lastPhaseTransitionTime;
+        // A client may set the time itself.
+        if (status.lastPhaseTransitionTime !== undefined && status.lastPhaseTransitionTime !== before) return;
+        const time = status.phase === old.status?.phase ? before : now;
+        if (time !== undefined) status.lastPhaseTransitionTime = time;
       },
     },
   },

@@ -17,9 +17,11 @@ import {
 import { validateDriverName } from '../pods/volume-parts-validation';
 import { validateInlineVolume } from './volume-validation';
 import {
+  atMostBytes,
   dnsSubdomain,
   each,
   immutable,
+  inRange,
   isUnset,
   nonNegativeQuantity,
   oneOf,
@@ -69,7 +71,7 @@ function validateStorageClass(object: DeepReadonly<StorageClass>): FieldError[] 
       : // As labels are named, in any case: `example.com/driver`.
         qualifiedName(provisioner.toLowerCase(), at('provisioner'))),
     ...validateParameters(object.parameters, at('parameters')),
-    ...optionalOneOf(reclaimPolicy, ['Delete', 'Retain'], at('reclaimPolicy')),
+    ...optionalOneOf(reclaimPolicy || undefined, ['Delete', 'Retain'], at('reclaimPolicy')),
     ...(volumeBindingMode === undefined
       ? [field.required(at('volumeBindingMode'))]
       : optionalOneOf(volumeBindingMode, modes, at('volumeBindingMode'))),
@@ -113,19 +115,39 @@ function validateTopology(term: DeepReadonly<TopologySelectorTerm>, path: FieldP
 }
 
 export const volumeAttributesClassValidation: Validation<VolumeAttributesClass> = {
-  validateCreate: ({ driverName, parameters }) => [
-    ...(isUnset(driverName) ? [field.required(at('driverName'))] : validateDriverName(driverName, at('driverName'))),
+  validateCreate: validateAttributesClass,
+  validateUpdate: (object, old) => [
+    ...(['driverName', 'parameters'] as const)
+      .filter((name) => !sameValue(object[name], old[name]))
+      .map((name) => field.forbidden(at(name), `updates to ${name} are forbidden.`)),
+    ...validateAttributesClass(object),
+  ],
+};
+
+function validateAttributesClass({ driverName, parameters }: DeepReadonly<VolumeAttributesClass>): FieldError[] {
+  return [
+    ...(isUnset(driverName)
+      ? [field.required(at('driverName'))]
+      : qualifiedName(driverName.toLowerCase(), at('driverName'))),
     ...(isUnset(Object.keys(parameters ?? {}))
       ? [field.required(at('parameters'), 'must contain at least one key/value pair')]
       : validateParameters(parameters, at('parameters'))),
-  ],
-  validateUpdate: (object, old) => [
-    ...immutable(object.driverName, old.driverName, at('driverName')),
-    ...(sameValue(object.parameters, old.parameters)
-      ? []
-      : [field.forbidden(at('parameters'), 'updates to parameters are forbidden.')]),
-  ],
-};
+  ];
+}
+
+export function validateAttachmentStatus({ status }: DeepReadonly<VolumeAttachment>): FieldError[] {
+  const path = at('status');
+  const metadata = Object.entries(status?.attachmentMetadata ?? {})
+    .flat()
+    .join('');
+  return [
+    ...atMostBytes(metadata, 256 * 1024, path.child('attachmentMetadata')),
+    ...(['attachError', 'detachError'] as const).flatMap((name) => [
+      ...atMostBytes(status?.[name]?.message, 1024, path.child(name, 'message')),
+      ...inRange(status?.[name]?.errorCode ?? 0, 0, 2 ** 31 - 1, path.child(name, 'errorCode')),
+    ]),
+  ];
+}
 
 export const volumeAttachmentValidation: Validation<VolumeAttachment> = {
   validateCreate: validateVolumeAttachment,

@@ -146,6 +146,7 @@ const pathPattern = new RegExp(`^${prefixedPath}$`);
 
 /** `IsDomainPrefixedPath`: names of controllers, such as `example.com/ingress`. */
 export function domainPrefixedPath(value: string, path: FieldPath): FieldError[] {
+  if (value === '') return [field.required(path)];
   const slash = value.indexOf('/');
   const [domain, rest] = [value.slice(0, slash), value.slice(slash + 1)];
   if (slash < 1 || rest === '') {
@@ -153,4 +154,18 @@ export function domainPrefixedPath(value: string, path: FieldPath): FieldError[]
   }
   const text = `Invalid path (regex used for validation is '${prefixedPath}')`;
   return [...dnsSubdomain(domain, path), ...(pathPattern.test(rest) ? [] : [field.invalid(path, rest, text)])];
+}
+
+export function atMostBytes(value: string | undefined, maximum: number, path: FieldPath): FieldError[] {
+  return Buffer.byteLength(value ?? '') > maximum ? [field.tooLong(path, maximum)] : [];
+}
+
+/** Returns a check that reports each key that it has seen before. @param shown the value in the error */
+export function unique(): (key: string, path: FieldPath, shown?: unknown) => FieldError[] {
+  const seen = new Set<string>();
+  return (key, path, shown = key) => {
+    if (seen.has(key)) return [field.duplicate(path, shown)];
+    seen.add(key);
+    return [];
+  };
 }

@@ -102,11 +102,11 @@ export function resourceRequirements(
   const requestsPath = path.child('requests');
   for (const [name, value] of Object.entries(limits)) {
     const place = limitsPath.key(name);
-    errors.push(...checkName(name, place), ...resourceQuantity(name, value, place));
+    errors.push(...checkName(name, place), ...resourceQuantity(name, value, place), ...wholePages(name, value, place));
   }
   for (const [name, value] of Object.entries(requests)) {
     const place = requestsPath.key(name);
-    errors.push(...checkName(name, place), ...resourceQuantity(name, value, place));
+    errors.push(...checkName(name, place), ...resourceQuantity(name, value, place), ...wholePages(name, value, place));
     errors.push(...requestAgainstLimit(name, value, limits[name], limitsPath, requestsPath));
   }
   const names = [...Object.keys(limits), ...Object.keys(requests)];
@@ -114,6 +114,14 @@ export function resourceRequirements(
     errors.push(field.forbidden(path, 'HugePages require cpu or memory'));
   }
   return [...errors, ...claimNames(claims, path.child('claims'), podClaims)];
+}
+
+function wholePages(name: string, value: string, path: FieldPath): FieldError[] {
+  if (!isHugePages(name)) return [];
+  const size = name.slice('hugepages-'.length);
+  const page = /^\d+(?:[kMGT]|[KMGT]i)?$/.test(size) ? milliValue(parseQuantity(size)) : 0n;
+  if (page > 0n && milliValue(parseQuantity(value)) % page === 0n) return [];
+  return [field.invalid(path, value, `${value} is not positive integer multiple of ${name}`)];
 }
 
 function requestAgainstLimit(
@@ -148,7 +156,7 @@ function claimNames(
     if (name === '') return [field.required(place)];
     const key = `${name}/${request}`;
     const errors = request === '' ? [] : dnsLabel(request, place.child('request'));
-    if (seen.has(key)) errors.push(field.duplicate(place, name));
+    if (seen.has(key)) errors.push(field.duplicate(place, request === '' ? name : key));
     seen.add(key);
     if (podClaims.has(name)) return errors;
     const known = podClaims.size === 0 ? ' which is empty' : `: ${[...podClaims].sort().join(', ')}`;

@@ -2,6 +2,7 @@ import { type DaemonSet, type DaemonSetUpdateStrategy } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { podTemplateWarnings } from '../pods/pod-warnings';
 import { immutable, nonNegative } from '../validation/checks';
+import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
 import { amountOf, atMostAll, validateIntOrPercent } from './int-or-percent-validation';
 import {
@@ -38,7 +39,8 @@ function validateDaemonSet({ spec: own }: DeepReadonly<DaemonSet>): FieldError[]
 function validateStrategy(strategy: DeepReadonly<DaemonSetUpdateStrategy>, path: FieldPath): FieldError[] {
   const { type = '', rollingUpdate } = strategy;
   if (type === 'OnDelete') return [];
-  if (type !== 'RollingUpdate') return [field.notSupported(path, type, ['OnDelete', 'RollingUpdate'])];
+  if (type !== 'RollingUpdate')
+    return [field.notSupported(path, goStruct(strategy, 'UpdateStrategy'), ['RollingUpdate', 'OnDelete'])];
   const place = path.child('rollingUpdate');
   if (rollingUpdate === undefined) return [field.required(place)];
   const { maxUnavailable, maxSurge } = rollingUpdate;

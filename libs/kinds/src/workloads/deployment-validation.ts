@@ -3,6 +3,7 @@ import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery
 import { hostNameWarnings } from '../common/warnings';
 import { podTemplateWarnings } from '../pods/pod-warnings';
 import { immutable, nonNegative } from '../validation/checks';
+import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
 import { amountOf, atMostAll, validateIntOrPercent } from './int-or-percent-validation';
 import {
@@ -50,7 +51,10 @@ function validateStrategy(strategy: DeepReadonly<DeploymentStrategy>, path: Fiel
     const text = "may not be specified when strategy `type` is 'Recreate'";
     return rollingUpdate === undefined ? [] : [field.forbidden(place, text)];
   }
-  if (type !== 'RollingUpdate') return [field.notSupported(path.child('type'), type, ['Recreate', 'RollingUpdate'])];
+  if (type !== 'RollingUpdate')
+    return [
+      field.notSupported(path, goStruct({ type, rollingUpdate }, 'UpdateStrategy'), ['Recreate', 'RollingUpdate']),
+    ];
   if (rollingUpdate === undefined) return [field.required(place, 'this should be defaulted and never be nil')];
   const { maxUnavailable, maxSurge } = rollingUpdate;
   const unavailable = place.child('maxUnavailable');

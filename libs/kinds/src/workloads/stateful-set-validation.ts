@@ -5,6 +5,7 @@ import { validateTemplateMetadata } from '../pods/pod-validation';
 import { podTemplateWarnings } from '../pods/pod-warnings';
 import { validateClaimSpec } from '../storage/claim-spec-validation';
 import { dnsLabel, each, isUnset, nonNegative, oneOf, sameValue } from '../validation/checks';
+import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
 import { atMostAll, validateIntOrPercent } from './int-or-percent-validation';
 import {
@@ -167,7 +168,13 @@ function validateStrategy(own: Spec): FieldError[] {
       ];
     }
     default:
-      return [field.invalid(path, own?.updateStrategy, "must be 'RollingUpdate' or 'OnDelete'")];
+      return [
+        field.invalid(
+          path,
+          goStruct(own?.updateStrategy, 'StatefulSetUpdateStrategy'),
+          "must be 'RollingUpdate' or 'OnDelete'",
+        ),
+      ];
   }
 }
 
@@ -176,6 +183,6 @@ function validateRetention(own: Spec): FieldError[] {
   if (policy === undefined) return [];
   const path = spec.child('persistentVolumeClaimRetentionPolicy');
   return (['whenDeleted', 'whenScaled'] as const).flatMap((name) =>
-    oneOf(policy[name], ['Delete', 'Retain'], path.child(name)),
+    oneOf(policy[name], ['Retain', 'Delete'], path.child(name)),
   );
 }

@@ -52,7 +52,7 @@ export const statefulSets: ResourceStrategy<StatefulSet> = {
 
 /** Sets the defaults of a claim template, including kind and apiVersion. */
 function setTemplateDefaults(claim: PersistentVolumeClaim): void {
-  claim.apiVersion ??= 'v1';
-  claim.kind ??= 'PersistentVolumeClaim';
+  claim.apiVersion = 'v1';
+  claim.kind = 'PersistentVolumeClaim';
   setClaimDefaults(claim);
 }

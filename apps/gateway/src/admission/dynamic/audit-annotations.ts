@@ -29,10 +29,14 @@ export function noteMutation(
   audit.annotate(`patch.${place}`, value, 'Request');
 }
 
-/** Notes what a webhook wants to have in the audit log. Its answer may be anything. */
-export function noteAnswer({ audit }: AdmissionRequest, { name }: Hook, annotations: unknown): void {
-  if (audit === undefined || typeof annotations !== 'object' || annotations === null) return;
-  for (const [key, value] of Object.entries(annotations)) audit.annotate(`${name}/${key}`, String(value));
+/** Notes what a webhook wants to have in the audit log. */
+export function noteAnswer(
+  { audit }: AdmissionRequest,
+  { name }: Hook,
+  annotations: Readonly<Record<string, string>> = {},
+): void {
+  if (audit === undefined) return;
+  for (const [key, value] of Object.entries(annotations)) audit.annotate(`${name}/${key}`, value);
 }
 
 function configurationOf(hook: Hook, configurations: ResourceCache): string {

@@ -1,8 +1,8 @@
-import { type AdmissionregistrationWebhookClientConfig as ClientConfig } from '#api';
-import { type DeepReadonly, goQuote } from '#machinery';
+import { type AdmissionregistrationWebhookClientConfig as ClientConfig, schemaFor } from '#api';
+import { ApiError, DecodeError, decodeValue, type DeepReadonly, goQuote, type JsonValue, type Schema, type StructSchema } from '#machinery';
 import { type WebhookCaller, WebhookError } from '../../proxy/webhook-caller';
 
-/** The answer to a review, as it came: nothing of it is certain. */
+/** The response to a review. Fields that were null are absent. */
 export interface ReviewResponse {
   readonly uid?: string;
   readonly allowed?: boolean;
@@ -10,7 +10,7 @@ export interface ReviewResponse {
   readonly patch?: string;
   readonly patchType?: string;
   readonly warnings?: readonly string[];
-  readonly auditAnnotations?: unknown;
+  readonly auditAnnotations?: Readonly<Record<string, string>>;
 }
 
 /** Upstream's limit for answers. */
@@ -33,12 +33,12 @@ export class WebhookClient {
 }
 
 /** @throws WebhookError */
-function responseOf(text: string, uid: string): ReviewResponse {
-  let review: { kind?: unknown; apiVersion?: unknown; response?: ReviewResponse | null } | null;
+function responseOf(body: string, uid: string): ReviewResponse {
+  let review: { kind?: unknown; apiVersion?: unknown; response?: JsonValue } | null;
   try {
-    review = JSON.parse(text) as typeof review;
+    review = JSON.parse(body) as typeof review;
   } catch {
-    throw new WebhookError(`expected webhook response of type AdmissionReview, got ${goQuote(text.slice(0, 100))}`);
+    throw new WebhookError(`expected webhook response of type AdmissionReview, got ${goQuote(body.slice(0, 100))}`);
   }
   const { kind = '', apiVersion = '', response } = review ?? {};
   if (kind !== 'AdmissionReview' || apiVersion !== 'admission.k8s.io/v1') {
@@ -46,8 +46,37 @@ function responseOf(text: string, uid: string): ReviewResponse {
     throw new WebhookError(`expected webhook response of ${wanted}, got ${String(apiVersion)}, Kind=${String(kind)}`);
   }
   if (typeof response !== 'object' || response === null) throw new WebhookError('webhook response was absent');
-  if (response.uid !== uid) {
-    throw new WebhookError(`expected response.uid=${goQuote(uid)}, got ${goQuote(String(response.uid ?? ''))}`);
+  const decoded = decode(response);
+  if (decoded.uid !== uid) {
+    throw new WebhookError(`expected response.uid=${goQuote(uid)}, got ${goQuote(decoded.uid ?? '')}`);
   }
-  return response;
+  return decoded;
+}
+
+const text: Schema = { type: 'string' };
+const responseSchema: StructSchema = {
+  type: 'struct',
+  name: 'AdmissionResponse',
+  description: '',
+  fields: Object.fromEntries(
+    Object.entries<Schema>({
+      uid: text,
+      allowed: { type: 'boolean' },
+      status: schemaFor('', 'v1', 'Status'),
+      patch: text,
+      patchType: text,
+      warnings: { type: 'list', items: text },
+      auditAnnotations: { type: 'map', values: text },
+    }).map(([name, schema]) => [name, { schema, description: '' }]),
+  ),
+};
+
+/** @throws WebhookError if a field has another type */
+function decode(response: JsonValue): ReviewResponse {
+  try {
+    return decodeValue(response, responseSchema).value as ReviewResponse;
+  } catch (error) {
+    if (error instanceof DecodeError || error instanceof ApiError) throw new WebhookError(error.message, { cause: error });
+    throw error;
+  }
 }

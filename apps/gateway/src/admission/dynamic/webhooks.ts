@@ -162,7 +162,7 @@ async function ask(
       throw badRequest(`admission webhook ${goQuote(hook.name)} does not support dry run`);
     }
     const response = await client.review(hook.clientConfig, review, hook.timeoutSeconds);
-    for (const warning of response.warnings ?? []) request.warn(String(warning));
+    for (const warning of response.warnings ?? []) request.warn(warning);
     noteAnswer(request, hook, response.auditAnnotations);
     if (response.allowed !== true) throw denial(hook, response);
     return { response, version };
@@ -216,6 +216,6 @@ function denial({ name }: Webhook, { status = {} }: ReviewResponse): ApiError {
     ...(status as object),
     status: 'Failure',
     message: text === '' ? `${by} without explanation` : `${by}: ${text}`,
-    code: code < 400 ? 400 : code,
+    code: code < 400 || code > 599 ? 400 : code,
   });
 }

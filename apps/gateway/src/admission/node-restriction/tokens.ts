@@ -20,7 +20,8 @@ export interface TokenLookup {
 /** A node may only request tokens that are bound to one of its pods, for an audience that the pod uses (KEP-4412). */
 export function checkToken(node: string, request: AdmissionRequest, lookup: TokenLookup): void {
   if (request.operation !== 'CREATE' || request.subresource !== 'token') return;
-  const { boundObjectRef: bound, audiences = [] } = (request.object as TokenRequest).spec ?? { audiences: [] };
+  const { spec } = request.object as TokenRequest;
+  const [bound, audiences] = [spec?.boundObjectRef, spec?.audiences ?? []];
   if (bound?.apiVersion !== 'v1' || bound.kind !== 'Pod' || !bound.name) {
     throw refusal(request, 'node requested token not bound to a pod');
   }

@@ -1,8 +1,19 @@
-import { RE2JS } from 're2js';
-import { isSchema, type Schema } from '#kinds';
-import { isUnchanged, oldItemFinder, oldMember } from '#kinds/rules';
-import { field, type FieldError, goQuote, isObject, jsonEquals, encodeJson, type JsonValue } from '#machinery';
+import { type RE2JS } from 're2js';
+import { compilePattern } from '#cel';
+import {
+  chargeValidation,
+  encodeJson,
+  field,
+  type FieldError,
+  goQuote,
+  isObject,
+  jsonEquals,
+  type JsonValue,
+  withValidationBudget,
+} from '#machinery';
+import { isUnchanged, oldItemFinder, oldMember } from './correlation';
 import { hasFormat } from './formats';
+import { isSchema, type Schema } from './schema';
 
 /** The field of errors about the object as a whole, as Go prints a nil path. */
 const NO_FIELD = '<nil>';
@@ -25,18 +36,25 @@ export class SchemaValidator {
 
   /** @param old the value before an update. Parts that are unchanged are accepted. */
   validate(value: JsonValue, old?: JsonValue): FieldError[] {
-    const errors = this.check(value, this.schema, '');
     // Most updates are valid, and need no comparison.
-    return errors.length === 0 || old === undefined ? errors : this.check(value, this.schema, '', old);
+    if (old !== undefined && this.attempt(value, this.schema, '').length === 0) return [];
+    return this.check(value, this.schema, '', old);
+  }
+
+  /** For errors that may be discarded. */
+  private attempt(value: JsonValue, schema: Schema, path: string): readonly FieldError[] {
+    return withValidationBudget(() => this.check(value, schema, path));
   }
 
   private check(value: JsonValue, schema: Schema, path: string, old?: JsonValue): FieldError[] {
     if (isUnchanged(value, old)) return [];
+    const listed = (schema.enum?.length ?? 0) + (schema.required?.length ?? 0);
+    chargeValidation(20 + listed + (typeof value === 'string' ? value.length : 0));
     const at = this.fieldAt(path);
     const types = typesOf(schema);
     if (value === null) {
-      if (schema.nullable === true || types.length === 0) return [];
-      return [this.wrongType(at, path, types, 'null')];
+      const isAllowed = schema.nullable === true || types.length === 0;
+      return isAllowed ? checkEnum(value, schema, at) : [this.wrongType(at, path, types, 'null')];
     }
     const errors: FieldError[] = [];
     if (types.length > 0 && !types.some((type) => isOfType(value, type))) {
@@ -47,10 +65,7 @@ export class SchemaValidator {
     else if (typeof value === 'number' || typeof value === 'bigint')
       errors.push(...this.checkNumber(value, schema, path));
     else if (Array.isArray(value)) errors.push(...this.checkList(value, schema, path, old));
-    if (schema.enum !== undefined && !schema.enum.some((allowed) => jsonEquals(allowed, value))) {
-      const supported = schema.enum.map((one) => (typeof one === 'string' ? one : encodeJson(one)));
-      errors.push(field.notSupported(at, value, supported));
-    }
+    errors.push(...checkEnum(value, schema, at));
     if (isObject(value)) errors.push(...this.checkObject(value, schema, path, old));
     return errors;
   }
@@ -60,11 +75,11 @@ export class SchemaValidator {
     const at = this.fieldAt(path);
     const errors: FieldError[] = [];
     const length = minLength === undefined && maxLength === undefined ? 0 : [...value].length;
+    // Upstream reports only the first of these three.
     if (maxLength !== undefined && length > maxLength) errors.push(field.tooLong(at, Number(maxLength)));
-    if (minLength !== undefined && length < minLength) {
+    else if (minLength !== undefined && length < minLength) {
       errors.push(field.invalid(at, value, `${path} in body should be at least ${minLength} chars long`));
-    }
-    if (pattern !== undefined && pattern !== '' && this.patternOf(pattern)?.matcher(value).find() === false) {
+    } else if (pattern !== undefined && pattern !== '' && this.patternOf(pattern)?.matcher(value).find() === false) {
       errors.push(field.invalid(at, value, `${path} in body should match '${pattern}'`));
     }
     if (!hasFormat(value, format)) {
@@ -120,6 +135,7 @@ export class SchemaValidator {
     const at = this.fieldAt(path);
     const errors: FieldError[] = [];
     const names = Object.keys(value);
+    chargeValidation(names.length);
     if (minProperties !== undefined && names.length < minProperties) {
       errors.push(field.invalid(at, names.length, `${path} in body should have at least ${minProperties} properties`));
     }
@@ -143,9 +159,9 @@ export class SchemaValidator {
     const { allOf = [], anyOf = [], oneOf = [], not } = schema;
     const errors: FieldError[] = [];
     const about = (text: string): FieldError => field.invalid(this.fieldAt(''), '', `${goQuote(path)} must ${text}`);
-    const attempts = (parts: readonly Schema[]): readonly FieldError[][] =>
-      parts.map((part) => this.check(value, part, path));
-    const closest = (failures: readonly FieldError[][]): readonly FieldError[] =>
+    const attempts = (parts: readonly Schema[]): (readonly FieldError[])[] =>
+      parts.map((part) => this.attempt(value, part, path));
+    const closest = (failures: readonly (readonly FieldError[])[]): readonly FieldError[] =>
       failures.reduce((best, one) => (one.length < best.length ? one : best));
     if (anyOf.length > 0) {
       const failures = attempts(anyOf);
@@ -163,7 +179,7 @@ export class SchemaValidator {
       }
     }
     if (allOf.length > 0) {
-      const failures = attempts(allOf).filter(({ length }) => length > 0);
+      const failures = allOf.map((part) => this.check(value, part, path)).filter(({ length }) => length > 0);
       errors.push(...failures.flat());
       if (failures.length > 0) {
         errors.push(
@@ -171,7 +187,7 @@ export class SchemaValidator {
         );
       }
     }
-    if (not !== undefined && this.check(value, not, path).length === 0) {
+    if (not !== undefined && this.attempt(value, not, path).length === 0) {
       errors.push(about('not validate the schema (not)'));
     }
     return errors;
@@ -185,18 +201,25 @@ export class SchemaValidator {
     return [this.root, path].filter((part) => part !== '').join('.') || NO_FIELD;
   }
 
-  /** Undefined for a pattern that the library does not support. It then has no effect. */
+  /** Undefined for an invalid pattern, which only CRDs stored by older versions have. It has no effect. */
   private patternOf(pattern: string): RE2JS | undefined {
-    if (!this.patterns.has(pattern)) this.patterns.set(pattern, compilePattern(pattern));
+    if (!this.patterns.has(pattern)) this.patterns.set(pattern, tryCompile(pattern));
     return this.patterns.get(pattern);
   }
 }
 
-function compilePattern(pattern: string): RE2JS | undefined {
+function checkEnum(value: JsonValue, schema: Schema, at: string): FieldError[] {
+  if (schema.enum?.some((allowed) => jsonEquals(allowed, value)) !== false) return [];
+  const supported = schema.enum.map((one) => (typeof one === 'string' ? one : encodeJson(one)));
+  return [field.notSupported(at, value, supported)];
+}
+
+function tryCompile(pattern: string): RE2JS | undefined {
   try {
-    return RE2JS.compile(pattern);
-  } catch {
-    return undefined;
+    return compilePattern(pattern);
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
   }
 }
 
@@ -220,11 +243,12 @@ function isOfType(value: JsonValue, type: string): boolean {
   return name === type || (type === 'number' && name === 'integer');
 }
 
-/** Exact for decimal fractions such as 0.1, as upstream computes it. */
+/** Like upstream, tolerates the rounding errors of decimal fractions such as 0.1. */
 function isMultiple(value: number | bigint, factor: number | bigint): boolean {
-  if (typeof value === 'bigint' && Number.isInteger(Number(factor))) return value % BigInt(factor) === 0n;
+  if (typeof value === 'bigint' && Number.isInteger(Number(factor)) && Number(factor) !== 0)
+    return value % BigInt(factor) === 0n;
   const quotient = Number(value) / Number(factor);
-  return Number.isInteger(quotient);
+  return Math.abs(quotient - Math.round(quotient)) <= 1e-9 * Math.min(1, Math.abs(quotient));
 }
 
 /** Go's `%v` of a float64. */

@@ -1,5 +1,5 @@
-import { type Schema } from '#kinds';
-import { ValidationRules } from '#kinds/rules';
+import { type Schema } from './schema';
+import { ValidationRules } from './validation-rules';
 import { type JsonValue } from '#machinery';
 import { SchemaValidator } from './schema-validator';
 

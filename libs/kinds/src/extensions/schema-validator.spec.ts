@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { type Schema } from '#kinds';
+import { type Schema } from './schema';
 import { formatFieldError, type JsonValue } from '#machinery';
 import { SchemaValidator } from './schema-validator';
 

@@ -1,6 +1,6 @@
 import { schemaFor } from '#api';
-import { isSchema, type Schema } from '#kinds';
 import { type FieldSchema, freeForm, type Schema as TypedSchema, type StructSchema } from '#machinery';
+import { isSchema, type Schema } from './schema';
 
 const metadata = schemaFor('', 'v1', 'ConfigMap').fields.metadata?.schema ?? freeForm;
 
