@@ -57,7 +57,7 @@ function validateWebhook(webhook: Webhook, path: FieldPath): FieldError[] {
     const policy = path.child('reinvocationPolicy');
     errors.push(...optionalOneOf(webhook.reinvocationPolicy, ['IfNeeded', 'Never'], policy));
   }
-  if (sideEffects === undefined) {
+  if (isUnset(sideEffects)) {
     errors.push(field.required(path.child('sideEffects'), 'must specify one of None, NoneOnDryRun'));
   } else errors.push(...oneOf(sideEffects, ['None', 'NoneOnDryRun'], path.child('sideEffects')));
   if (timeoutSeconds !== undefined && (timeoutSeconds < 1 || timeoutSeconds > 30)) {

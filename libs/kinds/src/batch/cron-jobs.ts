@@ -2,10 +2,10 @@ import { type CronJob, resources } from '#api';
 import { ageOf } from '../common/duration';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE, UNSET, selectorText } from '../common/text';
-import { setPodTemplateDefaults } from '../pods/pod-defaults';
 import { type ResourceStrategy } from '../strategy';
 import { templateColumns } from '../workloads/template-columns';
 import { cronJobValidation } from './cron-job-validation';
+import { setNestedJobDefaults } from './jobs';
 
 export const cronJobs: ResourceStrategy<CronJob> = {
   resource: resources.cronJobs,
@@ -17,7 +17,7 @@ export const cronJobs: ResourceStrategy<CronJob> = {
     spec.suspend ??= false;
     spec.successfulJobsHistoryLimit ??= 3;
     spec.failedJobsHistoryLimit ??= 1;
-    setPodTemplateDefaults(spec.jobTemplate.spec?.template);
+    setNestedJobDefaults(spec.jobTemplate.spec);
   },
 
   table: tableOf(resources.cronJobs, [

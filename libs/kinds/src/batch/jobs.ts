@@ -24,12 +24,7 @@ export const jobs: ResourceStrategy<Job> = {
     spec.parallelism ??= 1;
     setJobSpecDefaults(spec);
     copyTemplateLabels(job, spec);
-    if (spec.podFailurePolicy !== undefined) {
-      for (const { onPodConditions = [] } of spec.podFailurePolicy.rules ?? []) {
-        for (const pattern of onPodConditions) pattern.status ||= 'True';
-      }
-    }
-    setPodTemplateDefaults(spec.template);
+    setNestedJobDefaults(spec);
   },
 
   prepareForCreate(job) {
@@ -67,6 +62,14 @@ export const jobs: ResourceStrategy<Job> = {
     { name: 'Selector', wide: true, about: '.spec.selector', cell: ({ spec }) => selectorText(spec?.selector) },
   ]),
 };
+
+/** The defaults that also apply to the job template of a CronJob. */
+export function setNestedJobDefaults(spec: JobSpec | undefined): void {
+  for (const { onPodConditions = [] } of spec?.podFailurePolicy?.rules ?? []) {
+    for (const pattern of onPodConditions) pattern.status ||= 'True';
+  }
+  setPodTemplateDefaults(spec?.template);
+}
 
 function setJobSpecDefaults(spec: JobSpec): void {
   spec.completionMode ??= 'NonIndexed';

@@ -34,7 +34,7 @@ const spec = FieldPath.of('spec');
 export function validateDefinition({ metadata, spec: own, status }: Definition, old?: Definition): FieldError[] {
   const name = metadata?.name ?? '';
   const errors: FieldError[] = [];
-  if (name !== '' && name !== `${own.names.plural}.${own.group}`) {
+  if (old === undefined && name !== '' && name !== `${own.names.plural}.${own.group}`) {
     errors.push(field.invalid('metadata.name', name, 'must be spec.names.plural+"."+spec.group'));
   }
   errors.push(

@@ -84,7 +84,7 @@ const sequences = ['//', '/./', '/../', '%2f', '%2F'];
 const suffixes = ['/..', '/.'];
 
 function validatePath({ path = '', pathType, backend }: DeepReadonly<HTTPIngressPath>, place: FieldPath): FieldError[] {
-  if (pathType === undefined) return [field.required(place.child('pathType'), 'pathType must be specified')];
+  if (isUnset(pathType)) return [field.required(place.child('pathType'), 'pathType must be specified')];
   const at = place.child('path');
   const errors: FieldError[] = [];
   switch (pathType) {

@@ -118,7 +118,8 @@ export function validateEphemeralContainers(
       errors.push(field.notFound(place.child('targetContainerName'), target));
     }
     for (const name of notEphemeral) {
-      if (!isEmpty(container[name])) {
+      // `resources` is the only one that Go holds by value.
+      if (name === 'resources' ? !isEmpty(container[name]) : container[name] !== undefined) {
         errors.push(field.forbidden(place.child(name), 'cannot be set for an Ephemeral Container'));
       }
     }

@@ -25,8 +25,8 @@ import {
   invalids,
   isUnset,
   type List,
-  localPath,
   namedReference,
+  noBacksteps,
   qualifiedName,
   required,
 } from '../validation/checks';
@@ -117,7 +117,7 @@ function validateFileKeyRef(reference: DeepReadonly<FileKeySelector>, path: Fiel
       ? [field.required(path.child('volumeName'))]
       : dnsLabel(reference.volumeName, path.child('volumeName'))),
     ...required(reference.path, path.child('path')),
-    ...localPath(reference.path ?? '', path.child('path')),
+    ...noBacksteps(reference.path ?? '', path.child('path')),
   ];
 }
 

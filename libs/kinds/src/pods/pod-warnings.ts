@@ -8,7 +8,7 @@ import {
   warnAt,
 } from '../common/warnings';
 import { addressWarnings } from '../validation/address-forms';
-import { isUnset, type List } from '../validation/checks';
+import { type List } from '../validation/checks';
 import { appArmorPrefix, isEffectiveAnnotation } from './app-armor';
 import { overlapWarnings } from './volume-warnings';
 
@@ -156,9 +156,7 @@ function volumeWarnings(volume: DeepReadonly<Volume>, path: FieldPath): string[]
     .filter(([name]) => volume[name] !== undefined)
     .map(([name, text]) => warnAt(path.child(name === 'storageos' ? 'storageOS' : name), text));
   const { projected } = volume;
-  const empty =
-    projected !== undefined &&
-    (isUnset(projected.sources) || projected.sources?.some((source) => Object.keys(source).length === 0));
+  const empty = projected?.sources?.some((source) => Object.keys(source).length === 0) === true;
   return empty ? [...old, `volume "${volume.name}" (Projected) has no sources provided`] : old;
 }
 
