@@ -34,9 +34,6 @@ import { applyMediaType, type Patcher, requirePatchType } from './patcher';
 import { failWith } from './warned-error';
 import { checkName, checkNamespace, expectedOf } from '../codec/request-checks';
 
-/** More than the headers of a response can hold. */
-const maximumWarnings = 500;
-
 /**
  * Watches without `timeoutSeconds` end after a random time between this and twice this, so that clients do not
  * reconnect all at once.
