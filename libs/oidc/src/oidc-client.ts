@@ -33,11 +33,14 @@ export class OidcClient {
     const { issuer, clientId, scopes } = this.options;
     const request = { state: random(), nonce: random(), verifier: random() };
     const url = new URL(await issuer.endpoint('authorization_endpoint'));
+    // Google refuses the whole request for this scope. Other scopes may work without being listed.
+    const isOffered = await issuer.offersScope('offline_access');
+    const wanted = scopes.filter((scope) => isOffered || scope !== 'offline_access');
     const parameters = {
       response_type: 'code',
       client_id: clientId,
       redirect_uri: redirectUri,
-      scope: [...new Set(['openid', ...scopes])].join(' '),
+      scope: [...new Set(['openid', ...wanted])].join(' '),
       state: request.state,
       nonce: request.nonce,
       code_challenge: createHash('sha256').update(request.verifier).digest('base64url'),
