@@ -104,15 +104,18 @@ export class NodeConnection {
    * Opens a WebSocket to the agent. It is paused, so that no message is lost before the caller listens. @throws
    * BadRequest with the agent's message, InternalError
    */
-  webSocket(agent: AgentAddress, path: string, protocols: readonly string[]): Promise<WebSocket> {
+  webSocket(agent: AgentAddress, path: string, protocol: string): Promise<WebSocket> {
     return new Promise((resolve, reject) => {
       const options = {
         ...this.options(agent),
         agent: undefined,
         handshakeTimeout: connectMs,
         perMessageDeflate: false,
+        headers: { 'sec-websocket-protocol': protocol },
       };
-      const socket = new WebSocket(`wss://${goHost(agent)}${path}`, [...protocols], options);
+      const socket = new WebSocket(`wss://${goHost(agent)}${path}`, options);
+      // `ws` refuses the slash in the name of the port-forward protocol, so the negotiation is hidden from it.
+      socket.once('upgrade', ({ headers }) => delete headers['sec-websocket-protocol']);
       socket.once('open', () => {
         socket.pause();
         resolve(socket);

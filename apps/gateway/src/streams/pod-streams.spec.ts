@@ -34,9 +34,9 @@ class FakeAgent {
     });
   }
 
-  readonly webSocket = async (_agent: unknown, path: string, protocols: readonly string[]): Promise<WebSocket> => {
+  readonly webSocket = async (_agent: unknown, path: string, protocol: string): Promise<WebSocket> => {
     const { port } = this.server.address() as net.AddressInfo;
-    const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`, [...protocols]);
+    const socket = new WebSocket(`ws://127.0.0.1:${port}${path}`, protocol);
     await once(socket, 'open');
     socket.pause();
     return socket;
@@ -133,7 +133,7 @@ describe("streams for clients with other protocols than the agents'", () => {
       const query = 'command=sh&command=-c+x&stdin=True&stdout=1&stderr=0';
       const { socket, messages } = await webSocket(path('exec', query), protocol);
       expect(socket.protocol).toBe(protocol);
-      expect(agent.paths).toEqual(['/exec/default/web/main?command=sh&command=-c+x&stdin=true&stdout=true']);
+      expect(agent.paths).toEqual(['/exec/default/web/main?command=sh&command=-c+x&input=1&output=1']);
       socket.send(input);
       await until(() => agent.heard.length > 0);
       expect(agent.heard).toEqual([[channel.stdin, 'in']]);

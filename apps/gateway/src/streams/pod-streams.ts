@@ -17,7 +17,8 @@ import { portsOf, serveWebSocketPortForward } from './websocket-port-forward';
 /** RFC 6455, section 1.3. */
 const websocketGuid = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 const agentPaths = { exec: 'exec', attach: 'attach', portforward: 'portForward' } as const;
-const switches = ['stdin', 'stdout', 'stderr', 'tty'] as const;
+/** The client's parameters, and their names at the kubelet. */
+const switches = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' } as const;
 
 type StreamedSubresource = keyof typeof agentPaths;
 
@@ -49,7 +50,7 @@ export class PodStreams {
     const isCommand = subresource !== 'portforward';
     const container = isCommand ? `/${targetContainer(pod, query.get('container') ?? '')}` : '';
     const agent = this.nodes.agentOf(pod);
-    const path = `/${agentPaths[subresource]}/${info.namespace}/${info.name}${container}?${agentQuery(query)}`;
+    const path = `/${agentPaths[subresource]}/${info.namespace}/${info.name}${container}${isCommand ? `?${agentQuery(query, subresource)}` : ''}`;
     const { transport, protocol } = negotiate(upgrade.incoming, subresource);
     if (transport === 'websocket') {
       const spoken = isCommand ? /^v[45][.]channel/ : /^SPDY/;
@@ -59,10 +60,10 @@ export class PodStreams {
         const open = (port: number): Promise<Duplex> => this.nodes.tunnel(agent, pod, port);
         return serveWebSocketPortForward(await acceptWebSocket(upgrade, protocol), ports, protocol, open);
       }
-      const socket = await this.agentSocket(upgrade.client, agent, path, [agentProtocol]);
+      const socket = await this.agentSocket(upgrade.client, agent, path, agentProtocol);
       return serveWebSocketCommand(await acceptWebSocket(upgrade, protocol), socket, protocol);
     }
-    const socket = await this.agentSocket(upgrade.client, agent, path, isCommand ? [agentProtocol] : []);
+    const socket = await this.agentSocket(upgrade.client, agent, path, isCommand ? agentProtocol : tunnelProtocol);
     const { client, head } = upgrade;
     client.write(switchingProtocols({ Upgrade: 'SPDY/3.1', 'X-Stream-Protocol-Version': protocol }));
     if (head.length > 0) client.unshift(head);
@@ -75,8 +76,8 @@ export class PodStreams {
    * Opens a WebSocket to the agent that closes with the client's connection, even if the client's handshake turns out
    * to be invalid.
    */
-  private async agentSocket(client: Duplex, agent: AgentAddress, path: string, protocols: readonly string[]) {
-    const socket = await this.nodes.webSocket(agent, path, protocols);
+  private async agentSocket(client: Duplex, agent: AgentAddress, path: string, protocol: string) {
+    const socket = await this.nodes.webSocket(agent, path, protocol);
     if (client.destroyed) socket.terminate();
     else client.once('close', () => socket.terminate());
     return socket;
@@ -125,17 +126,17 @@ export class PodStreams {
   }
 }
 
-/** The query for the agent. Clients may write booleans in several ways, agents accept one. */
-function agentQuery(query: URLSearchParams): string {
+/** The query for the agent. Clients may write booleans in several ways, a kubelet accepts only `1`. */
+function agentQuery(query: URLSearchParams, subresource: StreamedSubresource): string {
   const asked = new URLSearchParams();
-  for (const word of query.getAll('command')) asked.append('command', word);
-  for (const name of switches) if (isTrue(query.get(name))) asked.set(name, 'true');
+  if (subresource === 'exec') for (const word of query.getAll('command')) asked.append('command', word);
+  for (const [name, atKubelet] of Object.entries(switches)) if (isTrue(query.get(name))) asked.set(atKubelet, '1');
   return asked.toString();
 }
 
 /** The streams that a SPDY client opens for a command. The resize stream exists since v3. */
 function streamNames(query: URLSearchParams, protocol: string): string[] {
-  const has = (name: (typeof switches)[number]): boolean => isTrue(query.get(name));
+  const has = (name: keyof typeof switches): boolean => isTrue(query.get(name));
   return [
     'error',
     ...(has('stdin') ? ['stdin'] : []),
