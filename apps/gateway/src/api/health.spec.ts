@@ -1,5 +1,7 @@
 import { answerHealth } from '#telemetry';
-import { healthChecks, type HealthSources } from './health';
+import { type ApiRequest } from '../request/api-request';
+import { type RawResult } from '../request/api-result';
+import { healthChecks, healthRoute, type HealthSources } from './health';
 
 const healthy = { storeCheck: () => Promise.resolve(), problems: () => [], isStopping: () => false };
 
@@ -18,4 +20,13 @@ it('is alive but not ready while the caches do not follow the store', async () =
   const problems = (): string[] => ['the watch has ended'];
   expect(await status('/readyz', { problems })).toBe(500);
   expect(await status('/livez', { problems })).toBe(200);
+});
+
+it('serves the results of checks as metrics', async () => {
+  const route = healthRoute(healthChecks({ ...healthy, isStopping: () => true }));
+  const get = (path: string) => route({ path, query: new URLSearchParams() } as ApiRequest);
+  await get('/readyz');
+  const text = String(((await get('/metrics/slis')) as RawResult).body);
+  expect(text).toContain('kubernetes_healthcheck{name="shutdown",type="readyz"} 0');
+  expect(text).toContain('kubernetes_healthchecks_total{name="ping",status="success",type="readyz"} 1');
 });

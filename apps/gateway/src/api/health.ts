@@ -1,3 +1,4 @@
+import { Counter, Gauge, Registry } from 'prom-client';
 import { type HealthCheck, answerHealth } from '#telemetry';
 import { type PathRoute } from '../request/path-route';
 import { textResult } from '../request/api-result';
@@ -79,11 +80,46 @@ export function healthChecks({ storeCheck, problems, isStopping }: HealthSources
 
 /**
  * Serves `/healthz`, `/livez` and `/readyz`, each check as a path below them, and the parameters `verbose` and
- * `exclude`.
+ * `exclude`. `/metrics/slis` has the results of the checks that have run (KEP-3466).
  */
 export function healthRoute(checks: readonly HealthCheck[]): PathRoute {
+  const registry = new Registry();
+  const latest = new Gauge({
+    name: 'kubernetes_healthcheck',
+    help: 'Result of the last run of a health check: 1 if it passed.',
+    labelNames: ['name', 'type'],
+    registers: [registry],
+  });
+  const runs = new Counter({
+    name: 'kubernetes_healthchecks_total',
+    help: 'Runs of a health check, by result.',
+    labelNames: ['name', 'status', 'type'],
+    registers: [registry],
+  });
+  const help = 'Start of the process, in seconds since the epoch.';
+  new Gauge({ name: 'process_start_time_seconds', help, registers: [registry] }).set(performance.timeOrigin / 1000);
+  const counted = (type: string): HealthCheck[] =>
+    checks.map((one) => ({
+      ...one,
+      async check() {
+        let status = 'error';
+        try {
+          await one.check();
+          status = 'success';
+        } finally {
+          latest.set({ name: one.name, type }, status === 'success' ? 1 : 0);
+          runs.inc({ name: one.name, status, type });
+        }
+      },
+    }));
+  const byEndpoint = new Map(everywhere.map((type) => [type as string, counted(type)]));
+
   return async ({ path, query }) => {
-    const answer = await answerHealth(checks, path, query);
+    if (path === '/metrics/slis') {
+      const headers = { 'content-type': registry.contentType };
+      return { type: 'raw', status: 200, headers, body: Buffer.from(await registry.metrics()) };
+    }
+    const answer = await answerHealth(byEndpoint.get(path.split('/')[1] ?? '') ?? [], path, query);
     return answer === undefined ? undefined : textResult(answer.status, answer.text);
   };
 }

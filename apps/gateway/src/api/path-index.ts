@@ -9,6 +9,7 @@ const plainPaths = [
   '/api',
   '/apis',
   '/metrics',
+  '/metrics/slis',
   '/openapi/v2',
   '/openapi/v3',
   '/openapi/v3/',
