@@ -8,6 +8,7 @@ const merge = 'application/merge-patch+json';
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE', 'UPDATE'], resources: ['configmaps'] }];
 
 interface Review {
+  readonly apiVersion: string;
   readonly request: { readonly uid: string; readonly name?: string; readonly [field: string]: unknown };
 }
 
@@ -21,8 +22,9 @@ async function startWebhooks(): Promise<WebhookServer> {
   const received: Review['request'][] = [];
   const answers: WebhookServer['answers'] = {};
   const server = await startWebhookServer((path, review) => {
-    const { request } = review as Review;
+    const { apiVersion, request } = review as Review;
     received.push(request);
+    if (apiVersion.endsWith('v1beta1')) return { response: { status: { message: 'asked in v1beta1' } } };
     const answer = answers[path]?.(request) ?? { allowed: true };
     return { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: { uid: request.uid, ...answer } };
   });
@@ -87,6 +89,23 @@ describe('admission that users register', () => {
         ['a', 'first1'],
         ['a', 'first1', 'second'],
       ]);
+    });
+
+    it('get the first version of AdmissionReview that they list', async () => {
+      const webhooks = [webhook('old', { admissionReviewVersions: ['v2', 'v1beta1', 'v1'] })];
+      await register('validatingwebhookconfigurations', { webhooks });
+      expect((await create('old')).body.message).toContain('asked in v1beta1');
+    });
+
+    it.each([
+      [{ allowed: true, status: null, patch: null, patchType: null, warnings: null, auditAnnotations: null }, 201],
+      [{ allowed: false, status: { code: null, message: null } }, 400],
+      [{ allowed: true, warnings: 5 }, 500],
+    ])('may respond with %j', async (response, status) => {
+      server.answers['/odd'] = () => response;
+      await register('mutatingwebhookconfigurations', { webhooks: [webhook('odd')] });
+      const { status: found, text } = await create('odd', '?dryRun=All');
+      expect([found, text]).toEqual([status, expect.not.stringContaining('an error on the server')]);
     });
 
     it('get the request as upstream describes it, and may deny it', async () => {

@@ -1,5 +1,14 @@
-import { type AdmissionregistrationWebhookClientConfig as ClientConfig, schemaFor } from '#api';
-import { ApiError, DecodeError, decodeValue, type DeepReadonly, goQuote, type JsonValue, type Schema, type StructSchema } from '#machinery';
+import { schemaFor, type ValidatingWebhook } from '#api';
+import {
+  ApiError,
+  DecodeError,
+  decodeValue,
+  type DeepReadonly,
+  goQuote,
+  type JsonValue,
+  type Schema,
+  type StructSchema,
+} from '#machinery';
 import { type WebhookCaller, WebhookError } from '../../proxy/webhook-caller';
 
 /** The response to a review. Fields that were null are absent. */
@@ -23,17 +32,21 @@ export class WebhookClient {
 
   /** @throws WebhookError */
   async review(
-    config: DeepReadonly<ClientConfig>,
+    { clientConfig, admissionReviewVersions, timeoutSeconds = defaultSeconds }: DeepReadonly<ValidatingWebhook>,
     request: { readonly uid: string },
-    timeoutSeconds = defaultSeconds,
   ): Promise<ReviewResponse> {
-    const review = JSON.stringify({ kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', request });
-    return responseOf(await this.caller.post(config, review, { timeoutSeconds, maximumBytes }), request.uid);
+    const version = admissionReviewVersions.find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
+    const review = JSON.stringify({ kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request });
+    const body = await this.caller.post(clientConfig, review, { timeoutSeconds, maximumBytes });
+    return responseOf(body, version === 'v1' ? request.uid : undefined);
   }
 }
 
-/** @throws WebhookError */
-function responseOf(body: string, uid: string): ReviewResponse {
+/**
+ * @param uid undefined for `v1beta1`, whose responses need neither it nor their kind nor the type of their patch
+ * @throws WebhookError
+ */
+function responseOf(body: string, uid: string | undefined): ReviewResponse {
   let review: { kind?: unknown; apiVersion?: unknown; response?: JsonValue } | null;
   try {
     review = JSON.parse(body) as typeof review;
@@ -41,12 +54,13 @@ function responseOf(body: string, uid: string): ReviewResponse {
     throw new WebhookError(`expected webhook response of type AdmissionReview, got ${goQuote(body.slice(0, 100))}`);
   }
   const { kind = '', apiVersion = '', response } = review ?? {};
-  if (kind !== 'AdmissionReview' || apiVersion !== 'admission.k8s.io/v1') {
+  if (uid !== undefined && (kind !== 'AdmissionReview' || apiVersion !== 'admission.k8s.io/v1')) {
     const wanted = 'admission.k8s.io/v1, Kind=AdmissionReview';
     throw new WebhookError(`expected webhook response of ${wanted}, got ${String(apiVersion)}, Kind=${String(kind)}`);
   }
   if (typeof response !== 'object' || response === null) throw new WebhookError('webhook response was absent');
   const decoded = decode(response);
+  if (uid === undefined) return { ...decoded, patchType: 'JSONPatch' };
   if (decoded.uid !== uid) {
     throw new WebhookError(`expected response.uid=${goQuote(uid)}, got ${goQuote(decoded.uid ?? '')}`);
   }
@@ -76,7 +90,8 @@ function decode(response: JsonValue): ReviewResponse {
   try {
     return decodeValue(response, responseSchema).value as ReviewResponse;
   } catch (error) {
-    if (error instanceof DecodeError || error instanceof ApiError) throw new WebhookError(error.message, { cause: error });
+    if (error instanceof DecodeError || error instanceof ApiError)
+      throw new WebhookError(error.message, { cause: error });
     throw error;
   }
 }

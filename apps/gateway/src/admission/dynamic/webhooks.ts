@@ -161,7 +161,7 @@ async function ask(
     if (request.dryRun && !['None', 'NoneOnDryRun'].includes(hook.sideEffects)) {
       throw badRequest(`admission webhook ${goQuote(hook.name)} does not support dry run`);
     }
-    const response = await client.review(hook.clientConfig, review, hook.timeoutSeconds);
+    const response = await client.review(hook, review);
     for (const warning of response.warnings ?? []) request.warn(warning);
     noteAnswer(request, hook, response.auditAnnotations);
     if (response.allowed !== true) throw denial(hook, response);
