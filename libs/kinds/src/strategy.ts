@@ -179,6 +179,12 @@ export interface ResourceStrategy<T extends KubernetesObject = KubernetesObject>
   /** Whether PUT without a resourceVersion is allowed. Default true. */
   readonly allowUnconditionalUpdate?: boolean;
 
+  /**
+   * Whether the object is one that Nestor provides under a name that other projects use, too. A create or an apply of
+   * an object for which this is false replaces it.
+   */
+  isStandIn?(object: DeepReadonly<T>): boolean;
+
   readonly gracefulDeletion?: GracefulDeletion<T>;
   /**
    * Deletion that the kind delays by other means than `metadata.finalizers` (namespaces with their `spec.finalizers`).

@@ -1,27 +1,6 @@
 import { type FeatureGate, type StrategyContext } from '#kinds';
-import {
-  ApiError,
-  type Clock,
-  type DeepReadonly,
-  type KubernetesObject,
-  type ObjectMeta,
-  alreadyExists,
-  beingDeleted,
-  conflict,
-  field,
-  generateNameConflict,
-  goQuote,
-  invalid,
-  notFound,
-  unknownError,
-} from '#machinery';
-import {
-  type Decision,
-  joinParts,
-  type ObjectStorage,
-  type PutDecision,
-  type TransactionPart,
-} from '../storage/object-storage';
+import { ApiError, type Clock, type DeepReadonly, type KubernetesObject, type ObjectMeta, alreadyExists, beingDeleted, conflict, field, generateNameConflict, goQuote, invalid, notFound, unknownError } from '#machinery';
+import { type Decision, joinParts, type ObjectStorage, type PutDecision, type TransactionPart } from '../storage/object-storage';
 import { type VersionedObject, versioned } from '../cache/versioned-object';
 import { type Admission, type AdmissionRequest, admissionRequest } from './admission-request';
 import { type DeleteOptions, checkPreconditions, isDeletedByUpdate, planDeletion } from './deletion';
@@ -295,7 +274,7 @@ export class Writer {
     const outcome = await this.storage.update(
       key,
       async (stored) => {
-        if (stored !== undefined) {
+        if (stored !== undefined && !replaces(resource, object, stored.object)) {
           throw stored.object.metadata?.deletionTimestamp === undefined
             ? alreadyExists(resource.groupResource, name)
             : beingDeleted(resource.groupResource, name);
@@ -369,6 +348,10 @@ export class Writer {
 /** Whether the steps of a write may take long. A small patch is as much work as the object that it changes. */
 function isLarge({ body }: WriteContext, stored?: VersionedObject): boolean {
   return body?.isLarge === true || (stored?.value.byteLength ?? 0) > largeBytes;
+}
+
+function replaces({ strategy }: ServedResource, object: KubernetesObject, stored: DeepReadonly<KubernetesObject>): boolean {
+  return strategy.isStandIn?.(stored) === true && !strategy.isStandIn(object);
 }
 
 /** Removes and returns the name that the client has generated, so that the object has no name during admission. */

@@ -1,25 +1,8 @@
 // RBAC's bootstrap policy of v1.36.
-import {
-  type ClusterRole,
-  type ClusterRoleBinding,
-  type PolicyRule,
-  type RbacSubject,
-  type Role,
-  type RoleBinding,
-} from '../generated/types';
+import { type ClusterRole, type ClusterRoleBinding, type PolicyRule, type RbacSubject, type Role, type RoleBinding } from '../generated/types';
 import { componentRoles } from './component-roles';
 import { controllerRoles } from './controller-roles';
-import {
-  bootstrapMetadata,
-  clusterRoleRef,
-  group,
-  read,
-  recordEvents,
-  roleRef,
-  rule,
-  serviceAccount,
-  user,
-} from './rules';
+import { bootstrapMetadata, clusterRoleRef, group, read, recordEvents, roleRef, rule, serviceAccount, user } from './rules';
 import { aggregatedRoles } from './user-roles';
 
 const apiVersion = 'rbac.authorization.k8s.io/v1';
@@ -28,7 +11,7 @@ const aggregateTo = (role: string) => ({ [`rbac.authorization.k8s.io/aggregate-t
 /** Roles for APIs of extension API servers that come with a cluster. */
 const readerRoles = {
   'nestor:recommendations-reader': [rule(read, 'advice.nestor.dev', 'recommendations')],
-  'system:aggregated-metrics-reader': [rule(read, 'metrics.k8s.io', 'pods nodes')],
+  'nestor:metrics-reader': [rule(read, 'metrics.k8s.io', 'pods nodes')],
 } as const;
 
 /**
@@ -37,7 +20,7 @@ const readerRoles = {
  */
 function userRoles(): ClusterRole[] {
   const rulesOf = (part: string): readonly PolicyRule[] => aggregatedRoles[`system:aggregate-to-${part}`] ?? [];
-  const metrics = readerRoles['system:aggregated-metrics-reader'];
+  const metrics = readerRoles['nestor:metrics-reader'];
   const common = [...readerRoles['nestor:recommendations-reader'], ...rulesOf('view')];
   const view = [...common, ...metrics];
   const edit = [...rulesOf('edit'), ...metrics, ...common];
@@ -64,7 +47,7 @@ export function defaultClusterRoles(): ClusterRole[] {
       clusterRole(name, rules, aggregateTo(name.replace('system:aggregate-to-', ''))),
     ),
     clusterRole('nestor:recommendations-reader', readerRoles['nestor:recommendations-reader'], aggregateTo('view')),
-    clusterRole('system:aggregated-metrics-reader', readerRoles['system:aggregated-metrics-reader'], {
+    clusterRole('nestor:metrics-reader', readerRoles['nestor:metrics-reader'], {
       ...aggregateTo('view'),
       ...aggregateTo('edit'),
       ...aggregateTo('admin'),

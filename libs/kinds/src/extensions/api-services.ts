@@ -1,5 +1,5 @@
 import { type APIService, resources } from '#api';
-import { isPathSegmentName } from '#machinery';
+import { type DeepReadonly, isPathSegmentName } from '#machinery';
 import { keepMetadata } from '../common/status';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
@@ -17,7 +17,12 @@ export const apiServices: ResourceStrategy<APIService> = {
   },
 
   prepareForCreate: (service, { now }) => reportLocal(service, now),
-  prepareForUpdate: (service, _old, { now }) => reportLocal(service, now),
+  prepareForUpdate(service, old, { now }) {
+    // A patch keeps Nestor's CA, which the other server's certificate is not from.
+    if (isStandIn(old) && !isStandIn(service) && service.spec?.caBundle === old.spec?.caBundle) delete service.spec?.caBundle;
+    reportLocal(service, now);
+  },
+  isStandIn,
 
   subresources: { status: { prepareForUpdate: keepMetadata, validateUpdate: validateApiServiceStatus } },
   resetFields: { '': ['status'], status: ['metadata', 'spec'] },
@@ -60,4 +65,9 @@ function reportLocal(apiService: APIService, now: string): void {
       },
     ],
   };
+}
+
+/** Nestor serves the APIs of metrics-server and of the adapters for custom metrics. */
+function isStandIn({ spec }: DeepReadonly<APIService>): boolean {
+  return spec?.service?.namespace === 'kube-system' && spec.service.name === 'nestor-metrics';
 }

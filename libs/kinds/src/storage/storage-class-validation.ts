@@ -14,6 +14,7 @@ import {
   validateLabelName,
   validateLabelSelector,
 } from '#machinery';
+import { localPath } from '#volumes';
 import { validateDriverName } from '../pods/volume-parts-validation';
 import { validateInlineVolume } from './volume-validation';
 import {
@@ -53,14 +54,20 @@ function validateParameters(parameters: Parameters, path: FieldPath): FieldError
 
 export const storageClassValidation: Validation<StorageClass> = {
   validateCreate: validateStorageClass,
-  validateUpdate: (object, old) => [
-    ...validateStorageClass(object),
-    ...immutable(object.parameters, old.parameters, at('parameters')),
-    ...immutable(object.provisioner, old.provisioner, at('provisioner')),
-    ...immutable(object.reclaimPolicy, old.reclaimPolicy, at('reclaimPolicy')),
-    ...immutable(object.volumeBindingMode, old.volumeBindingMode, at('volumeBindingMode')),
-  ],
+  validateUpdate(object, old) {
+    const fixed = ['parameters', 'provisioner', 'reclaimPolicy', 'volumeBindingMode'] as const;
+    const isReplaced = isBuiltInClass(old) && !isBuiltInClass(object);
+    return [
+      ...validateStorageClass(object),
+      ...(isReplaced ? [] : fixed.flatMap((name) => immutable(object[name], old[name], at(name)))),
+    ];
+  },
 };
+
+/** Rancher's local-path-provisioner has a class of the same name. */
+export function isBuiltInClass({ metadata, provisioner }: DeepReadonly<StorageClass>): boolean {
+  return metadata?.name === 'local-path' && provisioner === localPath.provisioner;
+}
 
 function validateStorageClass(object: DeepReadonly<StorageClass>): FieldError[] {
   const { provisioner, reclaimPolicy, volumeBindingMode } = object;
@@ -192,10 +199,12 @@ export const csiDriverValidation: Validation<CSIDriver> = {
 };
 
 function driverWarnings({ spec: own }: DeepReadonly<CSIDriver>): string[] {
-  if (isUnset(own.tokenRequests) || own.serviceAccountTokenInSecrets !== undefined) return [];
-  return [
-    'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes',
-  ];
+  const logsTokens = !isUnset(own.tokenRequests) && own.serviceAccountTokenInSecrets === undefined;
+  const tokens =
+    'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes';
+  const period =
+    "spec.nodeAllocatableUpdatePeriodSeconds has no effect: Nestor's nodes read the volume limit when the driver registers";
+  return [...(logsTokens ? [tokens] : []), ...(own.nodeAllocatableUpdatePeriodSeconds === undefined ? [] : [period])];
 }
 
 function validateCsiDriver({ spec: own }: DeepReadonly<CSIDriver>): FieldError[] {

@@ -2,7 +2,7 @@ import { type StorageClass, resources } from '#api';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE } from '../common/text';
 import { type ResourceStrategy } from '../strategy';
-import { storageClassValidation } from './storage-class-validation';
+import { isBuiltInClass, storageClassValidation } from './storage-class-validation';
 
 const DEFAULT_CLASS = [
   'storageclass.kubernetes.io/is-default-class',
@@ -18,6 +18,7 @@ export const storageClasses: ResourceStrategy<StorageClass> = {
     storageClass.volumeBindingMode ??= 'Immediate';
   },
 
+  isStandIn: isBuiltInClass,
   returnsDeletedObject: true,
 
   table: tableOf(resources.storageClasses, [
