@@ -107,8 +107,7 @@ export class ClusterRun {
     const { signal, state } = this;
     for (let isReplacement = false; this.cluster !== undefined; isReplacement = true) {
       const { hostIp: current, server } = this.cluster;
-      // In a user namespace the node has an address of its own.
-      const addresses = ownNamespace() === undefined ? hostAddresses : () => [current];
+      const addresses = (): readonly string[] => this.machineAddresses() ?? [current];
       const address = await nextAddress({ current, isReplacement, addresses, clock: systemClock, signal });
       if (address === undefined) return;
       this.logger.warn({ from: current, to: address }, "the machine's address has changed; restarting the components");
@@ -172,6 +171,18 @@ export class ClusterRun {
     if (options.dashboard) {
       state.activity = 'starting the dashboard';
       await this.startDashboard();
+    }
+  }
+
+  /** Undefined if they do not matter, or cannot be read, as when the process has run out of file descriptors. */
+  private machineAddresses(): readonly string[] | undefined {
+    // In a user namespace the node has an address of its own.
+    if (ownNamespace() !== undefined) return undefined;
+    try {
+      return hostAddresses();
+    } catch (error) {
+      this.logger.warn({ err: error }, "cannot read the machine's addresses");
+      return undefined;
     }
   }
 

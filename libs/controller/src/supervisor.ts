@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { backoffMs, type Clock, delay } from '#machinery';
 import { type Logger } from '#telemetry';
 
@@ -28,6 +29,8 @@ export class Supervisor {
    */
   async run(name: string, signal: AbortSignal, loop: (signal: AbortSignal) => Promise<void>): Promise<void> {
     const { clock, random, logger } = this.dependencies;
+    // All loops of a component share the signal, which Node would report as a leak.
+    setMaxListeners(0, signal);
     for (let attempt = 0; !signal.aborted; attempt++) {
       const run = new AbortController();
       const abort = (): void => run.abort(signal.reason);
