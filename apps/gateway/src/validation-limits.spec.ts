@@ -11,7 +11,7 @@ describe('limits of validation', () => {
   afterAll(() => harness.stop());
 
   it('shows only the first errors, and says so', async () => {
-    const data = Object.fromEntries(times(30_000, (index) => [`${index}!`, '']));
+    const data = Object.fromEntries(times(22_000, (index) => [`${index}!`, '']));
     const { status, text, body } = await harness.call('POST', configMaps, { body: { metadata, data } });
     expect([status, text.length < 1 << 20]).toEqual([422, true]);
     expect(body.message).toMatch(/Too many: further errors are not shown\]$/);
@@ -25,9 +25,9 @@ describe('limits of validation', () => {
   });
 
   it('refuses more nested objects than any stored object has', async () => {
-    const template = { spec: { containers: times(200_000, () => ({})) } };
+    const template = { spec: { containers: times(10, () => ({ env: times(20_000, () => ({})) })) } };
     const { status, body } = await harness.call('POST', podTemplates, { body: { metadata, template } });
-    expect([status, body.message]).toEqual([413, 'Request entity too large: limit is 100000 nested objects']);
+    expect([status, body.message]).toEqual([413, expect.stringContaining('limit is 100000 values')]);
   });
 
   it('stops compiling the expressions of a policy when they take too long together', async () => {

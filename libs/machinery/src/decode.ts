@@ -1,4 +1,3 @@
-import { requestEntityTooLarge } from './errors';
 import { type FieldError } from './field-errors';
 import { goNumber, goQuote, shorten } from './go-text';
 import { goJsonKind, goTypeName } from './go-types';
@@ -17,8 +16,6 @@ export interface Decoded {
 
 const maximumStrictErrors = 100;
 const maximumEmptyCollections = 100;
-/** Three bytes, `{},`, can become a container with all its defaults and errors. */
-const maximumStructs = 100_000;
 
 /** `{}` or `[]` by path, for each decoded value from which empty lists and maps were removed. */
 const emptyCollections = new WeakMap<object, ReadonlyMap<string, string>>();
@@ -26,7 +23,7 @@ const emptyCollections = new WeakMap<object, ReadonlyMap<string, string>>();
 /**
  * Returns the value that Go writes after decoding the JSON into the type. Unknown fields, nulls and empty optional lists and maps
  * are removed; quantities, times and base64 get their canonical form. Throws `DecodeError` with Go's message for the first value
- * of a wrong type, and RequestEntityTooLarge for too many structs.
+ * of a wrong type.
  */
 export function decodeValue(value: JsonValue, schema: Schema): Decoded {
   const decoder = new Decoder();
@@ -62,7 +59,6 @@ class Decoder {
   /** Path from the root: field names, list indices, and map keys with a NUL prefix. Formatted only for errors. */
   private readonly path: (string | number)[] = [];
   private struct: StructSchema | undefined;
-  private structs = 0;
 
   decode(value: JsonValue, schema: Schema): JsonValue | undefined {
     if (value === null) return undefined;
@@ -100,14 +96,9 @@ class Decoder {
     return decoded;
   }
 
-  private countStruct(): void {
-    if (++this.structs > maximumStructs) throw requestEntityTooLarge(`limit is ${maximumStructs} nested objects`);
-  }
-
   private decodeStruct(value: JsonValue, schema: StructSchema): JsonValue {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return this.mismatch(value, schema);
     if (schema.unstructured === true) return this.prune(value, schema) ?? null;
-    this.countStruct();
     const outer = this.struct;
     this.struct = schema;
     const result: Record<string, JsonValue> = {};
@@ -165,7 +156,6 @@ class Decoder {
   /** Decodes an element of a list or map. For null Go stores the zero value of the type, with no bytes as empty bytes. */
   private element(step: string | number, value: JsonValue, schema: Schema): JsonValue {
     this.path.push(step);
-    if (value === null && schema.type === 'struct') this.countStruct();
     const isBytes = schema.type === 'string' && schema.format === 'byte';
     const decoded = this.decode(value, schema) ?? (isBytes ? '' : zeroOf(schema));
     this.path.pop();
