@@ -22,8 +22,8 @@ function userRoles(): ClusterRole[] {
   const rulesOf = (part: string): readonly PolicyRule[] => aggregatedRoles[`system:aggregate-to-${part}`] ?? [];
   const metrics = readerRoles['nestor:metrics-reader'];
   const common = [...readerRoles['nestor:recommendations-reader'], ...rulesOf('view')];
-  const view = [...common, ...metrics];
-  const edit = [...rulesOf('edit'), ...metrics, ...common];
+  const view = [...metrics, ...common];
+  const edit = [...metrics, ...rulesOf('edit'), ...common];
   const admin = [...edit, ...rulesOf('admin')];
   const role = (name: string, rules: readonly PolicyRule[], labels?: Record<string, string>): ClusterRole => ({
     apiVersion,
