@@ -77,7 +77,8 @@ export function estimateCall(name: string, id: string, operands: readonly Operan
     case 'findAll':
       return { cost: matching(size, other), size: { min: 0, max: size.max } };
     case 'matches':
-      return { cost: matching(size, other) };
+      // cel-go has an estimate only for the member function, and CRDs in use rely on that.
+      return { cost: id === 'matches_string' ? matching(size, other) : one };
     case 'contains':
       return { cost: product(reading(size), reading(other)) };
     case 'startsWith':

@@ -47,6 +47,12 @@ it.each<[string, object, object, readonly string[]]>([
     { a: { type: 'array', items: { ...text, maxLength: 20 }, maxItems: 1000 } },
     [`${at}.rule: Forbidden: estimated rule cost exceeds budget by factor of 1.300600x ${advice}`],
   ],
+  [
+    'the global matches(), whose cost upstream does not estimate',
+    { rule: "self.a.all(x, matches(x, '^([0-9]{1,5}(h|m|s|ms)){1,4}$'))" },
+    { a: { type: 'array', items: text, maxItems: 16 } },
+    [],
+  ],
   ['a field path', { rule: 'true', fieldPath: '.a' }, { a: text }, []],
   [
     'an unknown field path and reason',
