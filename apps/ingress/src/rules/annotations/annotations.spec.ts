@@ -107,6 +107,7 @@ describe('annotations of ingress-nginx', () => {
     { 'configuration-snippet': 'if ($http_x) { return 403; }' },
     { 'configuration-snippet': 'proxy_set_header Content-Length 0;' },
     { 'proxy-ssl-verify': 'on' },
+    { 'nginx.ingress.kubernetes.io.whitelist-source-range': '10.0.0.0/8' },
     { 'ingress.kubernetes.io/auth-url': 'http://web/' },
     { 'ingress.kubernetes.io/whitelist-source-range': '10.0.0.0/8' },
     { 'traefik.ingress.kubernetes.io/router.middlewares': 'default-auth@kubernetescrd' },

@@ -136,7 +136,8 @@ const protectionWords = new RegExp(
 
 /** What happens to an annotation. Undefined if it is not meant for an ingress controller. */
 export function supportOf(key: string): Support | undefined {
-  const [prefix = '', name] = key.split('/');
+  // A dot in place of the slash is a misspelling, too.
+  const [prefix = '', name] = key.replace(/^([^/]*\.io)\.(?=[^/]*$)/, '$1/').split('/');
   const isForGce = prefix === 'kubernetes.io' && /^ingress\.(?!class$)/.test(name ?? '');
   if (name === undefined || !(isForGce || controllerPrefix.test(prefix))) return undefined;
   const isOwn = key.startsWith(nginxPrefix);
