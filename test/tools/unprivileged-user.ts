@@ -1,4 +1,4 @@
-import { chownSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { linkPrograms } from './programs';
@@ -14,6 +14,7 @@ export class UnprivilegedUser {
 
   constructor() {
     linkPrograms(this.programs, missing);
+    mkdirSync(this.forbidden, { mode: 0o700 });
     chownSync(this.home, this.uid, this.uid);
   }
 
@@ -23,7 +24,8 @@ export class UnprivilegedUser {
   }
 
   get environment(): Readonly<Record<string, string>> {
-    return { HOME: this.home, PATH: this.programs };
+    // As after `su`, the PATH has a directory that the user cannot search.
+    return { HOME: this.home, PATH: `${this.programs}:${this.forbidden}` };
   }
 
   /** Process IDs and command lines of the user's running processes, without zombies. */
@@ -36,6 +38,10 @@ export class UnprivilegedUser {
         if (Number(uid) !== this.uid || /^State:\s+[ZX]/m.test(status)) return [];
         return [`${pid} ${read(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')}`];
       });
+  }
+
+  private get forbidden(): string {
+    return join(this.home, 'root-only');
   }
 
   private get programs(): string {

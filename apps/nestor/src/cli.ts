@@ -6,21 +6,31 @@ import { lazyCommand } from './lazy-command';
 import { ChildExit } from './rootless';
 import { addStoreCommands } from './store-commands';
 import { UserError } from './user-error';
+import { dropUnsearchableFromPath } from './search-path';
 
 /** Parses the command line and runs the command. Resolves with the exit code. Prints a `UserError` without a stack trace. */
 export async function runCli(argv: readonly string[]): Promise<number> {
+  dropUnsearchableFromPath();
   try {
     await program().parseAsync([...argv]);
     return 0;
   } catch (error) {
     if (error instanceof CommanderError || error instanceof ChildExit) return error.exitCode;
-    if (error instanceof UserError) {
+    if (error instanceof UserError || isPathError(error)) {
       console.error(`nestor: ${error.message}`);
       return 1;
     }
     console.error(error);
     return 1;
   }
+}
+
+/** A file that the user has named cannot be used. Node's message has the reason and the path. */
+function isPathError(error: unknown): error is Error {
+  const { code = '', path } = (error ?? {}) as NodeJS.ErrnoException;
+  return (
+    path !== undefined && ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ENAMETOOLONG'].includes(code)
+  );
 }
 
 const kubeconfigHelp = "the administrator's kubeconfig; default: that in the data directory";

@@ -80,3 +80,8 @@ it('follows no link below a data directory that is itself named by a link', asyn
   await purgeAt(join(root, 'link'));
   expect(everything()).toEqual(['data', 'link', 'mine', 'mine/file']);
 });
+
+it('recognises the identity of an agent that has only requested its serving certificate', async () => {
+  create({ 'identity/serving.pem': '' });
+  expect(await inspectDirectory(root)).toMatchObject({ own: ['identity'], foreign: [] });
+});

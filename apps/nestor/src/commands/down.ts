@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '#machinery';
 import { ask } from '../control-socket';
@@ -17,6 +17,10 @@ const POLL_MS = 25;
  */
 export async function down(options: { dataDir: string; purge: boolean; timeout: number }): Promise<void> {
   const directory = dataDirectory(options.dataDir);
+  if (options.purge && statSync(directory.root, { throwIfNoEntry: false }) === undefined) {
+    console.log(`${directory.root} does not exist. Nothing was deleted.`);
+    return;
+  }
   const contents = options.purge ? await contentsToPurge(directory) : undefined;
   if (contents !== undefined && ownNamespace() !== undefined) return removeAll(directory, contents);
   const stopped = await stopHolder(directory, options);
