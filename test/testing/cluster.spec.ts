@@ -382,3 +382,23 @@ test.each(['\r', '\r\n'])('applies a manifest whose lines end with %j', async (e
   const applied = await cluster.apply([...document('a'), '---', ...document('b'), ''].join(end));
   expect(applied).toMatchObject(['a', 'b'].map((name) => ({ metadata: { name }, data: { text: 'line\n' } })));
 });
+
+test('an APIService with simulated pods does not keep namespaces from being deleted', async () => {
+  const service = { name: 'adapter', namespace: 'default' };
+  await cluster.apply([
+    deployment('adapter', 1),
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: service,
+      spec: { selector: { app: 'adapter' }, ports: [{ port: 443 }] },
+    },
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'old' } },
+  ]);
+  const spec = { group: 'x.dev', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, service };
+  await cluster.client.create(resources.apiServices, { metadata: { name: 'v1.x.dev' }, spec });
+  await cluster.waitFor('apiservice/v1.x.dev', 'Available');
+  await cluster.client.delete(resources.namespaces, { namespace: '', name: 'old' });
+  await cluster.advance('10s');
+  await cluster.waitFor('namespace/old', 'deleted');
+});

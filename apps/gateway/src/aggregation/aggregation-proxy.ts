@@ -1,11 +1,11 @@
 import { type IncomingMessage } from 'node:http';
 import { type Duplex, Readable } from 'node:stream';
-import { ApiError, badRequest, genericServerResponse, serviceUnavailable } from '#machinery';
+import { ApiError, badRequest, encodeJson, genericServerResponse, serviceUnavailable } from '#machinery';
 import { unreachableReason } from '../proxy/backend';
 import { bodyFraming, forwardedHeaders, forwardUpgrade, type Passage, returnedHeaders } from '../proxy/forward';
 import { encodePath } from '../proxy/proxy-handler';
 import { type ApiRequest, type WireRequest } from '../request/api-request';
-import { type ApiResult, textResult } from '../request/api-result';
+import { type ApiResult, jsonResult, textResult } from '../request/api-result';
 import { isTrue, withoutTrailingSlashes } from '../request/request-info';
 import { type ServerRequest } from './extension-server';
 import { readBody } from '../proxy/read-body';
@@ -25,6 +25,7 @@ export async function forwardToServer(request: ApiRequest, { definition, server 
   refuseDots(request.path);
   if (request.wire === undefined && isWatch(request)) throw badRequest('extension APIs cannot be watched on the bus');
   try {
+    if (server.isSimulated()) return simulatedResponse(request);
     const answer = await server.send(outgoing(request));
     const status = answer.statusCode ?? 502;
     if (status >= 300 && status < 400 && status !== 304) {
@@ -66,16 +67,25 @@ export async function upgradeToServer(
   await forwardUpgrade({ method, signal, ...passageOf(request, wire) }, backend, client, head);
 }
 
+function isDiscovery({ path }: ApiRequest): boolean {
+  return withoutTrailingSlashes(path).split('/').length === 4;
+}
+
+function simulatedResponse(request: ApiRequest): ApiResult {
+  if (!isDiscovery(request)) return failure(request, 503, 'the pods of this API are simulated');
+  const groupVersion = withoutTrailingSlashes(request.path).slice('/apis/'.length);
+  return jsonResult(200, { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: [] });
+}
+
 function outgoing(request: ApiRequest): ServerRequest {
   const { method, signal, wire = wireOf(request) } = request;
   const passage = passageOf(request, wire);
   const hasBody = wire.headers['transfer-encoding'] !== undefined || Number(wire.headers['content-length'] ?? 0) > 0;
-  const isDiscovery = withoutTrailingSlashes(request.path).split('/').length === 4;
   return {
     method,
     path: `${passage.path}${wire.query === '' ? '' : `?${wire.query}`}`,
     headers: { ...forwardedHeaders(passage), ...bodyFraming(wire) },
-    signal: isDiscovery ? AbortSignal.any([signal, AbortSignal.timeout(discoveryMs)]) : signal,
+    signal: isDiscovery(request) ? AbortSignal.any([signal, AbortSignal.timeout(discoveryMs)]) : signal,
     ...(hasBody ? { body: wire.body } : {}),
   };
 }
@@ -94,7 +104,7 @@ function passageOf({ path, user }: ApiRequest, wire: WireRequest): Forwarded {
 /** The HTTP form of a request from the bus. */
 function wireOf(request: ApiRequest): WireRequest {
   const { query, body } = request;
-  const bytes = body.value === undefined ? undefined : Buffer.from(JSON.stringify(body.value));
+  const bytes = body.value === undefined ? undefined : Buffer.from(encodeJson(body.value));
   const known = ['accept', 'content-type', 'user-agent'].flatMap((name) => {
     const value = request.header(name);
     return value === undefined ? [] : [[name, value] as const];

@@ -9,6 +9,9 @@ import { type Availability } from './service-check';
 const maximumEndpoints = 5;
 const maximumBytes = 4 << 20;
 
+/** An unavailable API would keep every namespace from being deleted. */
+const simulated = { status: 'True', reason: 'Passed', message: 'the pods are simulated, so the API has no resources' };
+
 export interface DiscoveryCheck {
   readonly availability: Availability;
   /** The resources of the API in the form of aggregated discovery, if it is available. */
@@ -32,6 +35,7 @@ export async function checkDiscovery({ definition, server }: RemoteApi): Promise
     throw new Error('no answer');
   };
   try {
+    if (server.isSimulated()) return { availability: simulated, resources: [] };
     const { body } = await Promise.any(server.endpoints().slice(0, maximumEndpoints).map(ask));
     const availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
     return { availability, resources: resourcesIn(body) };

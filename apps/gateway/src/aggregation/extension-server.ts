@@ -37,6 +37,11 @@ export class ExtensionServer {
     return this.backends.endpointsOf(namespace, name, port);
   }
 
+  /** Whether all ready endpoints are pods that run no program. @throws ServiceUnavailable if there are none */
+  isSimulated(): boolean {
+    return this.endpoints().every(({ isSimulated }) => isSimulated === true);
+  }
+
   /**
    * Sends a request to an endpoint. Redirects are not followed. Resolves when the headers of the answer arrive.
    * @throws ServiceUnavailable if the server cannot be reached, InternalError if `caBundle` is unreadable

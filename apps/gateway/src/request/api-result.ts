@@ -1,5 +1,5 @@
 import { type Readable } from 'node:stream';
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type DeepReadonly, encodeJson, type KubernetesObject } from '#machinery';
 import { type ServedResource } from '../resources/served-resource';
 import { type VersionedObject } from '../cache/versioned-object';
 
@@ -97,6 +97,6 @@ export function jsonResult(status: number, value: unknown): RawResult {
     type: 'raw',
     status,
     headers: { 'content-type': 'application/json' },
-    body: Buffer.from(JSON.stringify(value)),
+    body: Buffer.from(encodeJson(value)),
   };
 }
