@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { type ResourceDefinition } from '#api';
 import { collectionPath, withQuery } from '#client';
-import { type Clock, delay, type KubernetesObject, type ObjectKey } from '#machinery';
+import { type Clock, decodeJson, delay, type KubernetesObject, type ObjectKey } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type Connection } from './connection';
 
@@ -67,7 +67,7 @@ export class MemberWatch {
       if (answer.statusCode !== 200) throw new Error(`the server answered ${answer.statusCode}`);
       for await (const line of createInterface({ input: answer, crlfDelay: Infinity })) {
         if (line === '') continue;
-        const { type, object } = JSON.parse(line) as { type: string; object: KubernetesObject };
+        const { type, object } = decodeJson(line) as unknown as { type: string; object: KubernetesObject };
         if (type === 'ERROR') return;
         onChange({ namespace: object.metadata?.namespace ?? '', name: object.metadata?.name ?? '' });
       }

@@ -1,5 +1,5 @@
 import { parse, stringify } from 'yaml';
-import { type DeepReadonly, type JsonValue } from '#machinery';
+import { type DeepReadonly, encodeJson, type JsonValue } from '#machinery';
 import {
   type CommandOverrider,
   type FieldOverrider,
@@ -106,6 +106,6 @@ function textOperations(manifest: JsonValue, { fieldPath, json, yaml }: DeepRead
   const document = (json === undefined ? parse(text) : JSON.parse(text)) as JsonValue;
   const changed = patchJson(document, operations);
   return [
-    { path: fieldPath, operator: 'replace', value: json === undefined ? stringify(changed) : JSON.stringify(changed) },
+    { path: fieldPath, operator: 'replace', value: json === undefined ? stringify(changed) : encodeJson(changed) },
   ];
 }

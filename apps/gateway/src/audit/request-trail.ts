@@ -2,6 +2,7 @@ import { type UserInfo } from '#kinds';
 import {
   ApiError,
   type Clock,
+  decodeJson,
   type DeepReadonly,
   encodeJson,
   formatMicroTime,
@@ -150,7 +151,7 @@ export class RequestTrail implements AuditTrail {
   private encoded(json: string): string | undefined {
     const text = json.trim();
     if (this.decision?.omitManagedFields !== true && !text.includes('\n')) return text === '' ? undefined : text;
-    return JSON.stringify(withoutManagedFields(JSON.parse(text) as JsonValue));
+    return encodeJson(withoutManagedFields(decodeJson(text)));
   }
 
   private emit(stage: AuditStage, code?: number): void {

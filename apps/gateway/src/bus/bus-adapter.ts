@@ -4,7 +4,7 @@ import { NestFactory } from '@nestjs/core';
 import { Ctx, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
 import { type Bus, type EventMessage, type Payload as Message } from '#bus';
 import { BusServer } from '#bus-nest';
-import { type Clock, type JsonValue, type Timer, badRequest } from '#machinery';
+import { badRequest, type Clock, decodeJson, encodeJson, type Timer } from '#machinery';
 import { statusOf } from '../api/api-server';
 import { type CacheFeed } from '../cache/cache-feed';
 import { anonymous } from '../authn/authenticator';
@@ -68,7 +68,7 @@ class BusRequests {
           ? { status: 200, body: await replayWhenReached(result, request, feed) }
           : toPayload(result);
       status = reply.status;
-      audit?.answer(result, () => JSON.stringify(reply.body));
+      audit?.answer(result, () => encodeJson(reply.body));
       return reply;
     } catch (error) {
       status = statusOf(error).code;
@@ -153,7 +153,7 @@ function toPayload(result: Exclude<ApiResult, WatchResult>): { status: number; b
       return {
         status: result.status,
         body: (result.headers['content-type'] ?? '').includes('json')
-          ? (JSON.parse(result.body.toString('utf8')) as JsonValue)
+          ? decodeJson(result.body.toString('utf8'))
           : result.body.toString('utf8'),
       };
     case 'stream':

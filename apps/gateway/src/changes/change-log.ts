@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { type Lease, resources } from '#api';
-import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Clock, type DeepReadonly, encodeJson, type KubernetesObject } from '#machinery';
 import { type KeyValueStore, type RequestOp } from '#store';
 import { type WriteContext } from '../request/write-context';
 import { objectKey, prefixEnd, resourceKeyPrefix } from '../cache/keys';
@@ -61,7 +61,7 @@ export class ChangeLog {
     const record = describeChange(key, before, after, context, now);
     if (record === undefined) return undefined;
     const isLarge = objectBytes > MAX_OBJECT_BYTES;
-    const value = Buffer.from(JSON.stringify(isLarge ? { ...record, changes: [], isTruncated: true } : record));
+    const value = Buffer.from(encodeJson(isLarge ? { ...record, changes: [], isTruncated: true } : record));
     this.pendingBytes += value.length;
     const order = now.toString(36).padStart(9, '0');
     return { type: 'put', request: { key: `${prefix}${order}-${randomUUID()}`, value } };

@@ -1,4 +1,4 @@
-import { type DeepReadonly, isObject, type KubernetesObject } from '#machinery';
+import { type DeepReadonly, encodeJson, isObject, type KubernetesObject } from '#machinery';
 import { type WriteContext } from '../request/write-context';
 import { type FieldChange, differences } from './difference';
 
@@ -62,7 +62,7 @@ export function describeChange(
     name,
     uid,
   } as const;
-  const isTruncated = JSON.stringify(changes).length > maxBytes;
+  const isTruncated = encodeJson(changes).length > maxBytes;
   return isTruncated ? { ...record, changes: [], isTruncated } : { ...record, changes };
 }
 

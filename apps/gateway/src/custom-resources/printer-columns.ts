@@ -57,7 +57,7 @@ function columnOf({ name, type, format = '', description = '', priority = 0, jso
 function cellOf(type: string, value: JsonValue, nowMs: number): TableCell {
   switch (type) {
     case 'integer':
-      return typeof value === 'number' ? Math.trunc(value) : typeof value === 'bigint' ? Number(value) : null;
+      return typeof value === 'number' ? Math.trunc(value) : typeof value === 'bigint' ? value : null;
     case 'number':
       return typeof value === 'number' || typeof value === 'bigint' ? Number(value) : null;
     case 'boolean':

@@ -2,6 +2,7 @@ import { type CustomResourceSubresourceScale } from '#api';
 import {
   copyJson,
   type DeepReadonly,
+  encodeJson,
   field,
   type FieldError,
   isObject,
@@ -66,7 +67,7 @@ function validateReplicas(object: JsonValue, path: string): FieldError[] {
 }
 
 function accessorError(path: string, value: JsonValue, wanted: string): string {
-  const shown = typeof value === 'object' ? JSON.stringify(value) : String(value);
+  const shown = typeof value === 'object' ? encodeJson(value) : String(value);
   const given = typeof value === 'number' ? 'float64' : typeof value === 'boolean' ? 'bool' : typeof value;
   return `${path} accessor error: ${shown} is of the type ${given}, expected ${wanted}`;
 }

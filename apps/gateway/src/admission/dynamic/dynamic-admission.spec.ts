@@ -91,6 +91,16 @@ describe('admission that users register', () => {
       ]);
     });
 
+    it('are called for objects with integers beyond 2^53', async () => {
+      const jobs = [{ ...rules[0], apiGroups: ['batch'], resources: ['jobs'] }];
+      await register('validatingwebhookconfigurations', { webhooks: [webhook('large', { rules: jobs })] });
+      const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'c' }] } };
+      const job = JSON.stringify({ metadata: { name: 'large' }, spec: { activeDeadlineSeconds: 7, template } });
+      const body = job.replace(':7,', ':9007199254740993,');
+      const { status } = await harness.call('POST', '/apis/batch/v1/namespaces/default/jobs', { body });
+      expect([status, server.received.map(({ name }) => name)]).toEqual([201, ['large']]);
+    });
+
     it('get the first version of AdmissionReview that they list', async () => {
       const webhooks = [webhook('old', { admissionReviewVersions: ['v2', 'v1beta1', 'v1'] })];
       await register('validatingwebhookconfigurations', { webhooks });

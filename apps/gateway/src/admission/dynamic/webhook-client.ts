@@ -4,6 +4,7 @@ import {
   DecodeError,
   decodeValue,
   type DeepReadonly,
+  encodeJson,
   goQuote,
   type JsonValue,
   type Schema,
@@ -36,7 +37,7 @@ export class WebhookClient {
     request: { readonly uid: string },
   ): Promise<ReviewResponse> {
     const version = admissionReviewVersions.find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
-    const review = JSON.stringify({ kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request });
+    const review = encodeJson({ kind: 'AdmissionReview', apiVersion: `admission.k8s.io/${version}`, request });
     const body = await this.caller.post(clientConfig, review, { timeoutSeconds, maximumBytes });
     return responseOf(body, version === 'v1' ? request.uid : undefined);
   }
