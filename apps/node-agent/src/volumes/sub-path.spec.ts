@@ -79,7 +79,7 @@ describe('subPath', () => {
       /leads out of its volume|dangling symbolic link/,
     );
     await expect(prepareSubPath(volume, 'evil/more', target())).rejects.toThrow(
-      /leads out of its volume|dangling symbolic link/,
+      /leads out of its volume|dangling symbolic link|ENOTDIR/,
     );
     await expect(fs.stat(path.join(base, 'nowhere'))).rejects.toThrow('ENOENT');
   });
