@@ -12,15 +12,15 @@ import { createGateway } from '../../apps/gateway';
 import { apiDigests } from '../tools/api-digests';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { seed } from '../tools/run-settings';
+import { isLong, seed } from '../tools/run-settings';
 import { churn } from './churn';
 import { forgetful, type ForgetfulStore } from './forgetful-store';
 import { LossyProxy } from './lossy-proxy';
 import { NatsServer } from './nats-server';
 
-const CHURN_MS = 60_000;
+const CHURN_MS = isLong ? 300_000 : 25_000;
 /** How often the store ends the gateway's watches as compacted, so that informers must list again. */
-const FORGET_MS = 20_000;
+const FORGET_MS = isLong ? 20_000 : 10_000;
 /** Over the bus. */
 const WRITERS = 3;
 const random = seededRandom(seed);
@@ -161,7 +161,7 @@ describeWith(['nats'], 'informers on a bus that loses messages', () => {
     return Object.keys(truth).length;
   };
 
-  it('agree with the API, object by object, after a minute of churn', async () => {
+  it('agree with the API, object by object, after constant churn', async () => {
     const stop = AbortSignal.timeout(CHURN_MS);
     const forgetting = setInterval(() => store.forget(), FORGET_MS);
     const write = (client: ObjectClient, index: number): ReturnType<typeof churn> =>
