@@ -22,7 +22,11 @@ const apiService = (name: string, trust: object) => ({
 
 describe.each([
   [classes, storageClass('nestor.dev/local-path'), storageClass('rancher.io/local-path')],
-  [apiServices, apiService('nestor-metrics', { caBundle: 'YQ==' }), apiService('metrics-server', { insecureSkipTLSVerify: true })],
+  [
+    apiServices,
+    apiService('nestor-metrics', { caBundle: 'YQ==' }),
+    apiService('metrics-server', { insecureSkipTLSVerify: true }),
+  ],
 ])("Nestor's own object in %s", (collection, own, theirs) => {
   const path = `${collection}/${own.metadata.name}`;
   let harness: Harness;

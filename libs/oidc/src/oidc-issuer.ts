@@ -1,4 +1,13 @@
-import { createLocalJWKSet, decodeJwt, errors, type JSONWebKeySet, type JWTPayload, type JWTVerifyGetKey, jwtVerify, type JWTVerifyOptions } from 'jose';
+import {
+  createLocalJWKSet,
+  decodeJwt,
+  errors,
+  type JSONWebKeySet,
+  type JWTPayload,
+  type JWTVerifyGetKey,
+  jwtVerify,
+  type JWTVerifyOptions,
+} from 'jose';
 import { Agent, fetch } from 'undici';
 import { type Clock, isObject } from '#machinery';
 import { Refreshed } from './refreshed';
@@ -73,12 +82,14 @@ export class OidcIssuer {
       requiredClaims: ['exp'],
     };
     const claims = await verifyWith(await this.keys.get(), token, options).catch(async (error: unknown) => {
-      const isUnknownKey = error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed;
+      const isUnknownKey =
+        error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed;
       if (!isUnknownKey) throw error;
       return verifyWith(await this.keys.refresh(), token, options);
     });
     // jose applies the tolerance to `exp`, too.
-    if ((claims.exp ?? 0) * 1000 < clock.now()) throw new errors.JWTExpired('"exp" claim timestamp check failed', claims);
+    if ((claims.exp ?? 0) * 1000 < clock.now())
+      throw new errors.JWTExpired('"exp" claim timestamp check failed', claims);
     return claims;
   }
 

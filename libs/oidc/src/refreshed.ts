@@ -24,7 +24,8 @@ export class Refreshed<T> {
 
   /** Reads the document again. Shares the result of an attempt that is running or has just ended. @throws Error */
   refresh(): Promise<T> {
-    if (this.attempt !== undefined && this.clock.monotonic() - this.attempt.endedAt < pauseMs) return this.attempt.result;
+    if (this.attempt !== undefined && this.clock.monotonic() - this.attempt.endedAt < pauseMs)
+      return this.attempt.result;
     const result = this.read()
       .then((value) => {
         this.last = { value, at: this.clock.monotonic() };

@@ -1,5 +1,41 @@
 import { formatGroupVersion } from '#api';
-import { ApiError, DecodeError, type DeepReadonly, type JsonObject, type JsonPatchResult, JsonSyntaxError, type JsonValue, type KubernetesObject, type ParsedText, type StructSchema, YamlSyntaxError, applyConfiguration, applyJsonPatch, applyMergePatch, applyStrategicMergePatch, badRequest, conflict, copyJson, duplicatesIn, encodeJson, field, invalid, formatKind, genericServerResponse, goJsonKind, goValue, isObject, kindOf, notFound, parseJson, requireBoundedGrowth, nodesOf, strictErrorsOf, strictText, unsupportedMediaType } from '#machinery';
+import {
+  ApiError,
+  DecodeError,
+  type DeepReadonly,
+  type JsonObject,
+  type JsonPatchResult,
+  JsonSyntaxError,
+  type JsonValue,
+  type KubernetesObject,
+  type ParsedText,
+  type StructSchema,
+  YamlSyntaxError,
+  applyConfiguration,
+  applyJsonPatch,
+  applyMergePatch,
+  applyStrategicMergePatch,
+  badRequest,
+  conflict,
+  copyJson,
+  duplicatesIn,
+  encodeJson,
+  field,
+  invalid,
+  formatKind,
+  genericServerResponse,
+  goJsonKind,
+  goValue,
+  isObject,
+  kindOf,
+  notFound,
+  parseJson,
+  requireBoundedGrowth,
+  nodesOf,
+  strictErrorsOf,
+  strictText,
+  unsupportedMediaType,
+} from '#machinery';
 import { type Expected, decodeObject } from '../codec/decode-body';
 import { parseYamlBody } from '../codec/parse-text';
 import { ConvertedObjects } from '../resources/converted-objects';

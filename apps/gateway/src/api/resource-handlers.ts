@@ -1,4 +1,16 @@
-import { ApiError, type Clock, type JsonValue, type KubernetesObject, notFound, type StructSchema, badRequest, decodeBody as decodeText, genericServerResponse, goQuote, unsupportedMediaType } from '#machinery';
+import {
+  ApiError,
+  type Clock,
+  type JsonValue,
+  type KubernetesObject,
+  notFound,
+  type StructSchema,
+  badRequest,
+  decodeBody as decodeText,
+  genericServerResponse,
+  goQuote,
+  unsupportedMediaType,
+} from '#machinery';
 import { deleteAnswersObject, schemaFor } from '#api';
 import { type CacheFeed } from '../cache/cache-feed';
 import { decodeBody, decodeObject, decodeProtobufOptions, mediaTypeOf } from '../codec/decode-body';
@@ -52,7 +64,10 @@ export class ResourceHandlers {
     const resourceVersion = request.query.get('resourceVersion') ?? '';
     const found = await this.deps.reader.get(resource, info.namespace, nameOf(info, resource), resourceVersion);
     // Helm refuses a chart with an object that exists. If it finds none, it creates its own, which replaces a stand-in.
-    if (resource.strategy.isStandIn?.(found.object) === true && request.header('user-agent')?.startsWith('Helm/') === true) {
+    if (
+      resource.strategy.isStandIn?.(found.object) === true &&
+      request.header('user-agent')?.startsWith('Helm/') === true
+    ) {
       throw notFound(resource.groupResource, info.name);
     }
     return objectResult(200, found, resource);

@@ -1,7 +1,25 @@
 import { randomUUID } from 'node:crypto';
 import { type WebhookConversion } from '#api';
 import { validateAnnotations } from '#kinds';
-import { aggregate, type ApiError, type DeepReadonly, encodeJson, FieldPath, formatFieldError, goQuote, isObject, type JsonObject, JsonSyntaxError, type JsonValue, jsonEquals, type KubernetesObject, parseJson, unknownError, validateLabels, withValidationBudget } from '#machinery';
+import {
+  aggregate,
+  type ApiError,
+  type DeepReadonly,
+  encodeJson,
+  FieldPath,
+  formatFieldError,
+  goQuote,
+  isObject,
+  type JsonObject,
+  JsonSyntaxError,
+  type JsonValue,
+  jsonEquals,
+  type KubernetesObject,
+  parseJson,
+  unknownError,
+  validateLabels,
+  withValidationBudget,
+} from '#machinery';
 import { SimulatedWebhookError, type WebhookCaller, WebhookError } from '../proxy/webhook-caller';
 
 /** Objects of one ConversionReview. Upstream sends lists as a whole; limits keep a long one from exhausting the webhook's memory. */

@@ -70,7 +70,9 @@ export class WebhookCaller implements OnApplicationShutdown {
       const answer = await this.connections.send(destination, options, review);
       const text = (await readBody(answer, maximumBytes)).toString('utf8');
       if (answer.statusCode === 200) return text;
-      throw new WebhookError(`an error on the server (${goQuote(text.slice(0, maximumShown).trim())}) has prevented the request from succeeding`);
+      throw new WebhookError(
+        `an error on the server (${goQuote(text.slice(0, maximumShown).trim())}) has prevented the request from succeeding`,
+      );
     } catch (error) {
       if (error instanceof WebhookError) throw error;
       const reason = signal.aborted ? 'context deadline exceeded' : unreachableReason(error);

@@ -1,6 +1,27 @@
 import { type FeatureGate, type StrategyContext } from '#kinds';
-import { ApiError, type Clock, type DeepReadonly, type KubernetesObject, type ObjectMeta, alreadyExists, beingDeleted, conflict, field, generateNameConflict, goQuote, invalid, notFound, unknownError } from '#machinery';
-import { type Decision, joinParts, type ObjectStorage, type PutDecision, type TransactionPart } from '../storage/object-storage';
+import {
+  ApiError,
+  type Clock,
+  type DeepReadonly,
+  type KubernetesObject,
+  type ObjectMeta,
+  alreadyExists,
+  beingDeleted,
+  conflict,
+  field,
+  generateNameConflict,
+  goQuote,
+  invalid,
+  notFound,
+  unknownError,
+} from '#machinery';
+import {
+  type Decision,
+  joinParts,
+  type ObjectStorage,
+  type PutDecision,
+  type TransactionPart,
+} from '../storage/object-storage';
 import { type VersionedObject, versioned } from '../cache/versioned-object';
 import { type Admission, type AdmissionRequest, admissionRequest } from './admission-request';
 import { type DeleteOptions, checkPreconditions, isDeletedByUpdate, planDeletion } from './deletion';
@@ -350,7 +371,11 @@ function isLarge({ body }: WriteContext, stored?: VersionedObject): boolean {
   return body?.isLarge === true || (stored?.value.byteLength ?? 0) > largeBytes;
 }
 
-function replaces({ strategy }: ServedResource, object: KubernetesObject, stored: DeepReadonly<KubernetesObject>): boolean {
+function replaces(
+  { strategy }: ServedResource,
+  object: KubernetesObject,
+  stored: DeepReadonly<KubernetesObject>,
+): boolean {
   return strategy.isStandIn?.(stored) === true && !strategy.isStandIn(object);
 }
 

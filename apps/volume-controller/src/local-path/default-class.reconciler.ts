@@ -32,7 +32,8 @@ export class DefaultClassReconciler implements Reconciler {
 
   watch(watches: Watches): void {
     this.classes = watches.mapped(resources.storageClasses, ({ metadata, provisioner }) =>
- metadata?.name === name && provisioner !== localPath.provisioner ? [replaced] : []).lister;
+      metadata?.name === name && provisioner !== localPath.provisioner ? [replaced] : [],
+    ).lister;
     this.start = () => watches.queue.add(started);
   }
 

@@ -1,8 +1,25 @@
 // RBAC's bootstrap policy of v1.36.
-import { type ClusterRole, type ClusterRoleBinding, type PolicyRule, type RbacSubject, type Role, type RoleBinding } from '../generated/types';
+import {
+  type ClusterRole,
+  type ClusterRoleBinding,
+  type PolicyRule,
+  type RbacSubject,
+  type Role,
+  type RoleBinding,
+} from '../generated/types';
 import { componentRoles } from './component-roles';
 import { controllerRoles } from './controller-roles';
-import { bootstrapMetadata, clusterRoleRef, group, read, recordEvents, roleRef, rule, serviceAccount, user } from './rules';
+import {
+  bootstrapMetadata,
+  clusterRoleRef,
+  group,
+  read,
+  recordEvents,
+  roleRef,
+  rule,
+  serviceAccount,
+  user,
+} from './rules';
 import { aggregatedRoles } from './user-roles';
 
 const apiVersion = 'rbac.authorization.k8s.io/v1';

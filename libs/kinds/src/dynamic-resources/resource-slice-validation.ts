@@ -2,9 +2,26 @@ import { type CounterSet, type Device, type DeviceAttribute, type ResourceSlice,
 import { type DeepReadonly, field, type FieldError, FieldPath, isValidLabelValue, validateLabelName } from '#machinery';
 import { validateNodeSelector } from '../pods/affinity-validation';
 import { validateDriverName } from '../pods/volume-parts-validation';
-import { count, dnsLabel, dnsSubdomain, each, immutable, invalids, isUnset, required, requiredOneOf } from '../validation/checks';
+import {
+  count,
+  dnsLabel,
+  dnsSubdomain,
+  each,
+  immutable,
+  invalids,
+  isUnset,
+  required,
+  requiredOneOf,
+} from '../validation/checks';
 import { type Validation } from '../validation/validation';
-import { limited, limitedSet, taintEffects, validateBindingConditions, validatePoolName, validateQualified } from './device-checks';
+import {
+  limited,
+  limitedSet,
+  taintEffects,
+  validateBindingConditions,
+  validatePoolName,
+  validateQualified,
+} from './device-checks';
 
 const spec = FieldPath.of('spec');
 const pool = spec.child('pool');
@@ -140,7 +157,9 @@ function validateDevice(device: DeepReadonly<Device>, hasOwnNodes: boolean, path
       ...requiredOneOf(effect, taintEffects, place.child('effect')),
     ]),
     ...each(device.consumesCounters, path.child('consumesCounters'), ({ counterSet, counters }, place) => [
-      ...(counterSet === '' ? [field.required(place.child('counterSet'))] : dnsLabel(counterSet, place.child('counterSet'))),
+      ...(counterSet === ''
+        ? [field.required(place.child('counterSet'))]
+        : dnsLabel(counterSet, place.child('counterSet'))),
       ...required(Object.keys(counters ?? {}), place.child('counters')),
     ]),
     ...validateBindingConditions(device, path),

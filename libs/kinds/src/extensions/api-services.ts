@@ -19,7 +19,8 @@ export const apiServices: ResourceStrategy<APIService> = {
   prepareForCreate: (service, { now }) => reportLocal(service, now),
   prepareForUpdate(service, old, { now }) {
     // A patch keeps Nestor's CA, which the other server's certificate is not from.
-    if (isStandIn(old) && !isStandIn(service) && service.spec?.caBundle === old.spec?.caBundle) delete service.spec?.caBundle;
+    if (isStandIn(old) && !isStandIn(service) && service.spec?.caBundle === old.spec?.caBundle)
+      delete service.spec?.caBundle;
     reportLocal(service, now);
   },
   isStandIn,

@@ -58,9 +58,15 @@ export function validateNodeSelector(selector: DeepReadonly<NodeSelector>, path:
 }
 
 /** @param checksValues false for preferred terms, whose invalid values only get a warning */
-function validateNodeTerm(term: DeepReadonly<NodeSelectorTerm> | undefined, path: FieldPath, checksValues = true): FieldError[] {
+function validateNodeTerm(
+  term: DeepReadonly<NodeSelectorTerm> | undefined,
+  path: FieldPath,
+  checksValues = true,
+): FieldError[] {
   return [
-    ...each(term?.matchExpressions, path.child('matchExpressions'), (one, place) => validateExpression(one, place, checksValues)),
+    ...each(term?.matchExpressions, path.child('matchExpressions'), (one, place) =>
+      validateExpression(one, place, checksValues),
+    ),
     ...each(term?.matchFields, path.child('matchFields'), validateFieldRequirement),
   ];
 }
@@ -73,7 +79,9 @@ function validateExpression(
   return [
     ...validateOperator(operator, count(values), path),
     ...validateLabelName(key, path.child('key')),
-    ...each(checksValues ? values : [], path.child('values'), (value, place) => invalids(isValidLabelValue(value), place, value)),
+    ...each(checksValues ? values : [], path.child('values'), (value, place) =>
+      invalids(isValidLabelValue(value), place, value),
+    ),
   ];
 }
 
