@@ -128,18 +128,19 @@ export class LocalServer implements PostgresServer, RunningComponent {
       const folders = [folder.fd, this.socketFolder?.fd ?? -1];
       const options = ['-k', '/proc/self/fd/4', ...serverArguments];
       let child: ChildProcess;
+      let hasEnded = false;
       try {
         // `stop` ends the last child, so there must be none after it.
         if (this.isStopping) throw new PostgresError('the PostgreSQL server is being stopped');
         child = this.spawn(programs, account, 'postgres', options, folders, log.fd);
         this.child = child;
+        // Before the next `await`, during which the child may already end.
+        void exitOf(child)
+          .catch(() => undefined)
+          .then(() => (hasEnded = true));
       } finally {
         await Promise.all([folder.close(), log.close()]);
       }
-      let hasEnded = false;
-      void exitOf(child)
-        .catch(() => undefined)
-        .then(() => (hasEnded = true));
       while (!hasEnded && clock.monotonic() < deadline && !(await isReady(this.data, child.pid))) {
         await delay(clock, POLL_MS);
       }
