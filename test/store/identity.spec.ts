@@ -57,7 +57,9 @@ function post(path: string, body: object, token?: string): Promise<{ status: num
 function rawClient(): Client {
   const { caPem, certificatePem, keyPem } = clientTls(certificates);
   const pems = [caPem, keyPem, certificatePem].map((pem) => Buffer.from(pem)) as [Buffer, Buffer, Buffer];
-  return new Client(server.address.replace('127.0.0.1', 'localhost'), credentials.createSsl(...pems));
+  // Otherwise grpc-js asks DNS for a TXT record, and the pending query keeps the process alive.
+  const options = { 'grpc.service_config_disable_resolution': 1 };
+  return new Client(server.address.replace('127.0.0.1', 'localhost'), credentials.createSsl(...pems), options);
 }
 
 it('authenticates clients by the common name of their certificate', async () => {

@@ -12,7 +12,7 @@ describe('warnings', () => {
   afterAll(() => harness.stop());
 
   it('are part of the answer, also when the request is rejected', async () => {
-    const volumes = [{ name: 'v', projected: { sources: [] } }];
+    const volumes = [{ name: 'v', projected: { sources: [{}] } }];
     const body = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }], volumes } };
     const warning = '299 - "volume \\"v\\" (Projected) has no sources provided"';
     const first = await harness.call('POST', pods, { body });
