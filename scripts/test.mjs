@@ -67,7 +67,7 @@ const environment = {
   NESTOR_FUZZ_SECONDS: '0',
 };
 /** Ends a job that hangs. */
-const limitMs = (options.long ? 180 : 20) * 60_000;
+const jobLimitMs = (options.long ? 180 : 20) * 60_000;
 
 function isSelected(path) {
   return patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));
@@ -107,29 +107,31 @@ function planJobs() {
     return { name: `unit tests from ${dirname(paths[0])} (${index + 1})`, project: 'unit', paths, slots: 2 };
   });
   const fuzzers = unitPaths.filter((path) => options.long && path.includes('.fuzz.')).map(fuzzingJob);
+  // Delays cannot fail a linter, so they use only the processor time that the tests leave.
   const checks = (options.check ? CHECKS : []).map((name) => ({
     name: `check:${name}`,
-    command: ['npm', 'run', '--silent', `check:${name}`],
-    slots: 2,
+    command: ['nice', '-n', '19', 'npm', 'run', '--silent', `check:${name}`],
+    slots: 0,
+    limitMs: 3 * jobLimitMs,
   }));
   // Both variants use one directory, so each runs alone.
   const machines = (options.long ? [[], ['--vm']] : [])
     .map((args) => ['test/fresh-machine/run.mjs', ...args])
     .filter(([path]) => isSelected(path))
     .map((args) => ({ name: args.join(' '), command: [process.execPath, ...args], slots: SLOTS }));
-  return [...endToEnd, ...checks, ...unit, ...fuzzers, ...machines];
+  return [...checks, ...endToEnd, ...unit, ...fuzzers, ...machines];
 }
 
 /** Runs a fuzzer guided by the coverage of its folder (tools/jest/guided-fuzzing.cjs). */
 function fuzzingJob(path) {
   const coverage = ['--coverage', '--coverageReporters=none', `--collectCoverageFrom=${dirname(path)}/**/*.ts`];
   const env = { NESTOR_TEST_LONG: 'false', NESTOR_FUZZ_SECONDS: process.env.NESTOR_FUZZ_SECONDS ?? '20' };
-  const args = [...coverage, `--testTimeout=${limitMs}`];
+  const args = [...coverage, `--testTimeout=${jobLimitMs}`];
   return { name: `${path} with coverage guidance`, project: 'unit', paths: [path], slots: 2, env, args };
 }
 
 /** Runs a command with its output in `log`. Resolves with the reason why it failed, or undefined. */
-function execute([program, ...args], { env, log, report }) {
+function execute([program, ...args], { env, log, report, limitMs }) {
   const output = openSync(log, 'w');
   const child = spawn(program, args, { cwd: root, env: { ...environment, ...env }, stdio: ['ignore', output, output] });
   closeSync(output);
@@ -154,7 +156,7 @@ function execute([program, ...args], { env, log, report }) {
 }
 
 /** Resolves with a result for each suite of the job, and one for its process if that failed for another reason. */
-async function runJob({ name, command, project, paths, prefix = [], args = [], env }) {
+async function runJob({ name, command, project, paths, prefix = [], args = [], env, limitMs = jobLimitMs }) {
   const base = join(results, name.replace(/[^\w.]+/g, '-'));
   const log = `${base}.log`;
   const report = project === undefined ? undefined : `${base}.json`;
@@ -162,7 +164,7 @@ async function runJob({ name, command, project, paths, prefix = [], args = [], e
   const jestOptions = ['--selectProjects', project, '--runInBand', '--json', `--outputFile=${report}`, ...filter];
   const jestCommand = () => [...prefix, process.execPath, jest, ...jestOptions, ...args, '--runTestsByPath', ...paths];
   const start = performance.now();
-  const failure = await execute(command ?? jestCommand(), { env, log, report });
+  const failure = await execute(command ?? jestCommand(), { env, log, report, limitMs });
   const seconds = (performance.now() - start) / 1000;
   const output = stripVTControlCharacters(readFileSync(log, 'utf8'));
   const suites = suiteResults(report, root, paths?.length === 1 && name.startsWith(paths[0]) ? name : undefined);

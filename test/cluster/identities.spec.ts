@@ -103,45 +103,46 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
   process.stdout.write(`killed: ${killed.join(', ')}\n`);
 }
 
-describeWith([...podRuntimeNeeds, 'nats'], 'a StatefulSet while processes are killed', () => {
-  let cluster: ProcessCluster;
-  const controllers = [
-    'scheduler',
-    'statefulset-controller',
-    'volume-controller',
-    'resource-controller',
-    'node-controller',
-  ];
-  beforeAll(async () => {
-    cluster = await ProcessCluster.start({
-      runtime: podRuntime,
-      replicas: {
-        dns: 0,
-        gateway: 1,
-        ...Object.fromEntries(electedApps.map((app) => [app, controllers.includes(app) ? 1 : 0])),
-      },
-      env: {
-        ...Object.fromEntries(
-          controllers.map((app) => [app, { LEASE_DURATION: '4s', RENEW_DEADLINE: '3s', RETRY_PERIOD: '500ms' }]),
-        ),
-        // Only one of the agents on this machine manages the service rules.
-        'node-agent-1': { SERVICE_PROXY: 'false' },
-      },
+if (isLong)
+  describeWith([...podRuntimeNeeds, 'nats'], 'a StatefulSet while processes are killed', () => {
+    let cluster: ProcessCluster;
+    const controllers = [
+      'scheduler',
+      'statefulset-controller',
+      'volume-controller',
+      'resource-controller',
+      'node-controller',
+    ];
+    beforeAll(async () => {
+      cluster = await ProcessCluster.start({
+        runtime: podRuntime,
+        replicas: {
+          dns: 0,
+          gateway: 1,
+          ...Object.fromEntries(electedApps.map((app) => [app, controllers.includes(app) ? 1 : 0])),
+        },
+        env: {
+          ...Object.fromEntries(
+            controllers.map((app) => [app, { LEASE_DURATION: '4s', RENEW_DEADLINE: '3s', RETRY_PERIOD: '500ms' }]),
+          ),
+          // Only one of the agents on this machine manages the service rules.
+          'node-agent-1': { SERVICE_PROXY: 'false' },
+        },
+      });
+    });
+    afterAll(() => cluster?.stop());
+
+    it('never runs two pods of one identity, and keeps their data', async () => {
+      const victims = [...cluster.processes.keys()].filter((name) => name !== 'nats');
+      const restart = async (random: Random): Promise<string> => {
+        const victim = victims[random.below(victims.length)] ?? '';
+        await cluster.restart(victim);
+        return victim;
+      };
+      const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
+      await runThroughKills({ directory: cluster.directory, kubectl, restart }, 20);
     });
   });
-  afterAll(() => cluster?.stop());
-
-  it('never runs two pods of one identity, and keeps their data', async () => {
-    const victims = [...cluster.processes.keys()].filter((name) => name !== 'nats');
-    const restart = async (random: Random): Promise<string> => {
-      const victim = victims[random.below(victims.length)] ?? '';
-      await cluster.restart(victim);
-      return victim;
-    };
-    const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
-    await runThroughKills({ directory: cluster.directory, kubectl, restart }, isLong ? 20 : 4);
-  });
-});
 
 describeWith(podRuntimeNeeds, 'a StatefulSet while its cluster is killed', () => {
   const cluster = new NestorCluster();

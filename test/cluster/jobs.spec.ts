@@ -74,29 +74,30 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
   process.stdout.write(`${kills} kills: ${succeeded.length} pods succeeded, ${status?.failed ?? 0} failed\n`);
 }
 
-describeWith(['nats'], 'a Job whose controller is killed', () => {
-  let cluster: ProcessCluster;
-  beforeAll(async () => {
-    const needed = ['gateway', 'scheduler', 'resource-controller', 'node-controller'];
-    cluster = await ProcessCluster.start({
-      agents: 1,
-      replicas: {
-        dns: 0,
-        ...Object.fromEntries(electedApps.map((app) => [app, 0])),
-        ...Object.fromEntries(needed.map((app) => [app, 1])),
-        'job-controller': 2,
-      },
-      env: { 'job-controller': { LEASE_DURATION: '2s', RENEW_DEADLINE: '1500ms', RETRY_PERIOD: '300ms' } },
+if (isLong)
+  describeWith(['nats'], 'a Job whose controller is killed', () => {
+    let cluster: ProcessCluster;
+    beforeAll(async () => {
+      const needed = ['gateway', 'scheduler', 'resource-controller', 'node-controller'];
+      cluster = await ProcessCluster.start({
+        agents: 1,
+        replicas: {
+          dns: 0,
+          ...Object.fromEntries(electedApps.map((app) => [app, 0])),
+          ...Object.fromEntries(needed.map((app) => [app, 1])),
+          'job-controller': 2,
+        },
+        env: { 'job-controller': { LEASE_DURATION: '2s', RENEW_DEADLINE: '1500ms', RETRY_PERIOD: '300ms' } },
+      });
+    });
+    afterAll(() => cluster?.stop());
+
+    it('counts each pod once, and runs no index twice', async () => {
+      const restart = async (): Promise<void> => cluster.restart(await cluster.leaderOf('job-controller'));
+      const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
+      await runThroughKills({ directory: cluster.directory, kubectl, restart }, 10);
     });
   });
-  afterAll(() => cluster?.stop());
-
-  it('counts each pod once, and runs no index twice', async () => {
-    const restart = async (): Promise<void> => cluster.restart(await cluster.leaderOf('job-controller'));
-    const kubectl = (...args: string[]): Promise<string> => cluster.kubectl(...args);
-    await runThroughKills({ directory: cluster.directory, kubectl, restart }, isLong ? 10 : 3);
-  });
-});
 
 describe('a Job whose cluster is killed', () => {
   const cluster = new NestorCluster({ runtime: 'fake', nodes: 2 });

@@ -9,7 +9,8 @@ describeWith(['nats'], 'metrics of a cluster of processes', () => {
   const top = (...args: string[]): Promise<string> => cluster.kubectl('top', ...args, '--no-headers');
 
   beforeAll(async () => {
-    cluster = await ProcessCluster.start({ replicas: { autoscaler: 2 }, loadBalancer: true });
+    const single = Object.fromEntries(requiredApps.map((app) => [app, 1]));
+    cluster = await ProcessCluster.start({ replicas: { ...single, autoscaler: 2 }, loadBalancer: true });
     await cluster.kubectl('create', 'deployment', 'web', '--image=image:1', '--replicas=3');
   });
   afterAll(() => cluster.stop());

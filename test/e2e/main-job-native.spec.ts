@@ -38,11 +38,16 @@ describe.each(machines.filter(({ id }) => isLong || id === 'own'))('with $name',
 
     // With runc, the contract tests of the runtime cover what these need.
     if (id !== 'runc') {
-      describe('the examples', () => describeExamples(cluster));
+      if (isLong) describe('the examples', () => describeExamples(cluster));
       describe('pods that cannot run', () => describeBadPods(cluster));
     }
 
-    describeMainJob(nativeMachine(cluster));
+    // main-job-auto.spec.ts runs it on the native runtime, too.
+    if (isLong) describeMainJob(nativeMachine(cluster));
+    else {
+      beforeAll(() => cluster.up());
+      afterAll(() => cluster.purge());
+    }
     afterAll(() => rmSync(programs, { recursive: true }));
   });
 });
