@@ -1,4 +1,6 @@
 import { X509Certificate } from 'node:crypto';
+// In Node 20, `toLegacyObject` leaves `node:tls` without `createSecureContext` unless that module was loaded before.
+import 'node:tls';
 
 export interface CertificateIdentity {
   /** The user name; '' if the certificate has none. */
