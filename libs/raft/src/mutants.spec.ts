@@ -65,7 +65,10 @@ describe('the simulation', () => {
     for (let seed = 0; seed < 20; seed++) runSchedule(seed, createNode);
   });
 
-  it.each(MUTANTS.map((mutant) => [mutant.mistake, mutant] as const))(
+  // This tests the simulation, which rarely changes, so only the long tests try every mutant.
+  const selected = MUTANTS.filter((_, index) => process.env.NESTOR_TEST_LONG === 'true' || index % 5 === 0);
+
+  it.each(selected.map((mutant) => [mutant.mistake, mutant] as const))(
     'detects that a member %s',
     (_, mutant) => {
       const createNode = loadMutant(mutant);
