@@ -67,7 +67,7 @@ export interface Request {
   /** The protocol that the client wants to switch to. */
   readonly upgrade?: string;
   readonly origin: Origin;
-  /** Whether the proxy itself sends it, to authenticate another request. */
+  /** Set on the proxy's own request to the service of `auth-url`. */
   readonly isAuthRequest?: true;
 }
 

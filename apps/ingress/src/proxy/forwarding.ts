@@ -31,7 +31,7 @@ export interface ForwardingOptions {
   readonly onUpgrade: (client: Tunnel, backend: Tunnel) => void;
   /** An exception has ended the request. The exchange must be aborted. */
   readonly onError: (error: unknown) => void;
-  /** Called once, unless one of the three above is. */
+  /** Called once at the end, unless `onFailure`, `onUpgrade` or `onError` was called. */
   readonly onDone: (status: number) => void;
 }
 
