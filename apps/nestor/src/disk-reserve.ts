@@ -31,9 +31,10 @@ export class DiskReserve {
   async fill(): Promise<void> {
     const missing = reserveBytes - (await this.size());
     if (missing > 0 && (await this.freeBytes()) < 2 * missing) return;
-    // Not zeros, which file systems with compression do not store.
-    for (let left = missing; left > 0; left -= MiB) {
-      await appendFile(this.file, randomBytes(Math.min(left, MiB)), { mode: 0o600 });
+    // Not zeros, which file systems with compression do not store. One block, because the process would keep the memory of many.
+    const block = randomBytes(Math.max(0, Math.min(missing, MiB / 2)));
+    for (let left = missing; left > 0; left -= block.length) {
+      await appendFile(this.file, block.subarray(0, left), { mode: 0o600 });
     }
     this.floor = keptForStarts;
   }
