@@ -93,7 +93,7 @@ export const withinLimits: readonly CostlyRequest[] = [
   post('a long YAML number', reviews, () => yaml(`x: ${'7'.repeat(3_000_000)}`), /^201/),
   post('a long JSON number', reviews, () => ({ body: `{"x":${'7'.repeat(3_000_000)}}` }), /^400/),
   post('duplicate JSON keys', reviews, () => ({ body: `{${'"x":1,'.repeat(wide - 1)}"x":1}` }), /^201/),
-  post('a wide ConfigMap', configMaps + dryRun, () => json({ metadata: { name: 'a' }, data: keys(wide) }), /^201/),
+  post('a wide ConfigMap', configMaps + dryRun, () => json({ metadata: { name: 'b' }, data: keys(wide) }), /^201/),
   post('many labels', configMaps + dryRun, () => json({ metadata: { name: 'a', labels: keys(wide) } }), /^201/),
   post('a large string', configMaps, () => json({ metadata: { name: 'a' }, data: { a: 'x'.repeat(1e6) } }), /^201/),
   post('empty containers', pods, () => json({ spec: { containers: times(wide, () => ({})) } }), /^422/),
