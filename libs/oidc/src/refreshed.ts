@@ -17,7 +17,7 @@ export class Refreshed<T> {
   /** Waits only for the first document. An old one is read again in the background. @throws Error */
   get(): Promise<T> {
     if (this.last === undefined) return this.refresh();
-    // A failure shows when a caller needs the new document and calls `refresh`.
+    // The old document stays in use if this refresh fails. A caller that needs a new one calls `refresh`, and gets the error.
     if (this.clock.monotonic() - this.last.at > this.maximumAgeMs) this.refresh().catch(() => undefined);
     return Promise.resolve(this.last.value);
   }

@@ -7,7 +7,7 @@ type Query = (text: string, values?: unknown[]) => Promise<unknown>;
  */
 export async function useSchema(client: ClientBase, schema: string): Promise<void> {
   const { rows } = await client.query<{ pid: number }>('SELECT pg_backend_pid() AS pid');
-  // A pooler makes up the process ID that it tells its clients.
+  // A connection pooler such as PgBouncer announces an invented process ID, which differs from the server's.
   const isDirect = rows[0]?.pid === (client as ClientBase & { readonly processID?: number }).processID;
   if (isDirect) await client.query(`SET search_path = ${schema}`);
   else Object.assign(client, { query: inTransactions(client.query.bind(client), `SET LOCAL search_path = ${schema}`) });

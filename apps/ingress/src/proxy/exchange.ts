@@ -29,7 +29,7 @@ export function cookieOf(fields: Fields, name: string): string | undefined {
 export interface ClientVerification {
   /** Of the `ClientCa` that was asked for. */
   readonly caId: string;
-  /** Absent: the client has presented none. */
+  /** The client's TLS certificate, if it has presented one. */
   readonly certificate?: {
     readonly pem: string;
     /** Names in the form of RFC 2253. */
