@@ -89,7 +89,7 @@ module.exports = {
         "A lib's index.ts is its whole public surface. Contract suites and fixtures are for the tests of others, too.",
       severity: 'error',
       from: { path: '^(libs/([^/]+)|apps/([^/]+)|test)/' },
-      to: { path: '^libs/([^/]+)/src/', pathNot: '^$1/|[.](contract|fixture)[.]ts$' },
+      to: { path: '^libs/[^/]+/([^/]+/|)src/', pathNot: '^$1/|[.](contract|fixture)[.]ts$' },
     },
     {
       name: 'pure-libs',

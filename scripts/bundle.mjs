@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 const dist = join(dirname(fileURLToPath(import.meta.url)), '../dist');
-const loader = join(dist, 'libs/bundle/index.js');
+const loader = join(dist, 'libs/process/bundle/index.js');
 
 if (process.argv.includes('--cache')) {
   const { cacheFile, compile, evaluate } = createRequire(import.meta.url)(loader);
@@ -82,7 +82,7 @@ exports.preload = () => { ${preloaded.map(load).join('; ')} };`,
 
 for (const path of entries) {
   const depth = '../'.repeat(path.split('/').length - 1);
-  writeFileSync(join(dist, path), `module.exports = require('${depth}libs/bundle').loadEntry('${path}');\n`);
+  writeFileSync(join(dist, path), `module.exports = require('${depth}libs/process/bundle').loadEntry('${path}');\n`);
   rmSync(join(dist, `${path}.map`), { force: true });
 }
 

@@ -86,7 +86,7 @@ const apiGenerator = [...files(join(root, 'tools', 'generate-api'))];
 once('generate', digest([...apiGenerator, lock], true), [join(root, 'libs/api/src/generated')], () =>
   run('generating API types', process.execPath, [join(root, 'tools/generate-api/main.mjs')]),
 );
-const grpcLibraries = ['libs/etcd', 'libs/csi'].map((library) => join(root, library));
+const grpcLibraries = ['libs/protocols/etcd', 'libs/protocols/csi'].map((library) => join(root, library));
 const grpcGenerator = [
   ...files(join(root, 'tools', 'generate-grpc'), ...grpcLibraries.map((library) => join(library, 'proto'))),
 ];

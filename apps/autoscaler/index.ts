@@ -1,10 +1,10 @@
 import { type ControllerDependencies, startController } from '#controller';
-import { createHttpAdapter } from '#extension-server';
+import { createHttpAdapter } from '#serving/extension-server';
 import { type RunningComponent } from '#telemetry';
 import { AutoscalerModule } from './src/autoscaler.module';
 import { type AutoscalerConfig } from './src/config';
 
-export { serverConfig } from '#extension-server';
+export { serverConfig } from '#serving/extension-server';
 export { type AutoscalerConfig } from './src/config';
 export { metricsService } from './src/metrics-service';
 export { readComponents } from './src/monitoring/component-addresses';

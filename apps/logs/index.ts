@@ -1,5 +1,5 @@
 import { type ControllerDependencies, startController } from '#controller';
-import { createHttpAdapter, type ExtensionService, serverConfig } from '#extension-server';
+import { createHttpAdapter, type ExtensionService, serverConfig } from '#serving/extension-server';
 import { openDatabase, PostgresError, serverFromSettings } from '#postgres';
 import { type ComponentDependencies, type Settings, users } from '#process';
 import { type RunningComponent } from '#telemetry';

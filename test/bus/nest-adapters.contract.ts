@@ -3,7 +3,7 @@ import { EventPattern, MessagePattern, type MicroserviceOptions, Payload } from 
 import { NestFactory } from '@nestjs/core';
 import { firstValueFrom } from 'rxjs';
 import { type Bus } from '#bus';
-import { BusClientProxy, BusServer } from '#bus-nest';
+import { BusClientProxy, BusServer } from '#bus/nest';
 
 const events: unknown[] = [];
 

@@ -1,6 +1,6 @@
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Client, type ClientDuplexStream } from '@grpc/grpc-js';
-import { etcdserverpb, mvccpb, watchService } from '#etcd';
+import { etcdserverpb, mvccpb, watchService } from '#protocols/etcd';
 import { type KeyValueStore, StoreError } from '#store';
 import { type Random } from '#testing';
 import { type CompactionState } from './compactor';

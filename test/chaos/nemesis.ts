@@ -1,7 +1,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import { maintenanceService } from '#etcd';
+import { maintenanceService } from '#protocols/etcd';
 import { snapshotStatus, StoreError } from '#store';
 import { eventually } from '../tools/eventually';
 import { type ChaosCluster, type ChaosMember } from './chaos-cluster';

@@ -1,5 +1,5 @@
 import { Client, credentials, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
-import { leaseService, maintenanceService } from '#etcd';
+import { leaseService, maintenanceService } from '#protocols/etcd';
 import { type ConnectTls } from '#store';
 
 const TIMEOUT_MS = 5_000;

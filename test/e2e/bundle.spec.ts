@@ -11,7 +11,7 @@ function evaluate(code: string): string {
 describe('dist/bundle.js', () => {
   it('is loaded without compiling it again', () => {
     const code = `
-      const { cacheFile, compile } = require('./dist/libs/bundle');
+      const { cacheFile, compile } = require('./dist/libs/process/bundle');
       console.log(compile(require('node:fs').readFileSync(cacheFile)).cachedDataRejected);`;
     expect(evaluate(code)).toBe('false\n');
   });

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { etcdserverpb } from '#etcd';
+import { etcdserverpb } from '#protocols/etcd';
 import { describeWith } from '../tools/requirements';
 import {
   etcdctl,

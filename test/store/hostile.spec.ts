@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import net from 'node:net';
 import tls from 'node:tls';
 import { Client, credentials, status } from '@grpc/grpc-js';
-import { etcdserverpb, kvService, watchService } from '#etcd';
+import { etcdserverpb, kvService, watchService } from '#protocols/etcd';
 import { systemClock } from '#machinery';
 import { issueCertificate } from '#pki';
 import { createMemoryStore, type KeyValueStore } from '#store';

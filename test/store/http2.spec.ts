@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import http2, { type ClientHttp2Session } from 'node:http2';
 import net from 'node:net';
-import { etcdserverpb, kvService } from '#etcd';
+import { etcdserverpb, kvService } from '#protocols/etcd';
 import { systemClock } from '#machinery';
 import { createMemoryStore, type KeyValueStore } from '#store';
 import { Registry, silentLogger } from '#telemetry';

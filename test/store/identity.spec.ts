@@ -1,6 +1,6 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import https from 'node:https';
-import { etcdserverpb, watchService } from '#etcd';
+import { etcdserverpb, watchService } from '#protocols/etcd';
 import { systemClock } from '#machinery';
 import { createMemoryStore, type LocalStore } from '#store';
 import { Registry, silentLogger } from '#telemetry';

@@ -1,5 +1,5 @@
 import { type Client } from '@grpc/grpc-js';
-import { etcdserverpb, kvService, leaseService } from '#etcd';
+import { etcdserverpb, kvService, leaseService } from '#protocols/etcd';
 import { type Random } from '#testing';
 import { ask, bytes } from './raw-client';
 

@@ -1,6 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { type Client } from '@grpc/grpc-js';
-import { etcdserverpb, healthService, kvService, leaseService, maintenanceService, watchService } from '#etcd';
+import {
+  etcdserverpb,
+  healthService,
+  kvService,
+  leaseService,
+  maintenanceService,
+  watchService,
+} from '#protocols/etcd';
 import { Random } from '#testing';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';

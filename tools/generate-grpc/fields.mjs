@@ -1,4 +1,4 @@
-// Generates libs/etcd/src/generated/fields.ts, which describes the fields of each message for the conversion from and to JSON.
+// Generates libs/protocols/etcd/src/generated/fields.ts, which describes the fields of each message for the conversion from and to JSON.
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,13 @@ import { type Field, type MethodTypes } from '../message-fields';
 
 /** @param root the checkout, @param output the folder to write to */
 export function generateFields(root, output) {
-  const buf = [join(root, 'node_modules/@bufbuild/buf/bin/buf'), 'build', 'libs/etcd/proto', '-o', '-#format=json'];
+  const buf = [
+    join(root, 'node_modules/@bufbuild/buf/bin/buf'),
+    'build',
+    'libs/protocols/etcd/proto',
+    '-o',
+    '-#format=json',
+  ];
   const { status, stdout, stderr } = spawnSync(process.execPath, buf, { cwd: root, encoding: 'utf8' });
   if (status !== 0) throw new Error(`buf build: ${stderr}`);
   const { file: files } = JSON.parse(stdout);

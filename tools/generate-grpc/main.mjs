@@ -1,5 +1,5 @@
-// Generates src/generated from proto in libs/etcd and libs/csi. There is one TypeScript file per `.proto` file, with an interface
-// and a codec for each message, and with the services as data. In libs/etcd, fields.ts describes the messages as data. buf parses
+// Generates src/generated from proto in libs/protocols/etcd and libs/protocols/csi. There is one TypeScript file per `.proto` file, with an interface
+// and a codec for each message, and with the services as data. In libs/protocols/etcd, fields.ts describes the messages as data. buf parses
 // the files and ts-proto writes the code; neither uses the network.
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -32,7 +32,7 @@ const templateFor = (output) => ({
   ],
 });
 
-for (const library of ['libs/etcd', 'libs/csi']) {
+for (const library of ['libs/protocols/etcd', 'libs/protocols/csi']) {
   const output = join(root, library, 'src/generated');
   rmSync(output, { recursive: true, force: true });
   const buf = join(root, 'node_modules/@bufbuild/buf/bin/buf');
@@ -42,4 +42,4 @@ for (const library of ['libs/etcd', 'libs/csi']) {
   if (error) throw error;
   if (status !== 0) process.exit(status ?? 1);
 }
-generateFields(root, join(root, 'libs/etcd/src/generated'));
+generateFields(root, join(root, 'libs/protocols/etcd/src/generated'));

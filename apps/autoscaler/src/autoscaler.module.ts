@@ -5,7 +5,7 @@ import { ExternalMetricsModule } from './external-metrics/external-metrics.modul
 import { HorizontalModule } from './horizontal/horizontal.module';
 import { MonitoringModule } from './monitoring/monitoring.module';
 import { ResourceMetricsModule } from './resource-metrics/resource-metrics.module';
-import { ServerModule } from '#extension-server';
+import { ServerModule } from '#serving/extension-server';
 
 @Module({
   imports: [

@@ -3,7 +3,7 @@ import { type ObjectClient } from '#client';
 import { type Registry } from '#telemetry';
 import { type ComponentAddress } from './monitoring/targets';
 import { type PrometheusConfig } from './prometheus/prometheus-config';
-import { type ServerConfig } from '#extension-server';
+import { type ServerConfig } from '#serving/extension-server';
 
 export interface AutoscalerConfig {
   /** Carries the reports of node agents and other processes. Absent: there are no metrics of pods and nodes. */

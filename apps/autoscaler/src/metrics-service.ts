@@ -1,4 +1,4 @@
-import { type ExtensionService } from '#extension-server';
+import { type ExtensionService } from '#serving/extension-server';
 
 export const metricsService: ExtensionService = {
   name: 'nestor-metrics',

@@ -25,7 +25,7 @@ import {
   parseKey,
 } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { RevisionHistory, type RevisionView, watchRevisions } from '#revisions';
+import { RevisionHistory, type RevisionView, watchRevisions } from '#controller/revisions';
 import { type DaemonNode, daemonNodes } from './daemon-nodes';
 import { type PodView, type SetView, daemonPod, hashLabel, updatedPods } from './daemon-pod';
 import { countNodes, isSameStatus } from './daemonset-status';

@@ -1,7 +1,7 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { hasReason, jsonEquals } from '#machinery';
-import { type RevisionView } from '#revisions';
+import { type RevisionView } from '#controller/revisions';
 import { type PodView, hashLabel } from './daemon-pod';
 
 /**

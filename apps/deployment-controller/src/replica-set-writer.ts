@@ -1,7 +1,7 @@
 import { type ReplicaSet, resources } from '#api';
 import { type ControllerDependencies, type EventRecorder, controllerReference } from '#controller';
 import { type DeepReadonly } from '#machinery';
-import { contentHash } from '#revisions';
+import { contentHash } from '#controller/revisions';
 import { hashLabel } from './pod-template';
 import { desiredAnnotation, maxAnnotation } from './revision';
 import { type DeploymentView, type Rollout, type SetView, desiredReplicas, sizeOf } from './rollout';

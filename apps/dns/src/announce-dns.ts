@@ -1,4 +1,4 @@
-import { announceReplica, type AnnouncerDependencies, publishService, sliceOf } from '#announcer';
+import { announceReplica, type AnnouncerDependencies, publishService, sliceOf } from '#serving/announcer';
 import { type Service } from '#api';
 import { type RunningComponent } from '#telemetry';
 import { type UpstreamAddress } from './upstream';

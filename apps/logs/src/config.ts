@@ -1,5 +1,5 @@
 import { type Bus } from '#bus';
-import { type ServerConfig } from '#extension-server';
+import { type ServerConfig } from '#serving/extension-server';
 import { type Database } from '#postgres';
 import { type ForwardConfig } from './forward/forward-config';
 import { type RetentionPolicy } from './storage/partitions';

@@ -1,5 +1,5 @@
 import { Module } from '@nestjs/common';
-import { ServerModule } from '#extension-server';
+import { ServerModule } from '#serving/extension-server';
 import { ForwardReconciler } from './forward/forward.reconciler';
 import { IngestService } from './ingest/ingest.service';
 import { LogMetrics } from './log-metrics';

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { DelegatedAccess, kubeletLifetimes } from '#access';
+import { DelegatedAccess, kubeletLifetimes } from '#serving/access';
 import { type Node, resources } from '#api';
 import { type Informer } from '#controller';
 import { type RunningComponent } from '#telemetry';

@@ -1,5 +1,5 @@
 import { type StatefulSetSpec } from '#api';
-import { type RevisionView } from '#revisions';
+import { type RevisionView } from '#controller/revisions';
 import { pod, statefulSet } from '#testing';
 import { nextSteps } from './plan';
 import { type Step } from './situation';

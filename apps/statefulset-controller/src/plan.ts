@@ -1,5 +1,5 @@
 import { isPodTerminal } from '#pods';
-import { type RevisionView } from '#revisions';
+import { type RevisionView } from '#controller/revisions';
 import { type ClaimView, claimsOf, hasConflictingController, isStale } from './claims';
 import { repairOf } from './repair';
 import { rollingUpdateSteps } from './rolling-update';

@@ -1,5 +1,5 @@
 import { isPodAvailable } from '#pods';
-import { type RevisionView } from '#revisions';
+import { type RevisionView } from '#controller/revisions';
 import { type ClaimView } from './claims';
 import { type Repair } from './repair';
 import { type PodView, type SetView } from './stateful-set';

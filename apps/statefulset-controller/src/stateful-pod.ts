@@ -2,7 +2,7 @@ import { type PodSpec, type Volume, resources } from '#api';
 import { controllerReference } from '#controller';
 import { type DeepReadonly } from '#machinery';
 import { podFromTemplate } from '#pods';
-import { type RevisionView, templateOf } from '#revisions';
+import { type RevisionView, templateOf } from '#controller/revisions';
 import { claimsOf } from './claims';
 import { type PodView, type SetView, labels } from './stateful-set';
 

@@ -17,7 +17,7 @@ import {
   writeStatus,
 } from '#controller';
 import { controllerOf, keyOf, labelSelectorMatcher, parseKey } from '#machinery';
-import { RevisionHistory, type RevisionView, watchRevisions } from '#revisions';
+import { RevisionHistory, type RevisionView, watchRevisions } from '#controller/revisions';
 import { type ClaimView, isClaimName } from './claims';
 import { nextSteps } from './plan';
 import { PodWriter } from './pod-writer';

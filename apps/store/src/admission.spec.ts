@@ -1,4 +1,4 @@
-import { etcdserverpb, kvService, maintenanceService, watchService } from '#etcd';
+import { etcdserverpb, kvService, maintenanceService, watchService } from '#protocols/etcd';
 import { FakeClock } from '#testing';
 import { Admission } from './admission';
 

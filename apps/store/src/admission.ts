@@ -1,4 +1,4 @@
-import { type etcdserverpb, kvService, maintenanceService } from '#etcd';
+import { type etcdserverpb, kvService, maintenanceService } from '#protocols/etcd';
 import { type Clock } from '#machinery';
 import { type MemberState, StoreError } from '#store';
 import { LeaderMonitor, noLeader } from './leader-monitor';

@@ -1,4 +1,4 @@
-import { authpb, type authService, type etcdserverpb } from '#etcd';
+import { authpb, type authService, type etcdserverpb } from '#protocols/etcd';
 import { authErrors, type AuthRequest, type Permission, type StoreAdministration, StoreError } from '#store';
 import { type Call } from './call';
 import { type Member } from './member';

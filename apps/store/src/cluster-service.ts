@@ -1,4 +1,4 @@
-import { type clusterService, type etcdserverpb } from '#etcd';
+import { type clusterService, type etcdserverpb } from '#protocols/etcd';
 import { type ClusterAdministration, StoreError, type StoreMember } from '#store';
 import { type Member } from './member';
 import { type UnaryMethods } from './served-method';

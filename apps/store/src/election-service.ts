@@ -1,4 +1,4 @@
-import { type electionService, type v3electionpb } from '#etcd';
+import { type electionService, type v3electionpb } from '#protocols/etcd';
 import { type Key, type KeyValue, type KeyValueStore, type PutRequest } from '#store';
 import { withUnknownErrorCode, claim, concurrencyErrors, prefixRangeEnd, oldest, waitUntilOldest } from './concurrency';
 import { eventsOf } from './event-queue';

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { status } from '@grpc/grpc-js';
-import { health, type healthService } from '#etcd';
+import { health, type healthService } from '#protocols/etcd';
 import { type StreamingMethods, type UnaryMethods } from './served-method';
 import { RpcError } from './status';
 

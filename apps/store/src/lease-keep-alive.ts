@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type Duplex } from 'node:stream';
-import { type etcdserverpb } from '#etcd';
+import { type etcdserverpb } from '#protocols/etcd';
 import { StoreError } from '#store';
 import { type Call } from './call';
 import { type Member } from './member';

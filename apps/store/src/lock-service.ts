@@ -1,4 +1,4 @@
-import { type lockService } from '#etcd';
+import { type lockService } from '#protocols/etcd';
 import { withUnknownErrorCode, claim, concurrencyErrors, waitUntilOldest } from './concurrency';
 import { type Member } from './member';
 import { keyOf } from './requests';

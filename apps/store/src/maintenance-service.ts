@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import { etcdserverpb, type maintenanceService } from '#etcd';
+import { etcdserverpb, type maintenanceService } from '#protocols/etcd';
 import { type Alarm, type AlarmType, type ClusterAdministration, type StoreAdministration } from '#store';
 import { type Caller } from './call';
 import { type Member } from './member';

@@ -1,4 +1,4 @@
-import { type etcdserverpb } from '#etcd';
+import { type etcdserverpb } from '#protocols/etcd';
 import { type KeyValueStore, type StoreStatus } from '#store';
 
 /** This member, as it appears in response headers. */

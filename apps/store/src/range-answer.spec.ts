@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { etcdserverpb } from '#etcd';
+import { etcdserverpb } from '#protocols/etcd';
 import { type KeyValue } from '#store';
 import { RangeAnswer } from './range-answer';
 import { toKeyValue } from './responses';

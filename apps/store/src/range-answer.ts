@@ -1,4 +1,4 @@
-import { etcdserverpb, type mvccpb } from '#etcd';
+import { etcdserverpb, type mvccpb } from '#protocols/etcd';
 import { type KeyValue, type RangeResponse } from '#store';
 import { MAX_FIELD_BYTES, ProtobufWriter } from './protobuf-writer';
 import { toKeyValue } from './responses';

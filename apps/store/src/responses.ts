@@ -1,4 +1,4 @@
-import { type etcdserverpb, mvccpb } from '#etcd';
+import { type etcdserverpb, mvccpb } from '#protocols/etcd';
 import {
   type DeleteRangeResponse,
   type Key,

@@ -8,7 +8,7 @@ import {
   lockService,
   maintenanceService,
   watchService,
-} from '#etcd';
+} from '#protocols/etcd';
 import { type StoreServerDependencies } from './config';
 import { authMethods } from './auth-service';
 import { clusterMethods } from './cluster-service';

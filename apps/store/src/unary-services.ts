@@ -1,4 +1,4 @@
-import { type kvService, type leaseService } from '#etcd';
+import { type kvService, type leaseService } from '#protocols/etcd';
 import { type KeyValueStore } from '#store';
 import { type Member } from './member';
 import { fromCompaction, fromDeleteRange, fromLeaseTtl, fromPut, fromRange, fromTxn } from './requests';

@@ -62,7 +62,7 @@ export const electionSettings = {
 /** Settings of every component that `electedComponent` declares. */
 export const controllerSettings = { ...busSettings, ...electionSettings } as const satisfies SettingsTable;
 
-/** Settings of every component that serves APIs to gateways (`#extension-server`). */
+/** Settings of every component that serves APIs to gateways (`#serving/extension-server`). */
 export const extensionServerSettings = {
   LISTEN_ADDRESS: { kind: 'address', default: '0.0.0.0:0', help: 'address to serve APIs on, over HTTPS' },
   ADVERTISE_ADDRESS: {

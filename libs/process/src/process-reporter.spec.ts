@@ -2,7 +2,7 @@ import { gunzipSync } from 'node:zlib';
 import { createInProcessBus } from '#bus';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
-import { processMetricsSubject, type ProcessReport, processReportSubject } from '#usage';
+import { processMetricsSubject, type ProcessReport, processReportSubject } from '#bus/usage';
 import { ProcessReporter } from './process-reporter';
 
 test('a process reports that it exists, and its metrics when they are asked for', async () => {

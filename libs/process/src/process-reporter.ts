@@ -3,7 +3,12 @@ import { gzip } from 'node:zlib';
 import { type Bus, type BusSubscription } from '#bus';
 import { type Clock, type Timer } from '#machinery';
 import { type Logger, type RunningComponent } from '#telemetry';
-import { type ProcessMetricsRequest, processMetricsSubject, type ProcessReport, processReportSubject } from '#usage';
+import {
+  type ProcessMetricsRequest,
+  processMetricsSubject,
+  type ProcessReport,
+  processReportSubject,
+} from '#bus/usage';
 
 const compress = promisify(gzip);
 const intervalMs = 15_000;

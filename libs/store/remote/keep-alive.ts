@@ -1,4 +1,4 @@
-import { type etcdserverpb, leaseService } from '#etcd';
+import { type etcdserverpb, leaseService } from '#protocols/etcd';
 import { type Clock } from '#machinery';
 import { storeErrors } from '../src/errors';
 import { type Connection } from './connection';

@@ -1,5 +1,5 @@
 import { type MethodDefinition, status } from '@grpc/grpc-js';
-import { clusterService, type etcdserverpb, maintenanceService } from '#etcd';
+import { clusterService, type etcdserverpb, maintenanceService } from '#protocols/etcd';
 import { type Clock } from '#machinery';
 import { type ConnectOperatorOptions, type MemberStatus, type StoreOperator } from '../src/connect-operator';
 import { storeErrors } from '../src/errors';

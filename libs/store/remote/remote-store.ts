@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { type MethodDefinition } from '@grpc/grpc-js';
-import { type etcdserverpb, kvService, leaseService, maintenanceService } from '#etcd';
+import { type etcdserverpb, kvService, leaseService, maintenanceService } from '#protocols/etcd';
 import { delay } from '#machinery';
 import { type ConnectStoreOptions } from '../src/connect-store';
 import { storeErrors } from '../src/errors';

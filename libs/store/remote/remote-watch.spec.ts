@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
-import { etcdserverpb, watchService } from '#etcd';
+import { etcdserverpb, watchService } from '#protocols/etcd';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
 import { connectStore } from '../src/connect-store';

@@ -1,4 +1,4 @@
-import { type etcdserverpb, watchService } from '#etcd';
+import { type etcdserverpb, watchService } from '#protocols/etcd';
 import { type Clock, delay, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { storeErrors } from '../src/errors';

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { etcdserverpb, mvccpb } from '#etcd';
+import { etcdserverpb, mvccpb } from '#protocols/etcd';
 import { type WatchBatch } from '../src/key-value-store';
 import { WatchAssembler } from './watch-assembler';
 

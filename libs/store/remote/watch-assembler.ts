@@ -1,4 +1,4 @@
-import { type etcdserverpb } from '#etcd';
+import { type etcdserverpb } from '#protocols/etcd';
 import { type StoreEvent, type WatchBatch } from '../src/key-value-store';
 import { fromEvent, revisionOf } from './responses';
 

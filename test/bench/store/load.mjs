@@ -7,7 +7,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 
 const require = createRequire(import.meta.url);
-const { etcdserverpb } = require('../../../dist/libs/etcd/index.js');
+const { etcdserverpb } = require('../../../dist/libs/protocols/etcd/index.js');
 const run = promisify(execFile);
 
 /** Duration of a round. */

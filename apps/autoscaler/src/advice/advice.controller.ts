@@ -1,6 +1,6 @@
 import { Controller, Get, Param, Query } from '@nestjs/common';
 import { notFound } from '#machinery';
-import { type ListQuery, refuseWatch, selects } from '#extension-server';
+import { type ListQuery, refuseWatch, selects } from '#serving/extension-server';
 import { apiVersion, group, type Recommendation, recommendationFor } from './recommendation';
 import { UsageHistoryService } from './usage-history.service';
 

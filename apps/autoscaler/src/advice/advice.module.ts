@@ -1,5 +1,5 @@
 import { Module } from '@nestjs/common';
-import { ApiRegistry } from '#extension-server';
+import { ApiRegistry } from '#serving/extension-server';
 import { UsageModule } from '../usage/usage.module';
 import { AdviceController } from './advice.controller';
 import { group, version } from './recommendation';

@@ -3,7 +3,7 @@ import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#
 import { formatGroupResource, formatTime, type GroupResource } from '#machinery';
 import { metricNotFound, metricQuantity } from '../prometheus/metric-value';
 import { PrometheusService } from '../prometheus/prometheus.service';
-import { labelMatcher } from '#extension-server';
+import { labelMatcher } from '#serving/extension-server';
 import { type AutoscalerConfig } from '../config';
 import { type MetricSource, type ObjectMetric } from './metric-source';
 import { PrometheusMetrics } from './prometheus-metrics';

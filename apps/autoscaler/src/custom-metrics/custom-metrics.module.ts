@@ -3,7 +3,7 @@ import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { metricsInUse } from '../horizontal/metrics-in-use';
 import { PrometheusModule } from '../prometheus/prometheus.module';
 import { PrometheusService } from '../prometheus/prometheus.service';
-import { ApiRegistry } from '#extension-server';
+import { ApiRegistry } from '#serving/extension-server';
 import { CustomMetricsController } from './custom-metrics.controller';
 
 /** The `versionPriority` of each version: clients prefer the highest. */

@@ -4,7 +4,7 @@ import { equals, matchersOf } from '../prometheus/matchers';
 import { metricNotFound, metricQuantity } from '../prometheus/metric-value';
 import { PrometheusService } from '../prometheus/prometheus.service';
 import { sumOf } from '../prometheus/series';
-import { labelMatcher } from '#extension-server';
+import { labelMatcher } from '#serving/extension-server';
 
 /** Values of any series in Prometheus that has the label `namespace`. */
 @Controller('apis/external.metrics.k8s.io/v1beta1')

@@ -1,6 +1,6 @@
 import { type Pod, type V2HorizontalPodAutoscalerBehavior, type V2MetricSpec, resources } from '#api';
 import { apiError } from '#testing';
-import { type UsageReport, usageSubject } from '#usage';
+import { type UsageReport, usageSubject } from '#bus/usage';
 import { AutoscalingLab, autoscaler } from './autoscaling.fixture';
 
 const cpu: V2MetricSpec = {

@@ -1,6 +1,6 @@
 import { Module } from '@nestjs/common';
 import { ObjectState } from '../objects/object-state';
-import { ApiRegistry } from '#extension-server';
+import { ApiRegistry } from '#serving/extension-server';
 import { MetricsController } from './metrics.controller';
 import { ProcessesService } from './processes.service';
 import { TargetsController } from './targets.controller';

@@ -4,7 +4,7 @@ import { gunzip } from 'node:zlib';
 import { type BusSubscription, type Message } from '#bus';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { serviceUnavailable } from '#machinery';
-import { processMetricsSubject, type ProcessReport, processReportSubject } from '#usage';
+import { processMetricsSubject, type ProcessReport, processReportSubject } from '#bus/usage';
 import { type AutoscalerConfig } from '../config';
 
 const decompress = promisify(gunzip);

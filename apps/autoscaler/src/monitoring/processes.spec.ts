@@ -1,5 +1,5 @@
 import { gzipSync } from 'node:zlib';
-import { processMetricsSubject, type ProcessReport, processReportSubject } from '#usage';
+import { processMetricsSubject, type ProcessReport, processReportSubject } from '#bus/usage';
 import { createTestKeys, TestServer } from '../testing/metrics-server';
 
 const base = '/apis/monitoring.nestor.dev/v1';

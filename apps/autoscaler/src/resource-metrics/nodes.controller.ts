@@ -5,7 +5,7 @@ import { type DeepReadonly, notFound } from '#machinery';
 import { UsageService } from '../usage/usage.service';
 import { apiVersion, nodeMetrics } from './metrics-objects';
 import { represent } from './representation';
-import { type ListQuery, refuseWatch, selects } from '#extension-server';
+import { type ListQuery, refuseWatch, selects } from '#serving/extension-server';
 import { type Measured } from './table';
 
 /** NodeMetrics of `metrics.k8s.io`. */

@@ -1,4 +1,4 @@
-import { type OpenApiDocuments } from '#extension-server';
+import { type OpenApiDocuments } from '#serving/extension-server';
 import { apiVersion } from './metrics-objects';
 
 type Schema = Readonly<Record<string, unknown>>;

@@ -5,7 +5,7 @@ import { type DeepReadonly, keyOf, notFound } from '#machinery';
 import { UsageService } from '../usage/usage.service';
 import { apiVersion, podMetrics } from './metrics-objects';
 import { represent } from './representation';
-import { type ListQuery, refuseWatch, selects } from '#extension-server';
+import { type ListQuery, refuseWatch, selects } from '#serving/extension-server';
 import { type Measured } from './table';
 
 /** PodMetrics of `metrics.k8s.io`. Pods without metrics are left out. */

@@ -1,4 +1,4 @@
-import { type UsageReport } from '#usage';
+import { type UsageReport } from '#bus/usage';
 import { createTestKeys, type TestKeys, TestServer } from '../testing/metrics-server';
 
 const api = '/apis/metrics.k8s.io/v1beta1';

@@ -9,7 +9,7 @@ import { genericServerResponse } from '#machinery';
 import { createAuthority, issueCertificate, type KeyPair, KeyPairHolder } from '#pki';
 import { type RunningComponent } from '#telemetry';
 import { FakeCluster } from '#testing';
-import { type UsageReport, usageSubject } from '#usage';
+import { type UsageReport, usageSubject } from '#bus/usage';
 import { type AutoscalerConfig, createAutoscaler } from '../../index';
 import { metricsService } from '../metrics-service';
 

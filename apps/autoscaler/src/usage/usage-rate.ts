@@ -1,4 +1,4 @@
-import { type Usage } from '#usage';
+import { type Usage } from '#bus/usage';
 
 /** Average use of resources between two measurements, as metrics-server computes it. */
 export interface UsageRate {

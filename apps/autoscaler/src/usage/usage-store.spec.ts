@@ -1,4 +1,4 @@
-import { type ContainerUsage, type Usage } from '#usage';
+import { type ContainerUsage, type Usage } from '#bus/usage';
 import { UsageStore } from './usage-store';
 
 const second = 1_000_000_000;

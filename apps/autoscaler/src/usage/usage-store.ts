@@ -1,4 +1,4 @@
-import { type ContainerUsage, type Usage, type UsageReport } from '#usage';
+import { type ContainerUsage, type Usage, type UsageReport } from '#bus/usage';
 import { addContainerSample, addSample, rateOf, resolutionMs, type Samples, type UsageRate } from './usage-rate';
 
 /** A pod whose usage is asked for. */

@@ -1,7 +1,7 @@
 import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { type BusSubscription, type Message } from '#bus';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
-import { type UsageReport, usageSubject } from '#usage';
+import { type UsageReport, usageSubject } from '#bus/usage';
 import { type AutoscalerConfig } from '../config';
 import { type UsageRate } from './usage-rate';
 import { type PodReference, type PodUsage, UsageStore } from './usage-store';

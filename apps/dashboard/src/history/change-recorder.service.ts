@@ -1,5 +1,5 @@
 import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { ensureObject } from '#announcer';
+import { ensureObject } from '#serving/announcer';
 import { resources } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { formatMicroTime } from '#machinery';

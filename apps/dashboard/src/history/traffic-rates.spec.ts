@@ -1,4 +1,4 @@
-import { type UsageReport } from '#usage';
+import { type UsageReport } from '#bus/usage';
 import { TrafficRates, trafficKey } from './traffic-rates';
 
 const second = 1000;

@@ -1,4 +1,4 @@
-import { type NodeTraffic, type TrafficCounts, type UsageReport } from '#usage';
+import { type NodeTraffic, type TrafficCounts, type UsageReport } from '#bus/usage';
 
 /** Bytes a second. */
 export interface TrafficRate {

@@ -1,7 +1,7 @@
 import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type BusSubscription, type Message } from '#bus';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
-import { type UsageReport, usageSubject } from '#usage';
+import { type UsageReport, usageSubject } from '#bus/usage';
 import { type DashboardConfig } from '../config';
 import { type TrafficRate, TrafficRates } from './traffic-rates';
 

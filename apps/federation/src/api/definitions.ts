@@ -4,7 +4,7 @@ import {
   type JSONSchemaProps,
   type ResourceDefinition,
 } from '#api';
-import { clusters } from '#federation';
+import { clusters } from '#api/federation';
 import { bindingSchema } from './binding-schema';
 import { clusterSchema } from './cluster-schema';
 import { overrideSchema, propagationSchema } from './policy-schemas';

@@ -1,5 +1,5 @@
 import { type LabelSelector, type NodeSelectorRequirement, type Service, type Toleration } from '#api';
-import { type Condition } from '#federation';
+import { type Condition } from '#api/federation';
 import { type JsonValue, type KubernetesObject } from '#machinery';
 
 export interface ResourceSelector {

@@ -1,5 +1,5 @@
 import { resources } from '#api';
-import { clusterFinalizer, clusters } from '#federation';
+import { clusterFinalizer, clusters } from '#api/federation';
 import { type ReconcilerRun, startReconciler } from '#testing';
 import { resourceBindings } from '../api/resources';
 import { FakeFederation } from '../testing/fake-federation';

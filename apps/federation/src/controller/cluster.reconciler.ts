@@ -18,7 +18,7 @@ import {
   type ClusterStatus,
   type Condition,
   memberAccount,
-} from '#federation';
+} from '#api/federation';
 import { type DeepReadonly, hasReason } from '#machinery';
 import { clusterResourceBindings, resourceBindings } from '../api/resources';
 import { type ResourceBinding } from '../api/types';

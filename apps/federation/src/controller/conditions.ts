@@ -1,4 +1,4 @@
-import { type Condition } from '#federation';
+import { type Condition } from '#api/federation';
 import { type DeepReadonly, formatTime } from '#machinery';
 
 /** Replaces the condition of the same type. Its transition time stays if the status does. @param now in milliseconds since the epoch */

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { ApiError, type DeepReadonly, hasReason, type KubernetesObject, type ObjectKey } from '#machinery';
 import { serviceDefinitions } from '../api/definitions';
 import { installDefinitions } from '../api/install-definitions';

@@ -6,7 +6,7 @@ import {
   type ReconcileResult,
   writeStatus,
 } from '#controller';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
 import { type OverridePolicy, type ResourceBinding } from '../api/types';
 import { rulesOf } from '../kinds/kind-rules';

@@ -7,7 +7,7 @@ import {
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type Cluster, clusters } from '#federation';
+import { type Cluster, clusters } from '#api/federation';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import {
   clusterOverridePolicies,

@@ -1,4 +1,4 @@
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type KubernetesObject } from '#machinery';
 import { dependenciesOf } from '../controller/references';
 import { aggregateStatus } from '../controller/workload';

@@ -1,5 +1,5 @@
 import { type Node, type Pod } from '#api';
-import { type ClusterStatus } from '#federation';
+import { type ClusterStatus } from '#api/federation';
 import {
   addQuantities,
   type DeepReadonly,

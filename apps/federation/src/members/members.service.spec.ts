@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { resources } from '#api';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { createAuthority, issueCertificate } from '#pki';
 import { FakeCluster } from '#testing';
 import { MembersService } from './members.service';

@@ -2,7 +2,7 @@ import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly } from '#machinery';
 import { type Connection } from './connection';
 import { Member } from './member';

@@ -1,4 +1,4 @@
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type OverridePolicy, type Overriders } from '../api/types';
 import { clusterMatches, precision, selectionPrecision } from '../placement/matching';

@@ -1,4 +1,4 @@
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly, encodeJson, decodeJson, type JsonValue, type KubernetesObject } from '#machinery';
 import { type OverridePolicy } from '../api/types';
 import { rulesOf } from '../kinds/kind-rules';

@@ -1,4 +1,4 @@
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type OverridePolicy, type Overriders } from '../api/types';
 import { overrideImage } from './image-name';
 import { manifestFor } from './manifest';

@@ -1,5 +1,5 @@
 import { type Toleration } from '#api';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly } from '#machinery';
 import { tolerates } from '#pods';
 

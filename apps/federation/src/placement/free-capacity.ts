@@ -1,5 +1,5 @@
 import { type PodTemplateSpec } from '#api';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly, parseQuantity, quantityToNumber } from '#machinery';
 import { podRequests } from '#pods';
 

@@ -1,4 +1,4 @@
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import {
   type DeepReadonly,
   isObject,

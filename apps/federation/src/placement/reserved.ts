@@ -1,4 +1,4 @@
-import { credentialsNamespace } from '#federation';
+import { credentialsNamespace } from '#api/federation';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
 /**

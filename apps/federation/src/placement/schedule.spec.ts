@@ -1,5 +1,5 @@
 import { type Taint } from '#api';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type Placement } from '../api/types';
 import { schedule } from './schedule';
 

@@ -1,5 +1,5 @@
 import { type PodTemplateSpec } from '#api';
-import { type Cluster } from '#federation';
+import { type Cluster } from '#api/federation';
 import { type DeepReadonly } from '#machinery';
 import { type ClusterAffinity, type Placement, type ReplicaScheduling } from '../api/types';
 import { type Counts, divideAggregated, divideByWeight, type Share, sum } from './divide';

@@ -1,5 +1,5 @@
 import { type EndpointSlice, type Node } from '#api';
-import { type Condition } from '#federation';
+import { type Condition } from '#api/federation';
 import { type DeepReadonly } from '#machinery';
 import { isInCidr } from '#network';
 

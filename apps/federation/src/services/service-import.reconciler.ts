@@ -11,7 +11,7 @@ import {
   type Watches,
   writeStatus,
 } from '#controller';
-import { type Cluster, clusters } from '#federation';
+import { type Cluster, clusters } from '#api/federation';
 import { type DeepReadonly, formatKey, hasReason, type KubernetesObject, type ObjectKey, parseKey } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { resourceBindings, serviceImports } from '../api/resources';

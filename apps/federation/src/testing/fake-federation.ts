@@ -1,5 +1,5 @@
 import { type ResourceDefinition } from '#api';
-import { type Cluster, clusterFinalizer, clusters } from '#federation';
+import { type Cluster, clusterFinalizer, clusters } from '#api/federation';
 import { type DeepReadonly, type ObjectKey } from '#machinery';
 import { FakeCluster } from '#testing';
 import { type Members, type MemberView } from '../members/members.service';

@@ -3,7 +3,7 @@ import { Controller, Inject, Module, UseFilters, UseGuards } from '@nestjs/commo
 import { NestFactory } from '@nestjs/core';
 import { Ctx, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
 import { type Bus, type EventMessage, type Payload as Message } from '#bus';
-import { BusServer } from '#bus-nest';
+import { BusServer } from '#bus/nest';
 import { badRequest, type Clock, decodeJson, encodeJson, type Timer } from '#machinery';
 import { statusOf } from '../api/api-server';
 import { type CacheFeed } from '../cache/cache-feed';

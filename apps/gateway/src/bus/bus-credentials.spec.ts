@@ -1,7 +1,7 @@
 import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
 import { createBusKey, ensureBusAuthority } from '#pki';
-import { logSubject } from '#log-batches';
-import { processMetricsSubject, processReportSubject, usageSubject } from '#usage';
+import { logSubject } from '#bus/log-batches';
+import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import { hostname } from 'node:os';
 import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { announceReplica, publishService, sliceOf } from '#announcer';
+import { announceReplica, publishService, sliceOf } from '#serving/announcer';
 import { type DiscoveryEndpointPort, type Service } from '#api';
 import { type ControllerDependencies, deepEqualSemantic, InjectConfig, InjectDependencies } from '#controller';
 import { ingressService } from '#network';

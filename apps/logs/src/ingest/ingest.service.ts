@@ -1,7 +1,7 @@
 import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { type BusSubscription, type Message, unbase32 } from '#bus';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
-import { type LogAnswer, logQueue, logReadySubject, type LogRequest, logSubject } from '#log-batches';
+import { type LogAnswer, logQueue, logReadySubject, type LogRequest, logSubject } from '#bus/log-batches';
 import { type Timer } from '#machinery';
 import { type LogsConfig } from '../config';
 import { LogWriter, type ReceivedBatch } from './log-writer';

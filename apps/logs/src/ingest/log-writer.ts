@@ -1,5 +1,5 @@
 import { type DataSource, type EntityManager } from 'typeorm';
-import { type LogSource } from '#log-batches';
+import { type LogSource } from '#bus/log-batches';
 import { storableJson } from '#postgres';
 import { parseCriLines } from '../lines/cri-lines';
 import { type SourceLine, toBlocks } from '../storage/block';

@@ -1,6 +1,6 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type LogSource } from '#log-batches';
+import { type LogSource } from '#bus/log-batches';
 import { hasReason } from '#machinery';
 
 /** More are forgotten, and checked again. */

@@ -1,6 +1,6 @@
 import { promisify } from 'node:util';
 import { inflateRaw } from 'node:zlib';
-import { type LogBatch, type LogSource, maximumBatchBytes } from '#log-batches';
+import { type LogBatch, type LogSource, maximumBatchBytes } from '#bus/log-batches';
 import { type ReceivedBatch } from './log-writer';
 
 const decompress = promisify(inflateRaw);

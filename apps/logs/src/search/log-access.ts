@@ -1,8 +1,8 @@
 import { Injectable } from '@nestjs/common';
 import { type IncomingMessage } from 'node:http';
-import { DelegatedAccess } from '#access';
+import { DelegatedAccess } from '#serving/access';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { TrustedProxies } from '#extension-server';
+import { TrustedProxies } from '#serving/extension-server';
 import { forbidden, unauthorized } from '#machinery';
 
 /** Lets users search the logs of the pods whose logs they may read with `kubectl logs`. */

@@ -1,4 +1,4 @@
-import { labelMatcher } from '#extension-server';
+import { labelMatcher } from '#serving/extension-server';
 import { badRequest } from '#machinery';
 import { parseQuery, type Query, QueryError } from '../query/parse-query';
 import { type Place } from './search';

@@ -1,5 +1,5 @@
 import { Module } from '@nestjs/common';
-import { ApiRegistry } from '#extension-server';
+import { ApiRegistry } from '#serving/extension-server';
 import { EntriesController } from './entries.controller';
 import { group, version } from './entry';
 import { LogAccess } from './log-access';

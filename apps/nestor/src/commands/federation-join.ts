@@ -1,6 +1,6 @@
 import { type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#federation';
+import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
 import { delay, type DeepReadonly, hasReason, isDns1123Label, type KubernetesObject, systemClock } from '#machinery';
 import { type AdministratorOptions, asAdministrator, withCluster } from '../administrator';
 import { readClusterKubeconfig } from '../cluster-kubeconfig';

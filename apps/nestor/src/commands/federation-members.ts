@@ -1,5 +1,5 @@
 import { type ObjectClient, type ObjectList } from '#client';
-import { type Cluster, clusters } from '#federation';
+import { type Cluster, clusters } from '#api/federation';
 import { type DeepReadonly, hasReason } from '#machinery';
 import { type AdministratorOptions, asAdministrator } from '../administrator';
 import { alignColumns } from '../columns';

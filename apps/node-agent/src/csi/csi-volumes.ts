@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type CSIDriver, type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type SocketClient, type VolumeCapability } from '#csi';
+import { type SocketClient, type VolumeCapability } from '#protocols/csi';
 import { type Clock, type DeepReadonly, hasReason, KeyedTurns, Turns } from '#machinery';
 import { attachmentName, uniqueVolumeName } from '#volumes';
 import { type ObjectReader } from '../containers/object-reader';
@@ -109,7 +109,7 @@ export class CsiVolumes {
 
   /** Finds out how to mount a volume, and makes sure that it is not detached from now on. */
   private async prepare(context: VolumeContext, volume: CsiVolume): Promise<Mounting> {
-    const { AccessMode, NodeCapability } = await import('#csi');
+    const { AccessMode, NodeCapability } = await import('#protocols/csi');
     const driver = this.options.drivers.get(volume.driver);
     const driverObject = await this.findDriver(volume);
     const has = await capabilitiesOf(driver);
@@ -154,7 +154,7 @@ export class CsiVolumes {
 
   private async stage({ volume, driver, directory, data, isStaged, request }: Mounting): Promise<void> {
     if (!isStaged) return;
-    const { nodeService } = await import('#csi');
+    const { nodeService } = await import('#protocols/csi');
     await fs.mkdir(this.stagingDirectory(volume), { recursive: true, mode: 0o750 });
     const secrets = await this.secretsOf(volume.stageSecret);
     const volumeContext = { ...volume.attributes };
@@ -163,7 +163,7 @@ export class CsiVolumes {
 
   private async publish(mounting: Mounting): Promise<MountedVolume> {
     const { context, volume, driver, driverObject, has, directory, forDriver, isStaged, request } = mounting;
-    const { NodeCapability, nodeService } = await import('#csi');
+    const { NodeCapability, nodeService } = await import('#protocols/csi');
     const isFirst = context.previous === undefined;
     const targetPath = path.join(directory, 'mount');
     const isRepeated = driverObject?.spec.requiresRepublish === true;
@@ -204,7 +204,7 @@ export class CsiVolumes {
 
   private async unpublish(directory: string, data: VolumeData): Promise<void> {
     const { driverName, volumeHandle, volumeLifecycleMode, attachmentID, isRefused = false } = data;
-    const { isNotFound, isRefusal, NodeCapability, nodeService } = await import('#csi');
+    const { isNotFound, isRefusal, NodeCapability, nodeService } = await import('#protocols/csi');
     const driver = this.options.drivers.get(driverName);
     // Otherwise the pod could never be deleted. The mount points below cannot be removed while they are mounted.
     const unlessUnknown = (error: unknown): void => {
@@ -329,14 +329,14 @@ async function refusable(call: Promise<unknown>, directory: string, data: Volume
   try {
     await call;
   } catch (error) {
-    const { isRefusal } = await import('#csi');
+    const { isRefusal } = await import('#protocols/csi');
     if (isRefusal(error)) await writeData(directory, { ...data, isRefused: true });
     throw error;
   }
 }
 
 async function capabilitiesOf(driver: SocketClient): Promise<(capability: number) => boolean> {
-  const { nodeService } = await import('#csi');
+  const { nodeService } = await import('#protocols/csi');
   const { capabilities } = await driver.call(nodeService.nodeGetCapabilities, {});
   const types = new Set<number>(capabilities.map(({ type }) => type?.rpc.type ?? 0));
   return (capability) => types.has(capability);

@@ -3,7 +3,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
-import { type SocketClient } from '#csi';
+import { type SocketClient } from '#protocols/csi';
 import { type Clock, type DeepReadonly, type Timer, Turns } from '#machinery';
 import { type Logger } from '#telemetry';
 import { publishDriver, withdrawDriver } from './csi-node';
@@ -165,7 +165,7 @@ export class CsiDrivers {
   private async register(socket: string): Promise<NonNullable<Registration['driver']>> {
     const { client, nodeName } = this.options;
     // Loaded only on nodes with drivers.
-    const { connectSocket, nodeService, registrationService } = await import('#csi');
+    const { connectSocket, nodeService, registrationService } = await import('#protocols/csi');
     if (this.isStopped) throw new Error('the agent stops');
     const connect = (to: string): SocketClient => {
       const connection = connectSocket(to);

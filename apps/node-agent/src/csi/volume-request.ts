@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type CSIDriver, type PersistentVolume, type PersistentVolumeClaim } from '#api';
-import { type AccessMode, type VolumeCapability } from '#csi';
+import { type AccessMode, type VolumeCapability } from '#protocols/csi';
 import { type DeepReadonly, parseQuantity, wholeValue } from '#machinery';
 import { type VolumeContext } from '../volumes/volume';
 

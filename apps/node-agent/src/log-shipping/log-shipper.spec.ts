@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { inflateRawSync } from 'node:zlib';
 import { createInProcessBus, withFaults } from '#bus';
-import { logReadySubject, type LogRequest, logSubject } from '#log-batches';
+import { logReadySubject, type LogRequest, logSubject } from '#bus/log-batches';
 import { type ContainerStatus, type RuntimeEvent } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { FakeClock, pod, settle } from '#testing';

@@ -9,7 +9,7 @@ import {
   logReadySubject,
   logSubject,
   maximumBatchBytes,
-} from '#log-batches';
+} from '#bus/log-batches';
 import { type Clock, type Timer } from '#machinery';
 import { workloadOf } from '#pods';
 import { type ContainerRuntime, type ContainerStatus } from '#runtime';

@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { deflateRaw } from 'node:zlib';
 import { promisify } from 'node:util';
-import { type LogBatch, type LogSource } from '#log-batches';
+import { type LogBatch, type LogSource } from '#bus/log-batches';
 import { lengthOfCompleteLines, lengthOfEntries } from './complete-lines';
 import { LogFiles } from './log-files';
 

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Registry } from '#telemetry';
-import { type UsageReport } from '#usage';
+import { type UsageReport } from '#bus/usage';
 import { type HostInfo } from '../node/node-info';
 import { type PodObject } from '../pods/pod-containers';
 import { type VolumeManager } from '../volumes/volume-manager';

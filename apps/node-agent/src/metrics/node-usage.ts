@@ -1,6 +1,6 @@
 import { type Clock } from '#machinery';
 import { type ContainerRuntime, type PodStats } from '#runtime';
-import { type UsageReport } from '#usage';
+import { type UsageReport } from '#bus/usage';
 import { PodUsages } from './pod-usage';
 import { type Measurement } from './resource-metrics';
 

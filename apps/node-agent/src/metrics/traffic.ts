@@ -1,6 +1,6 @@
 import { type Clock } from '#machinery';
 import { type ContainerRuntime, type InterfaceStats, interfacesOfMachine } from '#runtime';
-import { type NodeTraffic, type TrafficCounts } from '#usage';
+import { type NodeTraffic, type TrafficCounts } from '#bus/usage';
 
 /** What the interfaces of the machine and of its pods have received and sent. */
 export async function measureTraffic(

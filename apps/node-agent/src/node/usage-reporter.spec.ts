@@ -2,7 +2,7 @@ import { createInProcessBus } from '#bus';
 import { createFakeRuntime } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
-import { type UsageReport, usageSubject } from '#usage';
+import { type UsageReport, usageSubject } from '#bus/usage';
 import { AgentHarness } from '../testing/agent-harness';
 import { UsageReporter } from './usage-reporter';
 

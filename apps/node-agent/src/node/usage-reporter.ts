@@ -2,7 +2,7 @@ import { type Bus } from '#bus';
 import { type Clock, type Timer } from '#machinery';
 import { type ContainerRuntime, type ResourceStats } from '#runtime';
 import { type Logger } from '#telemetry';
-import { type NodeTraffic, type Usage, type UsageReport, usageSubject } from '#usage';
+import { type NodeTraffic, type Usage, type UsageReport, usageSubject } from '#bus/usage';
 
 /** The default of metrics-server's `--metric-resolution`. */
 const intervalMs = 15_000;

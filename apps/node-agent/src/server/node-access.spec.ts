@@ -1,5 +1,5 @@
 import { type IncomingMessage } from 'node:http';
-import { type Action } from '#access';
+import { type Action } from '#serving/access';
 import { serviceUnavailable } from '#machinery';
 import { NodeAccess } from './node-access';
 

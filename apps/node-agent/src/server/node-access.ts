@@ -1,6 +1,6 @@
 import { type IncomingMessage } from 'node:http';
 import { type TLSSocket } from 'node:tls';
-import { type DelegatedAccess } from '#access';
+import { type DelegatedAccess } from '#serving/access';
 import { type UserInfo } from '#api';
 import { ApiError, type DeepReadonly } from '#machinery';
 import { identityOf } from '#pki';

@@ -1,6 +1,6 @@
 import { type ServerResponse } from 'node:http';
 import { type WebSocket } from 'ws';
-import { type DelegatedAccess } from '#access';
+import { type DelegatedAccess } from '#serving/access';
 import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';

@@ -9,7 +9,7 @@ import { connect as tlsConnect } from 'node:tls';
 import { type Duplex } from 'node:stream';
 import spdy from 'spdy-transport';
 import WebSocket, { createWebSocketStream } from 'ws';
-import { DelegatedAccess } from '#access';
+import { DelegatedAccess } from '#serving/access';
 import { type SubjectAccessReviewSpec, type TokenReviewSpec } from '#api';
 import { type ObjectClient } from '#client';
 import { createAuthority, issueCertificate, kubeletClientRequest, type KeyPair, nodeRequest } from '#pki';

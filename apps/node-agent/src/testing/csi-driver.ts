@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { Server, ServerCredentials, type ServiceError, type UntypedHandleCall } from '@grpc/grpc-js';
-import { NodeCapability, nodeService, registrationService } from '#csi';
+import { NodeCapability, nodeService, registrationService } from '#protocols/csi';
 
 interface CsiDriverOptions {
   readonly name: string;

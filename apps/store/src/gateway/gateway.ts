@@ -1,7 +1,7 @@
 import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Duplex } from 'node:stream';
 import { status } from '@grpc/grpc-js';
-import { methodTypes } from '#etcd';
+import { methodTypes } from '#protocols/etcd';
 import { StoreError } from '#store';
 import { type Registry, renderMetrics } from '#telemetry';
 import { bufferPausedConnections } from '#streaming';

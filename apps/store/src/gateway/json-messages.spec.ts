@@ -1,4 +1,4 @@
-import { etcdserverpb } from '#etcd';
+import { etcdserverpb } from '#protocols/etcd';
 import { fromJson, toJson } from './json-messages';
 
 it('round-trips a message through JSON', () => {

@@ -1,4 +1,4 @@
-import { type Field, messageFields } from '#etcd';
+import { type Field, messageFields } from '#protocols/etcd';
 
 /** Converts messages to and from JSON as grpc-gateway does: proto3's JSON mapping with the field names of the `.proto` files. */
 

@@ -1,4 +1,4 @@
-import { etcdserverpb } from '#etcd';
+import { etcdserverpb } from '#protocols/etcd';
 
 /** Watches pause when this much is unsent… */
 const HIGH_WATER_BYTES = 1024 * 1024;

@@ -1,5 +1,5 @@
 import { type Duplex } from 'node:stream';
-import { type etcdserverpb } from '#etcd';
+import { type etcdserverpb } from '#protocols/etcd';
 import { type Call } from '../call';
 import { requestsOf } from '../served-method';
 import { WatchSession, type WatchSessionContext } from './watch-session';

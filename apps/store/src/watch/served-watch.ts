@@ -1,4 +1,4 @@
-import { etcdserverpb } from '#etcd';
+import { etcdserverpb } from '#protocols/etcd';
 import {
   type KeyValueStore,
   StoreError,

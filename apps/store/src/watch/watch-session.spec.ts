@@ -1,4 +1,4 @@
-import { etcdserverpb, mvccpb } from '#etcd';
+import { etcdserverpb, mvccpb } from '#protocols/etcd';
 import { createMemoryStore, type KeyValueStore } from '#store';
 import { Registry } from '#telemetry';
 import { FakeClock } from '#testing';

@@ -1,4 +1,4 @@
-import { etcdserverpb } from '#etcd';
+import { etcdserverpb } from '#protocols/etcd';
 import { type Clock, type Timer } from '#machinery';
 import { type KeyRange, type KeyValueStore, StoreError, type WatchRequest } from '#store';
 import { type Member } from '../member';

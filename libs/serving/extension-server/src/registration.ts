@@ -1,4 +1,4 @@
-import { ensureObject, publishService, sliceOf } from '#announcer';
+import { ensureObject, publishService, sliceOf } from '#serving/announcer';
 import { type APIService, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, hasReason } from '#machinery';

@@ -1,5 +1,5 @@
 /** Messages of the Container Storage Interface, and a client for the drivers of a node. See README.md. */
-import { grpcService } from '#grpc';
+import { grpcService } from '#protocols/grpc';
 import { NodeDefinition } from './src/generated/csi';
 import { RegistrationDefinition } from './src/generated/pluginregistration';
 

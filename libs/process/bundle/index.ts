@@ -13,7 +13,7 @@ export interface Bundle {
 
 type Wrapper = (exports: object, require: NodeJS.Require, module: { exports: object }, dist: string) => void;
 
-const dist = join(__dirname, '../..');
+const dist = join(__dirname, '../../..');
 const file = join(dist, 'bundle.js');
 /** Compiled code. V8 ignores it if it belongs to other source text, or another version of V8 wrote it. */
 export const cacheFile = join(dist, 'bundle.cache');

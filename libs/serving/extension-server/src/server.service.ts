@@ -2,7 +2,7 @@ import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap
 import { HttpAdapterHost } from '@nestjs/core';
 import { type Server } from 'node:https';
 import { type AddressInfo } from 'node:net';
-import { announceReplica } from '#announcer';
+import { announceReplica } from '#serving/announcer';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { hasReason } from '#machinery';
 import { type RunningComponent } from '#telemetry';
