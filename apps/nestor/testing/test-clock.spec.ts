@@ -51,6 +51,18 @@ test('fires timers in order, including those that other timers create, and no ca
   );
 });
 
+test('moves on when a timer waits for less than the precision of the time', async () => {
+  const clock = new TestClock();
+  await clock.advance(3_600_000, noWait);
+  const delays: number[] = [];
+  clock.setTimer(10_000, () => {
+    const from = clock.monotonic();
+    clock.setTimer(1e-12, () => delays.push(clock.monotonic() - from));
+  });
+  await clock.advance(20_000, noWait);
+  expect(delays).toEqual([expect.closeTo(1)]);
+});
+
 test('lets the cluster settle after each timer', async () => {
   const clock = new TestClock();
   const log: string[] = [];

@@ -35,7 +35,9 @@ export class TestClock implements Clock {
   }
 
   setTimer(ms: number, callback: () => void): Timer {
-    const timer = { due: this.monotonic() + Math.max(0, ms), sequence: this.sequence++, callback };
+    // As in Node.js, a delay takes at least a millisecond. A caller that waits for a rounding error would otherwise get a timer for
+    // the current time, again and again, and an advance would never end.
+    const timer = { due: this.monotonic() + (ms > 0 ? Math.max(1, ms) : 0), sequence: this.sequence++, callback };
     this.scheduled.splice(this.placeOf(timer), 0, timer);
     this.arm();
     return {
