@@ -1,46 +1,12 @@
 'use strict';
 
-/** The folders of the gateway. Each may import those above it, and `config.ts`. */
-const gatewayFolders = [
-  'core',
-  'configuration',
-  'cache',
-  'resources',
-  'encryption',
-  'request',
-  'metrics',
-  'storage',
-  'changes',
-  'codec',
-  'registry',
-  'authz',
-  'authn',
-  'allocation',
-  'proxy',
-  'aggregation',
-  'admission',
-  'custom-resources',
-  'flow-control',
-  'api',
-  'audit',
-  'http',
-  'streams',
-  'reviews',
-  'subresources',
-  'server',
-  'bus',
-  'bootstrap',
-  'workers',
-];
-const gatewayRules = gatewayFolders.map((folder, position) => ({
-  name: `gateway-${folder}-to-folders-above-it`,
-  comment: 'The order of the folders is at the top of .dependency-cruiser.cjs.',
+/** Each group of the gateway may import the groups before it, and `config.ts`. */
+const gatewayGroups = ['core', 'storage', 'auth', 'extensions', 'admission', 'api', 'transport', 'lifecycle'];
+const gatewayRules = gatewayGroups.map((group, position) => ({
+  name: `gateway-${group}-to-groups-before-it`,
   severity: 'error',
-  from: { path: `^apps/gateway/src/${folder}/`, pathNot: '[.]spec[.]ts$' },
-  to: {
-    path: '^apps/gateway/src/',
-    pathNot: `^apps/gateway/src/(config[.]ts$|(${gatewayFolders.slice(0, position + 1).join('|')})/)`,
-  },
+  from: { path: `^apps/gateway/src/${group}/`, pathNot: '[.]spec[.]ts$' },
+  to: { path: `^apps/gateway/src/(?!config[.]ts$|(${gatewayGroups.slice(0, position + 1).join('|')})/)` },
 }));
 
 /** Layering: libs know nothing of apps; apps know nothing of each other, except the one composition root. */
@@ -63,10 +29,10 @@ module.exports = {
     },
     ...gatewayRules,
     {
-      name: 'gateway-folders-are-in-order',
-      comment: 'Add the folder to the list at the top of .dependency-cruiser.cjs.',
+      name: 'gateway-folders-are-in-a-group',
+      comment: 'Move the folder into one of the groups at the top of .dependency-cruiser.cjs.',
       severity: 'error',
-      from: { path: `^apps/gateway/src/(?!(${gatewayFolders.join('|')}|testing)/)[^/]+/` },
+      from: { path: `^apps/gateway/src/(?!(${gatewayGroups.join('|')}|testing)/)[^/]+/` },
       to: {},
     },
     {

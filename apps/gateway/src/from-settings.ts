@@ -7,11 +7,11 @@ import { type ConnectStoreOptions } from '#store';
 import { type BusIdentity } from '#bus';
 import { parseEnabledPlugins } from './admission/optional-plugins';
 import { admissionConfig } from './admission/settings';
-import { auditConfig } from './audit/settings';
-import { issuersConfig } from './authn/oidc-settings';
-import { gatewayBusIdentity } from './bus/gateway-identity';
+import { auditConfig } from './api/audit/settings';
+import { issuersConfig } from './auth/authn/oidc-settings';
+import { gatewayBusIdentity } from './transport/bus/gateway-identity';
 import { type GatewayConfig } from './config';
-import { encryptionConfig } from './encryption/settings';
+import { encryptionConfig } from './storage/encryption/settings';
 import { parseFeatureGates } from './feature-gates';
 import { type settings } from './settings';
 

@@ -6,16 +6,16 @@ import { type LeaderElector, Supervisor } from '#controller';
 import { type Clock, systemClock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger, type Registry, type RunningComponent } from '#telemetry';
-import type * as audit from './audit';
-import { CacheFeed } from './cache/cache-feed';
+import type * as audit from './api/audit';
+import { CacheFeed } from './core/cache/cache-feed';
 import { type GatewayConfig } from './config';
-import type * as encryptionAtRest from './encryption';
-import type * as workers from './workers';
+import type * as encryptionAtRest from './storage/encryption';
+import type * as workers from './lifecycle/workers';
 import { GatewayModule } from './gateway.module';
-import { HttpAdapter } from './http/http-adapter';
-import { createAdapter } from './http/server';
-import { GatewayMetrics } from './metrics/gateway-metrics';
-import { ServerService } from './server/server.service';
+import { HttpAdapter } from './transport/http/http-adapter';
+import { createAdapter } from './transport/http/server';
+import { GatewayMetrics } from './core/metrics/gateway-metrics';
+import { ServerService } from './transport/server/server.service';
 
 export interface GatewayDependencies {
   readonly store: KeyValueStore;
@@ -85,15 +85,15 @@ export async function createGateway(given: GatewayConfig, deps: GatewayDependenc
 
 function loadAudit(): typeof audit {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./audit') as typeof audit;
+  return require('./api/audit') as typeof audit;
 }
 
 function loadEncryption(): typeof encryptionAtRest {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./encryption') as typeof encryptionAtRest;
+  return require('./storage/encryption') as typeof encryptionAtRest;
 }
 
 function loadWorkers(): typeof workers {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./workers') as typeof workers;
+  return require('./lifecycle/workers') as typeof workers;
 }

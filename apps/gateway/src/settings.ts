@@ -1,8 +1,8 @@
 import { natsSettings, type SettingsTable } from '#process';
 import { admissionSettings } from './admission/settings';
-import { auditSettings } from './audit/settings';
-import { oidcUserSettings } from './authn/oidc-settings';
-import { encryptionSettings } from './encryption/settings';
+import { auditSettings } from './api/audit/settings';
+import { oidcUserSettings } from './auth/authn/oidc-settings';
+import { encryptionSettings } from './storage/encryption/settings';
 
 /** The process's settings from environment variables. */
 export const settings = {

@@ -4,7 +4,7 @@ import https from 'node:https';
 import { type Bus } from '#bus';
 import { type ProcessContext, ProcessReporter, processUser } from '#process';
 import { type ConnectTls } from '#store';
-import { readBody } from './proxy/read-body';
+import { readBody } from './extensions/proxy/read-body';
 import { storeOptions } from './from-settings';
 import { type settings } from './settings';
 

@@ -6,7 +6,7 @@ import { ChannelStore } from '#store/channel';
 import { createLogger, processMetrics } from '#telemetry';
 import { type SharedServing } from './config';
 import { createGateway, type RunningGateway } from './gateway';
-import { type FromWorker, type Identities, ReceivedConfig, storeChannel, type ToWorker } from './workers';
+import { type FromWorker, type Identities, ReceivedConfig, storeChannel, type ToWorker } from './lifecycle/workers';
 
 const say = (message: FromWorker): void => void process.send?.(message);
 

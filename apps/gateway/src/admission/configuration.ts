@@ -10,9 +10,9 @@ import {
   list,
   string,
   struct,
-} from '../configuration/configuration-file';
-import { readPodSecurityConfig } from './pod-security/configuration';
-import { readQuotaConfig } from './resource-quota/configuration';
+} from '../core/configuration/configuration-file';
+import { readPodSecurityConfig } from './built-in/pod-security/configuration';
+import { readQuotaConfig } from './built-in/resource-quota/configuration';
 
 interface Plugin {
   readonly name?: string;

@@ -1,8 +1,8 @@
 import { type JsonObject, type KubernetesObject } from '#machinery';
-import { splitProxyPath } from '../proxy/proxy-handler';
-import { type ApiRequest } from '../request/api-request';
-import { isTrue, type RequestInfo } from '../request/request-info';
-import { type ServedResource } from '../resources/served-resource';
+import { splitProxyPath } from '../extensions/proxy/proxy-handler';
+import { type ApiRequest } from '../core/request/api-request';
+import { isTrue, type RequestInfo } from '../core/request/request-info';
+import { type ServedResource } from '../core/resources/served-resource';
 import { type AdmissionChain } from './admission';
 
 const switches = ['stdin', 'stdout', 'stderr', 'tty'];

@@ -1,40 +1,40 @@
 import { type DeviceClass, type LimitRange, type Resource, resources } from '#api';
 import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type ResourceTable } from '../resources/resource-table';
-import { type Authorizer } from '../authz/attributes';
+import { type ResourceTable } from '../core/resources/resource-table';
+import { type Authorizer } from '../auth/authz/attributes';
 import { type GatewayConfig } from '../config';
-import { escalationCheck } from './escalation';
-import { type RbacAuthorizer } from '../authz/rbac-authorizer';
-import { recordUpdate } from '../registry/ownership';
-import { type Reader } from '../registry/reader';
-import { type ServedResource } from '../resources/served-resource';
-import { apiServerUser, systemContext } from '../request/write-context';
-import { parseListOptions } from '../request/options';
-import { type WebhookCaller } from '../proxy/webhook-caller';
+import { escalationCheck } from './built-in/escalation';
+import { type RbacAuthorizer } from '../auth/authz/rbac-authorizer';
+import { recordUpdate } from '../storage/registry/ownership';
+import { type Reader } from '../storage/registry/reader';
+import { type ServedResource } from '../core/resources/served-resource';
+import { apiServerUser, systemContext } from '../core/request/write-context';
+import { parseListOptions } from '../core/request/options';
+import { type WebhookCaller } from '../extensions/proxy/webhook-caller';
 import { AdmissionChain, type AdmissionPlugin, type AdmissionRequest, type LookUp } from './admission';
 import {
   certificateApproval,
   certificateSigning,
   certificateSubjectRestriction,
-} from './certificates/certificate-requests';
-import { claimResizeAdmission } from './claim-resize';
-import { defaultIngressClassAdmission } from './default-ingress-class';
-import { defaultStorageClassAdmission } from './default-storage-class';
-import { defaultTolerationSeconds } from './default-toleration-seconds';
+} from './built-in/certificates/certificate-requests';
+import { claimResizeAdmission } from './built-in/claim-resize';
+import { defaultIngressClassAdmission } from './built-in/default-ingress-class';
+import { defaultStorageClassAdmission } from './built-in/default-storage-class';
+import { defaultTolerationSeconds } from './built-in/default-toleration-seconds';
 import type * as dynamic from './dynamic';
-import { extendedResourceToleration } from './extended-resource-toleration';
-import { limitRanger } from './limit-ranges/limit-ranger';
-import { namespaceLifecycle } from './namespace-lifecycle';
-import { nodeRestriction } from './node-restriction/node-restriction';
-import { podResizeAdmission } from './pod-resize';
-import { podSecurityAdmission } from './pod-security/pod-security';
-import { podTopologyLabels } from './pod-topology-labels';
-import { priorityAdmission } from './priority';
-import { type QuotaSource } from './resource-quota/quota-ledger';
-import { resourceQuotaAdmission } from './resource-quota/resource-quota';
-import { runtimeClassAdmission } from './runtime-class';
-import { serviceAccountAdmission } from './service-account';
-import { taintNodesByCondition } from './taint-nodes-by-condition';
+import { extendedResourceToleration } from './built-in/extended-resource-toleration';
+import { limitRanger } from './built-in/limit-ranges/limit-ranger';
+import { namespaceLifecycle } from './built-in/namespace-lifecycle';
+import { nodeRestriction } from './built-in/node-restriction/node-restriction';
+import { podResizeAdmission } from './built-in/pod-resize';
+import { podSecurityAdmission } from './built-in/pod-security/pod-security';
+import { podTopologyLabels } from './built-in/pod-topology-labels';
+import { priorityAdmission } from './built-in/priority';
+import { type QuotaSource } from './built-in/resource-quota/quota-ledger';
+import { resourceQuotaAdmission } from './built-in/resource-quota/resource-quota';
+import { runtimeClassAdmission } from './built-in/runtime-class';
+import { serviceAccountAdmission } from './built-in/service-account';
+import { taintNodesByCondition } from './built-in/taint-nodes-by-condition';
 
 export interface AdmissionDependencies {
   readonly table: ResourceTable;

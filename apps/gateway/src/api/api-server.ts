@@ -1,19 +1,19 @@
 import { type ResourceDefinition } from '#api';
 import { ApiError, type JsonValue, genericServerResponse, notFound } from '#machinery';
-import { type Aggregator } from '../aggregation/aggregator';
-import { type Attributes, type Authorizer, attributesOf } from '../authz/attributes';
-import { forbiddenBy } from '../authz/forbidden';
-import { type ServedResource } from '../resources/served-resource';
-import { offerOf, representation } from '../request/accept';
-import { type ApiRequest } from '../request/api-request';
-import { type ApiResult, textResult } from '../request/api-result';
-import { type RequestAudit } from '../request/request-audit';
-import { infoOf, type RequestInfo } from '../request/request-info';
-import { checkTimeout } from '../request/request-timeout';
-import { type PathHandler } from './paths';
+import { type Aggregator } from '../extensions/aggregation/aggregator';
+import { type Attributes, type Authorizer, attributesOf } from '../auth/authz/attributes';
+import { forbiddenBy } from '../auth/authz/forbidden';
+import { type ServedResource } from '../core/resources/served-resource';
+import { offerOf, representation } from '../core/request/accept';
+import { type ApiRequest } from '../core/request/api-request';
+import { type ApiResult, textResult } from '../core/request/api-result';
+import { type RequestAudit } from '../core/request/request-audit';
+import { infoOf, type RequestInfo } from '../core/request/request-info';
+import { checkTimeout } from '../core/request/request-timeout';
+import { type PathHandler } from './non-resource/paths';
 import { type ResourceHandlers, methodNotAllowed } from './resource-handlers';
-import { type ResourceTable } from '../resources/resource-table';
-import { type SubresourceHandler } from './subresources';
+import { type ResourceTable } from '../core/resources/resource-table';
+import { type SubresourceHandler } from './subresource-handler';
 import { withWarnings } from './warned-error';
 
 /** Upstream's warnings about deprecated kinds. */

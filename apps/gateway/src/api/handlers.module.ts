@@ -1,10 +1,10 @@
 import { Module } from '@nestjs/common';
 import { type Clock } from '#machinery';
-import { CacheFeed } from '../cache/cache-feed';
+import { CacheFeed } from '../core/cache/cache-feed';
 import { CLOCK, RANDOM } from '../core/core.module';
-import { Freshness } from '../registry/freshness';
-import { Reader } from '../registry/reader';
-import { Writer } from '../registry/writer';
+import { Freshness } from '../storage/registry/freshness';
+import { Reader } from '../storage/registry/reader';
+import { Writer } from '../storage/registry/writer';
 import { Patcher } from './patcher';
 import { ResourceHandlers } from './resource-handlers';
 

@@ -36,16 +36,16 @@ import {
   strictText,
   unsupportedMediaType,
 } from '#machinery';
-import { type Expected, decodeObject } from '../codec/decode-body';
-import { parseYamlBody } from '../codec/parse-text';
-import { ConvertedObjects } from '../resources/converted-objects';
-import { ownershipContext, recordUpdate } from '../registry/ownership';
-import { type ServedResource } from '../resources/served-resource';
-import { type WriteContext } from '../request/write-context';
-import { type UpdateSource } from '../registry/writer';
-import { type ApiRequest } from '../request/api-request';
-import { nextStep } from '../request/pacing';
-import { checkName, checkNamespace, expectedOf } from '../codec/request-checks';
+import { type Expected, decodeObject } from '../core/codec/decode-body';
+import { parseYamlBody } from '../core/codec/parse-text';
+import { ConvertedObjects } from '../core/resources/converted-objects';
+import { ownershipContext, recordUpdate } from '../storage/registry/ownership';
+import { type ServedResource } from '../core/resources/served-resource';
+import { type WriteContext } from '../core/request/write-context';
+import { type UpdateSource } from '../storage/registry/writer';
+import { type ApiRequest } from '../core/request/api-request';
+import { nextStep } from '../core/request/pacing';
+import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
 
 const strategicMediaType = 'application/strategic-merge-patch+json';
 export const applyMediaType = 'application/apply-patch+yaml';

@@ -12,28 +12,28 @@ import {
   unsupportedMediaType,
 } from '#machinery';
 import { deleteAnswersObject, schemaFor } from '#api';
-import { type CacheFeed } from '../cache/cache-feed';
-import { decodeBody, decodeObject, decodeProtobufOptions, mediaTypeOf } from '../codec/decode-body';
-import { parseAhead } from '../codec/parse-text';
-import { type DeleteOptions, validateDeleteOptions } from '../registry/deletion';
-import { type Freshness } from '../registry/freshness';
-import { recordUpdate } from '../registry/ownership';
-import { uidMismatch } from '../registry/preconditions';
-import { type Reader } from '../registry/reader';
-import { parseSelection } from '../registry/selection';
-import { type ServedResource } from '../resources/served-resource';
-import { Watcher } from '../registry/watcher';
-import { type WriteContext, managerFromUserAgent } from '../request/write-context';
-import { type UpdateSource, type Writer } from '../registry/writer';
-import { type ApiRequest } from '../request/api-request';
-import { type ApiResult, type ListResult, type ObjectResult, type WatchResult } from '../request/api-result';
-import { knownMediaTypes, protobufMediaType } from '../request/media-types';
-import { parseListOptions, parseRevision, parseWriteOptions, type WriteOptions } from '../request/options';
-import { isTrue, type RequestInfo } from '../request/request-info';
-import { type VersionedObject } from '../cache/versioned-object';
+import { type CacheFeed } from '../core/cache/cache-feed';
+import { decodeBody, decodeObject, decodeProtobufOptions, mediaTypeOf } from '../core/codec/decode-body';
+import { parseAhead } from '../core/codec/parse-text';
+import { type DeleteOptions, validateDeleteOptions } from '../storage/registry/deletion';
+import { type Freshness } from '../storage/registry/freshness';
+import { recordUpdate } from '../storage/registry/ownership';
+import { uidMismatch } from '../storage/registry/preconditions';
+import { type Reader } from '../storage/registry/reader';
+import { parseSelection } from '../storage/registry/selection';
+import { type ServedResource } from '../core/resources/served-resource';
+import { Watcher } from '../storage/registry/watcher';
+import { type WriteContext, managerFromUserAgent } from '../core/request/write-context';
+import { type UpdateSource, type Writer } from '../storage/registry/writer';
+import { type ApiRequest } from '../core/request/api-request';
+import { type ApiResult, type ListResult, type ObjectResult, type WatchResult } from '../core/request/api-result';
+import { knownMediaTypes, protobufMediaType } from '../core/request/media-types';
+import { parseListOptions, parseRevision, parseWriteOptions, type WriteOptions } from '../core/request/options';
+import { isTrue, type RequestInfo } from '../core/request/request-info';
+import { type VersionedObject } from '../core/cache/versioned-object';
 import { applyMediaType, type Patcher, requirePatchType } from './patcher';
 import { failWith } from './warned-error';
-import { checkName, checkNamespace, expectedOf } from '../codec/request-checks';
+import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
 
 /**
  * Watches without `timeoutSeconds` end after a random time between this and twice this, so that clients do not

@@ -1,7 +1,7 @@
 import { type Clock, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError } from '#store';
 import { type Logger } from '#telemetry';
-import { compactionKey } from '../cache/cache-feed';
+import { compactionKey } from '../core/cache/cache-feed';
 
 const everyMs = 60_000;
 /** History is kept for this many rounds. */

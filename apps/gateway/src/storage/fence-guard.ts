@@ -2,8 +2,8 @@ import { type Lease, resources } from '#api';
 import { type Fence } from '#client';
 import { type DeepReadonly, conflict } from '#machinery';
 import { type Compare } from '#store';
-import { objectKey, resourceKeyPrefix } from '../cache/keys';
-import { type VersionedObject } from '../cache/versioned-object';
+import { objectKey, resourceKeyPrefix } from '../core/cache/keys';
+import { type VersionedObject } from '../core/cache/versioned-object';
 
 /** Reads leases: from the cache, which may be outdated, or from the store. */
 export interface LeaseSource {

@@ -1,5 +1,5 @@
 import { type KeyValueStore } from '#store';
-import { type ResourceTable } from '../resources/resource-table';
+import { type ResourceTable } from '../core/resources/resource-table';
 import { guard } from './object-storage';
 
 const NOT_ASCII = /[^\0-\x7f]/;

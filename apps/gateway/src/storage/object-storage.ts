@@ -7,12 +7,12 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '#store';
-import { type CacheFeed, resourcePrefix } from '../cache/cache-feed';
-import { type WriteContext } from '../request/write-context';
+import { type CacheFeed, resourcePrefix } from '../core/cache/cache-feed';
+import { type WriteContext } from '../core/request/write-context';
 import { FenceGuard } from './fence-guard';
 import { type LeasePool } from './lease-pool';
-import { decodeValue, type StoredValue } from '../cache/stored-value';
-import { type VersionedObject, decodeStored, encodeForStore, storedAs } from '../cache/versioned-object';
+import { decodeValue, type StoredValue } from '../core/cache/stored-value';
+import { type VersionedObject, decodeStored, encodeForStore, storedAs } from '../core/cache/versioned-object';
 
 /** Additional comparisons and operations for a write's transaction, such as the allocation of addresses and ports. */
 export interface TransactionPart {

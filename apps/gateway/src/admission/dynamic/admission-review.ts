@@ -1,5 +1,5 @@
 import { type DeepReadonly, kindOf, type KubernetesObject } from '#machinery';
-import { type ServedResource } from '../../resources/served-resource';
+import { type ServedResource } from '../../core/resources/served-resource';
 import { type AdmissionRequest } from '../admission';
 
 const optionKinds = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions', CONNECT: '' } as const;

@@ -1,5 +1,5 @@
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type ResourceCache } from '../../cache/resource-cache';
+import { type ResourceCache } from '../../core/cache/resource-cache';
 import { type AdmissionRequest } from '../admission';
 
 /** Where a call of a webhook is among those of a request. `round` is 1 if the webhook sees the changes of later ones. */

@@ -1,7 +1,7 @@
 import { type AuthorizationQuery, authorizerValue, resourceCheckValue } from '#cel';
 import { type UserInfo } from '#kinds';
 import { parseFieldSelector, SelectorError } from '#machinery';
-import { type Authorizer } from '../../authz/attributes';
+import { type Authorizer } from '../../auth/authz/attributes';
 import { type AdmissionRequest } from '../admission';
 
 /** The variables with which expressions ask what the user of the request, or a ServiceAccount, may do. */

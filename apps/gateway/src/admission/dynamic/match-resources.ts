@@ -1,6 +1,6 @@
 import { type RuleWithOperations } from '#api';
 import { type DeepReadonly, labelSelectorMatcher, type LabelSelector } from '#machinery';
-import { type ServedResource } from '../../resources/served-resource';
+import { type ServedResource } from '../../core/resources/served-resource';
 import { type AdmissionRequest } from '../admission';
 
 type Selector = DeepReadonly<LabelSelector> | undefined;

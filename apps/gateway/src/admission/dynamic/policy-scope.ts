@@ -10,8 +10,8 @@ import {
 import { compileExpression } from '#cel';
 import { toCelValue } from '#kinds/rules';
 import { type DeepReadonly, type JsonValue, type KubernetesObject, labelSelectorMatcher } from '#machinery';
-import { type ResourceTable } from '../../resources/resource-table';
-import { type Authorizer } from '../../authz/attributes';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type Authorizer } from '../../auth/authz/attributes';
 import { type AdmissionRequest } from '../admission';
 import { reviewRequest } from './admission-review';
 import { authorizerVariables } from './authorizer-variables';

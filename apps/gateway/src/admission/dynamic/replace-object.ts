@@ -1,8 +1,8 @@
 import { schemaFor } from '#api';
 import { type DeepReadonly, type JsonObject, kindOf, type KubernetesObject, type StructSchema } from '#machinery';
-import { type ServedResource } from '../../resources/served-resource';
-import { expectedOf } from '../../codec/request-checks';
-import { decodeObject } from '../../codec/decode-body';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { expectedOf } from '../../core/codec/request-checks';
+import { decodeObject } from '../../core/codec/decode-body';
 import { type AdmissionRequest } from '../admission';
 
 /** Decodes a changed object, sets its defaults, and puts it in place of the request's. @throws ApiError if it is invalid */

@@ -10,7 +10,7 @@ import {
   type Schema,
   type StructSchema,
 } from '#machinery';
-import { type WebhookCaller, WebhookError } from '../../proxy/webhook-caller';
+import { type WebhookCaller, WebhookError } from '../../extensions/proxy/webhook-caller';
 
 /** The response to a review. Fields that were null are absent. */
 export interface ReviewResponse {

@@ -15,10 +15,10 @@ import {
   type KubernetesObject,
   parseJson,
 } from '#machinery';
-import { type ResourceTable } from '../../resources/resource-table';
-import { type ServedResource } from '../../resources/served-resource';
-import { SimulatedWebhookError, WebhookError } from '../../proxy/webhook-caller';
-import { type Authorizer } from '../../authz/attributes';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { SimulatedWebhookError, WebhookError } from '../../extensions/proxy/webhook-caller';
+import { type Authorizer } from '../../auth/authz/attributes';
 import { type AdmissionPlugin, type AdmissionRequest } from '../admission';
 import { convert, reviewRequest } from './admission-review';
 import { type CallPlace, noteAnswer, noteMutation } from './audit-annotations';

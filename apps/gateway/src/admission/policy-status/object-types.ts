@@ -1,7 +1,7 @@
 import { type CelType, listOf, mapOf, structOf, types } from '#cel';
 import { ruleTypeOf } from '#kinds/rules';
 import { type Schema } from '#machinery';
-import { type ServedResource } from '../../resources/served-resource';
+import { type ServedResource } from '../../core/resources/served-resource';
 
 const converted = new WeakMap<ServedResource, CelType>();
 

@@ -1,6 +1,6 @@
 import { resources, type ValidatingAdmissionPolicy } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { ResourceController } from '../../resources/resource-controller';
+import { ResourceController } from '../../core/resources/resource-controller';
 import type * as checks from './type-checks';
 
 /** Writes the result of type checks to the status of ValidatingAdmissionPolicies. */

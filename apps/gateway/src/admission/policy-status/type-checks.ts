@@ -1,8 +1,8 @@
 import { type ExpressionWarning, parseGroupVersion, type ValidatingAdmissionPolicy } from '#api';
 import { expressionProblem, policyVariableTypes } from '#kinds/rules';
 import { type DeepReadonly } from '#machinery';
-import { type ResourceTable } from '../../resources/resource-table';
-import { type ServedResource } from '../../resources/served-resource';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
 import { objectTypeOf } from './object-types';
 
 type Policy = DeepReadonly<ValidatingAdmissionPolicy>;

@@ -1,0 +1,66 @@
+import { type TokenReview } from '#api';
+import { type UserInfo } from '#kinds';
+import { ApiError, type KubernetesObject, badRequest, formatTime } from '#machinery';
+import { TokenError } from '#pki';
+import { type Authenticator, authenticated } from '../../auth/authn/authenticator';
+import { type ServiceAccountTokenAuthenticator } from '../../auth/authn/service-account-tokens';
+import { type SubresourceHandler } from '../subresource-handler';
+import { answer, decodeReview, recordManager } from './access-reviews';
+
+/** Handles TokenReview: authenticates a token. */
+export function tokenReviewHandler(
+  authenticator: Authenticator,
+  serviceAccounts: ServiceAccountTokenAuthenticator,
+  audiences: readonly string[],
+  now: () => number,
+): SubresourceHandler {
+  const review = async (token: string, wanted: readonly string[]): Promise<object> => {
+    const asked = wanted.length === 0 ? audiences : wanted;
+    try {
+      const own = await serviceAccounts.verify(token, asked);
+      if (own !== undefined) {
+        const shared = asked.filter((audience) => own.claims.audiences.includes(audience));
+        return { authenticated: true, user: describe(authenticated(own.user)), audiences: shared };
+      }
+      // Tokens of other types are only valid for the API server's audiences.
+      const common = asked.filter((audience) => audiences.includes(audience));
+      if (common.length === 0) return { user: {} };
+      return { authenticated: true, user: describe(await authenticator.authenticateToken(token)), audiences: common };
+    } catch (error) {
+      if (error instanceof TokenError) return { user: {}, error: error.message };
+      if (error instanceof ApiError && error.reason === 'Unauthorized') return { user: {} };
+      throw error;
+    }
+  };
+  return {
+    async create(request, _info, resource) {
+      const decoded = await decodeReview(request, resource);
+      recordManager(decoded.review, request, resource, now());
+      const body = decoded.review as TokenReview;
+      const { token = '', audiences: wanted = [] } = body.spec;
+      if (token === '') throw badRequest('token is required for TokenReview in authentication');
+      return answer({ ...body, status: await review(token, wanted) } as KubernetesObject, decoded.warnings);
+    },
+  };
+}
+
+/** Handles SelfSubjectReview: returns the caller's user. */
+export function selfSubjectReviewHandler(now: () => number): SubresourceHandler {
+  return {
+    async create(request, _info, resource) {
+      const { review, warnings } = await decodeReview(request, resource);
+      const metadata = { creationTimestamp: formatTime(now()) };
+      const status = { userInfo: describe(request.user) };
+      return answer({ ...review, metadata, status } as KubernetesObject, warnings);
+    },
+  };
+}
+
+function describe({ name, uid, groups, extra }: UserInfo): object {
+  return {
+    username: name,
+    ...(uid === undefined || uid === '' ? {} : { uid }),
+    ...(groups.length === 0 ? {} : { groups }),
+    ...(extra === undefined ? {} : { extra }),
+  };
+}

@@ -1,0 +1,58 @@
+import { type UserInfo } from '#kinds';
+import { type FieldRequirement, SelectorError, parseFieldSelector } from '#machinery';
+import { type RequestInfo } from '../../core/request/request-info';
+
+/** The attributes of a request that authorization depends on. */
+export interface Attributes {
+  readonly user: UserInfo;
+  readonly verb: string;
+  readonly isResourceRequest: boolean;
+  readonly group: string;
+  readonly resource: string;
+  readonly subresource: string;
+  readonly namespace: string;
+  readonly name: string;
+  /** Path of a request that is not for a resource. */
+  readonly path: string;
+  /** Field selector of a list, watch or deletecollection (KEP-4601). Absent if there is none or it cannot be parsed. */
+  readonly fieldSelector?: readonly FieldRequirement[];
+}
+
+export interface Verdict {
+  readonly allowed: boolean;
+  readonly reason: string;
+}
+
+/** Authorizes requests from local state only, hence synchronously. */
+export interface Authorizer {
+  authorize(attributes: Attributes): Verdict;
+}
+
+const verbsOnMany = new Set(['list', 'watch', 'deletecollection']);
+
+export function attributesOf(user: UserInfo, info: RequestInfo, query: URLSearchParams): Attributes {
+  const fieldSelector = verbsOnMany.has(info.verb) ? selectorOf(query.get('fieldSelector')) : undefined;
+  return {
+    user,
+    verb: info.verb,
+    isResourceRequest: info.isResourceRequest,
+    group: info.group,
+    resource: info.resource,
+    subresource: info.subresource,
+    namespace: info.namespace,
+    name: info.name,
+    path: info.path,
+    ...(fieldSelector === undefined ? {} : { fieldSelector }),
+  };
+}
+
+/** Selectors that cannot be parsed count as absent here. The handler rejects them. */
+function selectorOf(text: string | null): readonly FieldRequirement[] | undefined {
+  if (text === null || text === '') return undefined;
+  try {
+    return parseFieldSelector(text);
+  } catch (error) {
+    if (error instanceof SelectorError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,158 @@
+import {
+  type ClusterRole,
+  type ClusterRoleBinding,
+  type PolicyRule,
+  type RbacSubject,
+  type Role,
+  type RoleBinding,
+  type RoleRef,
+} from '#api';
+import { type UserInfo } from '#kinds';
+import { type DeepReadonly, goQuote } from '#machinery';
+import { type ResourceCache } from '../../core/cache/resource-cache';
+import { type Attributes, type Authorizer, type Verdict } from './attributes';
+import { ruleAllows } from './rules';
+
+type Rule = DeepReadonly<PolicyRule>;
+type Binding = DeepReadonly<RoleBinding | ClusterRoleBinding>;
+
+/** Caches of roles and bindings. */
+export interface RbacCaches {
+  readonly roles: ResourceCache;
+  readonly roleBindings: ResourceCache;
+  readonly clusterRoles: ResourceCache;
+  readonly clusterRoleBindings: ResourceCache;
+}
+
+/** The rules that a user has through one binding; `error` if the binding references a missing role. */
+interface Grant {
+  readonly rules: readonly Rule[];
+  readonly describe: () => string;
+  readonly error?: string;
+}
+
+/** Upstream's `RBAC` authorization mode on the watch caches. It does no I/O and is as fresh as the caches. */
+export class RbacAuthorizer implements Authorizer {
+  /** Undefined after a change. */
+  private clusterBindings: BindingIndex | undefined;
+
+  constructor(private readonly caches: RbacCaches) {
+    const forget = (): void => void (this.clusterBindings = undefined);
+    // Never unsubscribed: the authorizer lives as long as the caches.
+    caches.clusterRoleBindings.subscribe({ onEvents: forget, onReset: forget });
+  }
+
+  authorize(attributes: Attributes): Verdict {
+    if (attributes.user.groups.includes('system:masters')) return { allowed: true, reason: '' };
+    const errors: string[] = [];
+    for (const grant of this.grants(attributes.user, attributes.namespace)) {
+      if (grant.error !== undefined) errors.push(grant.error);
+      if (grant.rules.some((rule) => ruleAllows(rule, attributes))) {
+        return { allowed: true, reason: `RBAC: allowed by ${grant.describe()}` };
+      }
+    }
+    if (errors.length === 0) return { allowed: false, reason: '' };
+    const distinct = [...new Set(errors)];
+    return {
+      allowed: false,
+      reason: `RBAC: ${distinct.length === 1 ? (distinct[0] ?? '') : `[${distinct.join(', ')}]`}`,
+    };
+  }
+
+  /** Every rule that applies to a user, cluster-wide and in a namespace ('' for none). */
+  rulesFor(user: UserInfo, namespace: string): Rule[] {
+    if (user.groups.includes('system:masters')) {
+      return [
+        { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
+        { verbs: ['*'], nonResourceURLs: ['*'] },
+      ];
+    }
+    return [...this.grants(user, namespace)].flatMap(({ rules }) => [...rules]);
+  }
+
+  /** The rules of the role that a binding in `namespace` refers to; undefined if it does not exist. */
+  rulesOfRole(reference: DeepReadonly<RoleRef>, namespace: string): readonly Rule[] | undefined {
+    const { clusterRoles, roles } = this.caches;
+    const found =
+      reference.kind === 'ClusterRole'
+        ? clusterRoles.get(`${clusterRoles.prefix}${reference.name}`)
+        : roles.get(`${roles.prefix}${namespace}/${reference.name}`);
+    return found === undefined ? undefined : ((found.object as DeepReadonly<ClusterRole | Role>).rules ?? []);
+  }
+
+  private *grants(user: UserInfo, namespace: string): Generator<Grant> {
+    const { clusterRoleBindings, roleBindings } = this.caches;
+    this.clusterBindings ??= new BindingIndex(
+      Array.from(clusterRoleBindings.range(clusterRoleBindings.prefix), ({ object }) => object as Binding),
+    );
+    for (const binding of this.clusterBindings.of(user)) yield* this.grantsOf(binding, user, '');
+    if (namespace === '') return;
+    for (const { object } of roleBindings.range(`${roleBindings.prefix}${namespace}/`)) {
+      yield* this.grantsOf(object as Binding, user, namespace);
+    }
+  }
+
+  private *grantsOf(binding: Binding, user: UserInfo, namespace: string): Generator<Grant> {
+    const subject = (binding.subjects ?? []).find((candidate) => appliesTo(candidate, user, namespace));
+    if (subject === undefined) return;
+    const { roleRef } = binding;
+    const rules = this.rulesOfRole(roleRef, namespace);
+    const kind = namespace === '' ? 'ClusterRoleBinding' : 'RoleBinding';
+    const name = namespace === '' ? binding.metadata?.name : `${binding.metadata?.name ?? ''}/${namespace}`;
+    yield {
+      rules: rules ?? [],
+      describe: () =>
+        `${kind} ${goQuote(name ?? '')} of ${roleRef.kind} ${goQuote(roleRef.name)} to ${describeSubject(subject, namespace)}`,
+      ...(rules === undefined
+        ? {
+            error: `${roleRef.kind === 'ClusterRole' ? 'clusterrole' : 'role'}.rbac.authorization.k8s.io ${goQuote(roleRef.name)} not found`,
+          }
+        : {}),
+    };
+  }
+}
+
+/** Finds the ClusterRoleBindings of a user, since every request asks for them and most bindings are for others. */
+class BindingIndex {
+  /** Positions in `bindings`, by the name of a user or group. */
+  private readonly users = new Map<string, Set<number>>();
+  private readonly groups = new Map<string, Set<number>>();
+
+  constructor(private readonly bindings: readonly Binding[]) {
+    for (const [position, { subjects = [] }] of bindings.entries()) {
+      for (const { kind, namespace, name } of subjects) {
+        const subject = kind === 'ServiceAccount' ? `system:serviceaccount:${namespace}:${name}` : name;
+        const index = kind === 'Group' ? this.groups : this.users;
+        const positions = index.get(subject) ?? new Set();
+        index.set(subject, positions.add(position));
+      }
+    }
+  }
+
+  /** The bindings that apply to a user, in their original order. */
+  of({ name, groups }: UserInfo): readonly Binding[] {
+    const found = new Set(this.users.get(name));
+    for (const group of groups) for (const position of this.groups.get(group) ?? []) found.add(position);
+    return [...found].sort((a, b) => a - b).flatMap((position) => this.bindings[position] ?? []);
+  }
+}
+
+function appliesTo(subject: DeepReadonly<RbacSubject>, user: UserInfo, namespace: string): boolean {
+  switch (subject.kind) {
+    case 'User':
+      return user.name === subject.name;
+    case 'Group':
+      return user.groups.includes(subject.name);
+    case 'ServiceAccount': {
+      const home = subject.namespace ?? namespace;
+      return home !== '' && user.name === `system:serviceaccount:${home}:${subject.name}`;
+    }
+    default:
+      return false;
+  }
+}
+
+function describeSubject(subject: DeepReadonly<RbacSubject>, namespace: string): string {
+  if (subject.kind !== 'ServiceAccount') return `${subject.kind} ${goQuote(subject.name)}`;
+  return `ServiceAccount ${goQuote(`${subject.name}/${subject.namespace ?? namespace}`)}`;
+}

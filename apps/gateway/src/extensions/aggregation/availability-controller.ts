@@ -1,0 +1,137 @@
+import { type APIService, type EndpointSlice, type ResourceDefinition, resources, type Service } from '#api';
+import { type ObjectClient } from '#client';
+import { WorkQueue } from '#controller';
+import { type Clock, type DeepReadonly, formatTime, hasReason, type KubernetesObject } from '#machinery';
+import { serviceNameLabel } from '#network';
+import { type Logger } from '#telemetry';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type CacheEvent } from '../../core/cache/resource-cache';
+import { checkDiscovery, type DiscoveryCheck } from './discovery-check';
+import { type AggregationMetrics } from './metrics';
+import { isAvailable, type RemoteApi, type RemoteApis } from './remote-apis';
+import { type Availability, checkService } from './service-check';
+
+/** A server may become unreachable without any change in the cluster. */
+const recheckMs = 30_000;
+const workers = 4;
+
+export interface AvailabilityOptions {
+  readonly apis: RemoteApis;
+  readonly table: ResourceTable;
+  readonly client: ObjectClient;
+  readonly metrics: AggregationMetrics;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly logger: Logger;
+}
+
+/**
+ * Checks whether extension API servers answer, and reports it in the condition `Available` of their APIServices. As
+ * upstream, every gateway does this, because each needs the resources for its discovery documents.
+ */
+export class AvailabilityController {
+  private readonly queue: WorkQueue;
+  private readonly ends: (() => void)[] = [];
+  private readonly running: Promise<void>[] = [];
+
+  constructor(private readonly options: AvailabilityOptions) {
+    const { clock, random } = options;
+    this.queue = new WorkQueue({ clock, random, maxDelayMs: recheckMs });
+  }
+
+  start(): void {
+    const { apis } = this.options;
+    this.follow(resources.services, ({ metadata }) => metadata?.name);
+    this.follow(resources.endpointSlices, ({ metadata }) => metadata?.labels?.[serviceNameLabel]);
+    apis.onChange((names) => names.forEach((name) => this.queue.add(name)));
+    for (const name of apis.names) this.queue.add(name);
+    for (let worker = 0; worker < workers; worker++) this.running.push(this.work());
+  }
+
+  /** Resolves when running checks have ended. Close the servers first, so that they end at once. */
+  async stop(): Promise<void> {
+    for (const end of this.ends) end();
+    this.queue.close();
+    await Promise.all(this.running);
+  }
+
+  /** Checks an API again when its Service or the Service's endpoints change. */
+  private follow(
+    definition: ResourceDefinition,
+    serviceOf: (object: DeepReadonly<KubernetesObject>) => string | undefined,
+  ): void {
+    const { apis, table } = this.options;
+    const onEvents = (events: readonly CacheEvent[]): void => {
+      const changed = new Set(events.map(({ object: { object } }) => serviceKey(object, serviceOf(object))));
+      for (const name of apis.names) {
+        const { namespace = '', name: service = '' } = apis.get(name)?.definition.spec?.service ?? {};
+        if (changed.has(`${namespace}/${service}`)) this.queue.add(name);
+      }
+    };
+    const onReset = (): void => [...apis.names].forEach((name) => this.queue.add(name));
+    this.ends.push(table.require(definition).cache.subscribe({ onEvents, onReset }));
+  }
+
+  private async work(): Promise<void> {
+    for (let name = await this.queue.take(); name !== undefined; name = await this.queue.take()) {
+      try {
+        if (await this.check(name)) this.queue.forget(name);
+        else this.queue.addRateLimited(name);
+      } catch (error) {
+        const isExpected = hasReason(error, 'Conflict') || hasReason(error, 'NotFound');
+        if (!isExpected) this.options.logger.warn({ err: error, name }, 'status of an APIService not written');
+        this.queue.addRateLimited(name);
+      } finally {
+        this.queue.done(name);
+      }
+    }
+  }
+
+  /** @returns false to check again soon */
+  private async check(name: string): Promise<boolean> {
+    const { apis } = this.options;
+    const api = apis.get(name);
+    if (api === undefined) return true;
+    const { availability, resources: found } = await this.ask(api);
+    const current = apis.get(name);
+    // The APIService has changed meanwhile, and is in the queue again.
+    if (current?.server !== api.server) return true;
+    apis.describe(name, found);
+    await this.report(current.definition, availability);
+    this.queue.addAfter(name, recheckMs);
+    return availability.reason !== 'FailedDiscoveryCheck';
+  }
+
+  private async ask(api: RemoteApi): Promise<DiscoveryCheck> {
+    const { table } = this.options;
+    const reference = api.definition.spec?.service ?? {};
+    const { namespace = '', name = '' } = reference;
+    const services = table.require(resources.services);
+    const service: DeepReadonly<Service> | undefined = services.cache.get(services.key(namespace, name))?.object;
+    const slices = table.require(resources.endpointSlices);
+    const own = [...slices.cache.range(slices.keyPrefix(namespace))]
+      .map(({ object }) => object as DeepReadonly<EndpointSlice>)
+      .filter(({ metadata }) => metadata?.labels?.[serviceNameLabel] === name);
+    const problem = checkService(reference, service, own);
+    return problem === undefined ? checkDiscovery(api) : { availability: problem };
+  }
+
+  /** Writes the condition if it has changed. */
+  private async report(definition: DeepReadonly<APIService>, availability: Availability): Promise<void> {
+    const { client, clock, metrics } = this.options;
+    const conditions = definition.status?.conditions ?? [];
+    const old = conditions.find(({ type }) => type === 'Available');
+    const { status, reason, message } = availability;
+    if (old?.status === status && old.reason === reason && old.message === message) return;
+    const lastTransitionTime = old?.status === status ? old.lastTransitionTime : formatTime(clock.now());
+    const next = { type: 'Available', ...availability, ...(lastTransitionTime && { lastTransitionTime }) };
+    const others = conditions.filter(({ type }) => type !== 'Available');
+    const written = { ...definition, status: { ...definition.status, conditions: [...others, next] } };
+    await client.update(resources.apiServices, written, { subresource: 'status' });
+    if (isAvailable(definition) && status !== 'True') metrics.lost(definition.metadata?.name ?? '', reason);
+  }
+}
+
+function serviceKey({ metadata }: DeepReadonly<KubernetesObject>, service = ''): string {
+  return `${metadata?.namespace ?? ''}/${service}`;
+}

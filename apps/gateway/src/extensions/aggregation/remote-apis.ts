@@ -1,0 +1,116 @@
+import { type APIService, type RemoteVersion, resources } from '#api';
+import { type DeepReadonly, jsonEquals } from '#machinery';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type ExtensionServer } from './extension-server';
+
+/** A group version that an extension API server serves. */
+export interface RemoteApi {
+  readonly definition: DeepReadonly<APIService>;
+  readonly server: ExtensionServer;
+}
+
+type Connect = (definition: DeepReadonly<APIService>) => ExtensionServer;
+
+/**
+ * The group versions with an APIService that names a Service, except for those of built-in resources, which the gateway
+ * always serves itself.
+ */
+export class RemoteApis {
+  private readonly byName = new Map<string, RemoteApi>();
+  /** The resources of each API in the form of aggregated discovery, while its server answers. */
+  private readonly discovered = new Map<string, readonly object[]>();
+  private readonly listeners = new Set<(names: readonly string[]) => void>();
+  private described: readonly RemoteVersion[] | undefined;
+  private readonly end: () => void;
+
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly connect: Connect,
+  ) {
+    const { cache } = table.require(resources.apiServices);
+    this.end = cache.subscribe({ onEvents: () => this.read(), onReset: () => this.read() });
+    this.read();
+  }
+
+  get isEmpty(): boolean {
+    return this.byName.size === 0;
+  }
+
+  get names(): Iterable<string> {
+    return this.byName.keys();
+  }
+
+  /** @param name of the APIService: `v1beta1.metrics.k8s.io` */
+  get(name: string): RemoteApi | undefined {
+    return this.byName.get(name);
+  }
+
+  /** The API with a path: `/apis/<group>/<version>` or below it. */
+  find(path: string): RemoteApi | undefined {
+    if (this.byName.size === 0) return undefined;
+    const [root, prefix, group = '', version = ''] = path.split('/', 4);
+    return root === '' && prefix === 'apis' ? this.byName.get(`${version}.${group}`) : undefined;
+  }
+
+  /** For discovery. The array is the same until something changes. */
+  get versions(): readonly RemoteVersion[] {
+    return (this.described ??= [...this.byName].map(([name, { definition }]) => {
+      const { group = '', version = '', groupPriorityMinimum = 0, versionPriority = 0 } = definition.spec ?? {};
+      const found = isAvailable(definition) ? this.discovered.get(name) : undefined;
+      return { group, version, groupPriorityMinimum, versionPriority, ...(found && { resources: found }) };
+    }));
+  }
+
+  /** @param found undefined if the server does not answer */
+  describe(name: string, found: readonly object[] | undefined): void {
+    if (jsonEquals(found, this.discovered.get(name))) return;
+    if (found === undefined) this.discovered.delete(name);
+    else this.discovered.set(name, found);
+    this.described = undefined;
+  }
+
+  /** Calls back with the names of APIs that are new, removed, or served by another server than before. */
+  onChange(listener: (names: readonly string[]) => void): void {
+    this.listeners.add(listener);
+  }
+
+  stop(): void {
+    this.end();
+    for (const { server } of this.byName.values()) server.close();
+  }
+
+  private read(): void {
+    const { cache } = this.table.require(resources.apiServices);
+    const seen = new Set<string>();
+    const changed: string[] = [];
+    for (const { object } of cache.range(cache.prefix)) {
+      const definition = object as DeepReadonly<APIService>;
+      const { spec, metadata } = definition;
+      if (spec?.service === undefined || this.table.hasGroupVersion(spec.group ?? '', spec.version ?? '')) continue;
+      const name = metadata?.name ?? '';
+      seen.add(name);
+      const known = this.byName.get(name);
+      const isSameServer = known !== undefined && jsonEquals(known.definition.spec, spec);
+      if (!isSameServer) {
+        known?.server.retire();
+        changed.push(name);
+      }
+      this.byName.set(name, { definition, server: isSameServer ? known.server : this.connect(definition) });
+    }
+    for (const [name, { server }] of this.byName) {
+      if (seen.has(name)) continue;
+      server.retire();
+      this.byName.delete(name);
+      this.discovered.delete(name);
+      changed.push(name);
+    }
+    this.described = undefined;
+    if (changed.length > 0) for (const listener of this.listeners) listener(changed);
+  }
+}
+
+export function isAvailable({ status }: DeepReadonly<APIService>): boolean {
+  return (
+    status?.conditions?.some((condition) => condition.type === 'Available' && condition.status === 'True') === true
+  );
+}

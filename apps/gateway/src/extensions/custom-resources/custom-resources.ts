@@ -1,0 +1,107 @@
+import { customResources, type CustomResourceDefinition, resources, storedVersion } from '#api';
+import { type DeepReadonly, jsonEquals } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type CacheEvent } from '../../core/cache/resource-cache';
+import { type WebhookCaller } from '../proxy/webhook-caller';
+import type * as strategies from './custom-strategy';
+import { isTerminating } from './definition-status';
+
+type Definition = DeepReadonly<CustomResourceDefinition>;
+
+/** Loads the validation of custom resources on demand: most clusters have none. */
+function loadStrategies(): typeof strategies {
+  // Not `import()`: the tools disagree about the file extension that it needs for TypeScript sources.
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  return require('./custom-strategy') as typeof strategies;
+}
+
+/** Keeps the resource table in step with the established CustomResourceDefinitions. */
+export class CustomResources {
+  private readonly served = new Map<string, Definition>();
+  private readonly end: () => void;
+
+  /** @param webhooks calls the webhooks that convert objects between versions */
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly webhooks: WebhookCaller,
+    private readonly logger: Logger,
+  ) {
+    const { cache } = table.require(resources.customResourceDefinitions);
+    this.end = cache.subscribe({
+      onEvents: (events) => events.forEach((event) => this.follow(event)),
+      onReset: () => this.readAll(),
+    });
+    this.readAll();
+  }
+
+  stop(): void {
+    this.end();
+  }
+
+  private readAll(): void {
+    const { cache } = this.table.require(resources.customResourceDefinitions);
+    const found = [...cache.range(cache.prefix)].map(({ object }) => object as Definition);
+    const names = new Set(found.map(({ metadata }) => metadata?.name));
+    for (const name of this.served.keys()) if (!names.has(name)) this.remove(name);
+    for (const definition of found) this.serve(definition);
+  }
+
+  private follow({ type, object }: CacheEvent): void {
+    const definition = object.object as Definition;
+    if (type === 'DELETED') this.remove(definition.metadata?.name ?? '');
+    else this.serve(definition);
+  }
+
+  /** A CRD that cannot be served must not keep the API from starting, or it could never be deleted. */
+  private serve(definition: Definition): void {
+    const name = definition.metadata?.name ?? '';
+    try {
+      this.replace(name, definition);
+    } catch (error) {
+      this.logger.error({ err: error, name }, 'cannot serve a CRD; correct or delete it');
+      this.remove(name);
+    }
+  }
+
+  private replace(name: string, definition: Definition): void {
+    const old = this.served.get(name);
+    if (old !== undefined && isSame(old, definition)) return;
+    const served = customResources(definition);
+    const [first] = served;
+    if (first === undefined) return;
+    const stored = { ...first, version: storedVersion(definition).name };
+    this.served.set(name, definition);
+    const { customStrategy, VersionConversion } = loadStrategies();
+    const conversions = new VersionConversion(definition, this.webhooks);
+    this.table.replace(
+      name,
+      definition.spec.versions.flatMap((version) => {
+        const resource = served.find((one) => one.version === version.name);
+        if (resource === undefined) return [];
+        const { typed: schema } = conversions.schemaOf(`${resource.group}/${resource.version}`);
+        const conversion = conversions.to(resource, stored);
+        return [
+          {
+            definition: resource,
+            strategy: customStrategy({ custom: definition, version, resource, conversion }),
+            schema,
+          },
+        ];
+      }),
+    );
+  }
+
+  private remove(name: string): void {
+    if (this.served.delete(name)) this.table.replace(name, []);
+  }
+}
+
+/** Whether two states of a definition are served in the same way. */
+function isSame(a: Definition, b: Definition): boolean {
+  return (
+    jsonEquals(a.spec, b.spec) &&
+    jsonEquals(a.status?.acceptedNames, b.status?.acceptedNames) &&
+    isTerminating(a) === isTerminating(b)
+  );
+}

@@ -1,0 +1,61 @@
+import {
+  type BeforeApplicationShutdown,
+  Inject,
+  Injectable,
+  type OnApplicationBootstrap,
+  type OnModuleInit,
+} from '@nestjs/common';
+import { resources } from '#api';
+import { type Clock } from '#machinery';
+import { type KeyValueStore } from '#store';
+import { type Logger } from '#telemetry';
+import { CLOCK, LOGGER, RANDOM, STORE } from '../../core/core.module';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { moveOldKeys } from '../../storage/move-old-keys';
+import { Bootstrap } from './bootstrap';
+import { Keeper } from './keeper';
+import { ensureLocalApiServices, keepLocalApiServices } from './local-api-services';
+import { retryWhileStoreUnavailable } from './retry-while-store-unavailable';
+import { writeAtStart } from './write-at-start';
+
+/** Creates the default objects before the gateway serves anyone. */
+@Injectable()
+export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstrap, BeforeApplicationShutdown {
+  private retries: Keeper | undefined;
+  private end: (() => void) | undefined;
+
+  constructor(
+    @Inject(STORE) private readonly store: KeyValueStore,
+    @Inject(ResourceTable) private readonly table: ResourceTable,
+    @Inject(Bootstrap) private readonly bootstrap: Bootstrap,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
+
+  async onModuleInit(): Promise<void> {
+    const { store, table, bootstrap, clock, random, logger } = this;
+    const dependencies = { clock, random, logger };
+    await retryWhileStoreUnavailable(() => moveOldKeys(store, table), dependencies);
+    let isWritten = false;
+    const write = async (): Promise<void> => {
+      if (isWritten) return;
+      await Promise.all([bootstrap.run(), ensureLocalApiServices(bootstrap, table)]);
+      isWritten = true;
+    };
+    // A new cluster is of no use without them.
+    if (table.require(resources.namespaces).cache.size === 0) return retryWhileStoreUnavailable(write, dependencies);
+    if (await writeAtStart(write, dependencies)) return;
+    this.retries = new Keeper(write, clock, logger);
+    this.retries.start();
+  }
+
+  onApplicationBootstrap(): void {
+    this.end = keepLocalApiServices(this.bootstrap, this.table, this.logger);
+  }
+
+  async beforeApplicationShutdown(): Promise<void> {
+    this.end?.();
+    await this.retries?.stop();
+  }
+}

@@ -1,0 +1,36 @@
+import { resources, type ServiceCIDR } from '#api';
+import { type ObjectClient } from '#client';
+import { type DeepReadonly, hasReason } from '#machinery';
+import { serviceCidrFinalizer } from '../../storage/allocation/service-cidr-controller';
+import { defaultServiceCidr as name } from '../../storage/allocation/service-ranges';
+import { type ResourceTable } from '../../core/resources/resource-table';
+
+/**
+ * Creates the ServiceCIDR `kubernetes` with the configured service ranges, or adds the range of a second IP family to
+ * it. An existing one with other ranges is left unchanged: an administrator or a changed configuration may be the reason.
+ */
+export async function ensureDefaultServiceCidr(
+  client: ObjectClient,
+  table: ResourceTable,
+  cidrs: readonly string[],
+): Promise<void> {
+  const served = table.require(resources.serviceCIDRs);
+  const existing: DeepReadonly<ServiceCIDR> | undefined = served.cache.get(served.key('', name))?.object;
+  const before = existing?.spec?.cidrs ?? [];
+  if (before.length === 1 && cidrs.length === 2 && before[0] === cidrs[0]) {
+    // A conflict means that another gateway was faster, or that the next attempt succeeds.
+    await client.update(resources.serviceCIDRs, { ...existing, spec: { cidrs } }).catch(ignoreConflict);
+  }
+  if (existing !== undefined) return;
+  try {
+    const metadata = { name, finalizers: [serviceCidrFinalizer] };
+    await client.create(resources.serviceCIDRs, { metadata, spec: { cidrs } });
+  } catch (error) {
+    // Another gateway may just have created it.
+    if (!hasReason(error, 'AlreadyExists')) throw error;
+  }
+}
+
+function ignoreConflict(error: unknown): void {
+  if (!hasReason(error, 'Conflict')) throw error;
+}

@@ -1,0 +1,163 @@
+import { randomUUID } from 'node:crypto';
+import { Controller, Inject, Module, UseFilters, UseGuards } from '@nestjs/common';
+import { NestFactory } from '@nestjs/core';
+import { Ctx, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
+import { type Bus, type EventMessage, type Payload as Message } from '#bus';
+import { BusServer } from '#bus/nest';
+import { badRequest, type Clock, decodeJson, encodeJson, type Timer } from '#machinery';
+import { statusOf } from '../../api/api-server';
+import { type CacheFeed } from '../../core/cache/cache-feed';
+import { anonymous } from '../../auth/authn/authenticator';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult, type WatchResult } from '../../core/request/api-result';
+import { type AuditTrail } from '../../core/request/request-audit';
+import { joinBatch } from '../../core/request/request-batch';
+import { readBusRequest } from './bus-request';
+import { ErrorFilter } from './error.filter';
+import { replay } from './replay';
+import { type BusRequestContext, type BusRequestOptions, OPTIONS, type Reply } from './request-context';
+import { SenderGuard } from './sender.guard';
+import { Senders } from './senders';
+
+const subject = 'nestor.api.>';
+const queue = 'gateway';
+/** Shorter than the callers' timeout. */
+const replayWaitMs = 3000;
+
+/** The running API server on the bus. */
+export interface RunningBusServer {
+  /** Stops accepting requests. Resolves when all requests sent before have been answered, or after `graceMs`. */
+  drain(clock: Clock, graceMs: number): Promise<void>;
+}
+
+/** Answers API requests on the bus. */
+@Controller()
+@UseGuards(SenderGuard)
+@UseFilters(ErrorFilter)
+class BusRequests {
+  constructor(
+    @Inject(OPTIONS) private readonly options: BusRequestOptions,
+    @Inject(Senders) private readonly senders: Senders,
+  ) {}
+
+  @MessagePattern(subject)
+  async handle(@Payload() payload: Message, @Ctx() context: BusRequestContext): Promise<Reply> {
+    const { api, auditor, feed, observer } = this.options;
+    const { method, path } = (payload ?? {}) as { method?: unknown; path?: unknown };
+    // Not in an interceptor, because Nest's take 5 % of the CPU time in which a pod is created.
+    const finish = observer.begin(String(method), String(path));
+    let audit: AuditTrail | undefined;
+    let status = 500;
+    try {
+      // Reads are too cheap to gain from a batch.
+      if (method !== 'GET') await joinBatch();
+      const request = (context.request = readBusRequest(payload, context.user ?? anonymous));
+      if (auditor !== undefined) {
+        audit = auditor.begin({
+          id: randomUUID(),
+          method: request.method,
+          url: String(path),
+          userAgent: request.header('user-agent'),
+        });
+        await audit.receive(request.user);
+        request.audit = audit;
+      }
+      const result = await api.handle(request);
+      const reply =
+        result.type === 'watch'
+          ? { status: 200, body: await replayWhenReached(result, request, feed) }
+          : toPayload(result);
+      status = reply.status;
+      audit?.answer(result, () => encodeJson(reply.body));
+      return reply;
+    } catch (error) {
+      status = statusOf(error).code;
+      audit?.fail(error);
+      throw error;
+    } finally {
+      audit?.end(status);
+      this.senders.leave(context.sender ?? '');
+      finish(context.request, status);
+    }
+  }
+}
+
+@Module({})
+class BusRequestsModule {}
+
+/** Serves the API on the bus, as a Nest microservice. */
+export async function serveBus(bus: Bus, options: BusRequestOptions): Promise<RunningBusServer> {
+  const module = {
+    module: BusRequestsModule,
+    controllers: [BusRequests],
+    providers: [{ provide: OPTIONS, useValue: options }, Senders],
+  };
+  const service = await NestFactory.createMicroservice<MicroserviceOptions>(module, {
+    strategy: new BusServer(bus, queue),
+    logger: false,
+    abortOnError: false,
+  });
+  await service.listen();
+  const senders = service.get(Senders);
+  return {
+    async drain(clock, graceMs) {
+      await service.close();
+      let timer: Timer | undefined;
+      const late = new Promise<void>((resolve) => (timer = clock.setTimer(graceMs, resolve)));
+      // After the flush, all requests that the broker had accepted before have arrived here.
+      const answered = bus.flush().then(() => senders.idle());
+      await Promise.race([answered, late]).finally(() => timer?.cancel());
+    },
+  };
+}
+
+/** Waits until the caches have reached the caller's revision, so that the replay can contain newer events. */
+async function replayWhenReached(
+  watch: WatchResult,
+  request: ApiRequest,
+  feed: Pick<CacheFeed, 'revision' | 'waitFor'>,
+): Promise<EventMessage> {
+  const from = Number(request.query.get('resourceVersion'));
+  if (from > 0) await feed.waitFor(from, replayWaitMs);
+  await convertHistory(watch, from);
+  return replay(watch, from, () => feed.revision);
+}
+
+/** Lets a webhook convert the objects of a replay, during which nothing can be awaited. */
+async function convertHistory({ resource }: WatchResult, from: number): Promise<void> {
+  if (resource.strategy.conversion?.webhook === undefined) return;
+  for (;;) {
+    const events = resource.cache.eventsAfter(from) ?? [];
+    const pending = resource.prepare(
+      events.flatMap(({ object, previous }) => [object, ...(previous ? [previous] : [])]),
+    );
+    if (pending === undefined) return;
+    await pending;
+  }
+}
+
+/**
+ * Objects are sent without a copy: they are frozen, and shared with the cache if caller and gateway run in one process.
+ */
+function toPayload(result: Exclude<ApiResult, WatchResult>): { status: number; body: unknown } {
+  switch (result.type) {
+    case 'object':
+      return { status: result.status, body: result.object };
+    case 'list': {
+      const { resource, metadata, items } = result;
+      const { apiVersion, definition } = resource;
+      const body = { kind: definition.listKind, apiVersion, metadata, items: items.map(({ object }) => object) };
+      return { status: 200, body };
+    }
+    case 'raw':
+      return {
+        status: result.status,
+        body: (result.headers['content-type'] ?? '').includes('json')
+          ? decodeJson(result.body.toString('utf8'))
+          : result.body.toString('utf8'),
+      };
+    case 'stream':
+      result.body.destroy();
+      throw badRequest('streams are not served on the bus');
+  }
+}

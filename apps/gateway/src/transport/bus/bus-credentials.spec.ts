@@ -1,0 +1,158 @@
+import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
+import { createBusKey, ensureBusAuthority } from '#pki';
+import { logSubject } from '#bus/log-batches';
+import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { busCredentialsPath } from '../../auth/authz/allowed-paths';
+
+const day = 24 * 3600_000;
+
+interface Claims {
+  readonly iss: string;
+  readonly sub: string;
+  readonly name: string;
+  readonly exp: number;
+  readonly nats: { readonly pub: { allow: string[] }; readonly sub: { allow: string[] }; readonly resp?: object };
+}
+
+describe('credentials for the bus', () => {
+  let harness: Harness;
+  let account: string;
+  let publicKey: string;
+  const token = (user: string, ...groups: string[]) => ({ token: user, user, uid: user, groups });
+  const ask = (user: string, body: unknown = { publicKey }, method = 'POST'): Promise<Answer> =>
+    harness.call(method, busCredentialsPath, {
+      ...(method === 'POST' ? { body } : {}),
+      headers: { authorization: user === '' ? '' : `Bearer ${user}` },
+    });
+  const claimsOf = ({ body }: Answer): Claims => {
+    const { token: jwt } = body as { token: string };
+    return JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString('utf8')) as Claims;
+  };
+
+  beforeAll(async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'nestor-bus-'));
+    const authority = await ensureBusAuthority(directory);
+    rmSync(directory, { recursive: true });
+    ({ account } = authority);
+    ({ publicKey } = await createBusKey());
+    const components: Readonly<Record<string, readonly string[]>> = {
+      'system:kube-scheduler': [],
+      'system:reader': [],
+      'system:two-controllers': ['system:serviceaccount:kube-system:deployment-controller'],
+    };
+    harness = await startHarness(undefined, {
+      bus: { accountSeed: authority.accountSeed, actsAs: (user) => components[user] },
+      groupsOf: () => ['system:serviceaccounts'],
+      tokens: [
+        token('admin', 'system:masters'),
+        token('system:kube-scheduler'),
+        token('system:two-controllers'),
+        token('system:reader'),
+        token('system:node:one', 'system:nodes'),
+        token('system:node:fraud'),
+      ],
+    });
+  });
+  afterAll(() => harness.stop());
+
+  it("are issued by the account for the sender's key and expire after a day", async () => {
+    const answer = await ask('system:kube-scheduler');
+    expect(answer.status).toBe(201);
+    const claims = claimsOf(answer);
+    expect(claims).toMatchObject({ iss: account, sub: publicKey, name: 'system:kube-scheduler' });
+    expect(Math.abs(claims.exp * 1000 - Date.now() - day)).toBeLessThan(60_000);
+    expect(answer.body.expiresAt).toBeGreaterThanOrEqual(claims.exp * 1000);
+  });
+
+  it('allow requests as the sender, replies, and the event streams that it may watch', async () => {
+    const { nats } = claimsOf(await ask('system:kube-scheduler'));
+    expect(nats.pub.allow).toEqual([
+      apiSubject('system:kube-scheduler'),
+      processReportSubject('system:kube-scheduler'),
+    ]);
+    expect(nats.sub.allow).toContain(`${inboxPrefix('system:kube-scheduler')}.>`);
+    expect(nats.sub.allow).toContain(eventSubject('', 'pods'));
+    expect(nats.sub.allow).not.toContain(eventSubject('', 'secrets'));
+    expect(nats.sub.allow.filter((subject) => !subject.startsWith('nestor.event.'))).toEqual([
+      expect.stringMatching(/^_INBOX_/),
+      processMetricsSubject,
+    ]);
+    expect(nats.resp).toBeUndefined();
+  });
+
+  it('allow requests as the users that the sender may act as', async () => {
+    const { nats } = claimsOf(await ask('system:two-controllers'));
+    const acted = 'system:serviceaccount:kube-system:deployment-controller';
+    expect(nats.pub.allow).toEqual([
+      apiSubject('system:two-controllers'),
+      apiSubject(acted, 'system:two-controllers'),
+      processReportSubject('system:two-controllers'),
+    ]);
+    expect(nats.sub.allow).toContain(eventSubject('apps', 'deployments'));
+  });
+
+  it('allow a node to read the events of its own pods', async () => {
+    const { nats } = claimsOf(await ask('system:node:one'));
+    const streams = nats.sub.allow.filter((subject) => subject.includes('.node.'));
+    expect(streams).toEqual([`${eventSubject('', 'pods')}.node.${base32('one')}`]);
+  });
+
+  it('allow a node to send its own usage reports and logs only', async () => {
+    const { nats } = claimsOf(await ask('system:node:one'));
+    expect(nats.pub.allow).toEqual([apiSubject('system:node:one'), usageSubject('one'), logSubject('one')]);
+    expect(nats.sub.allow).not.toContain(usageSubject());
+  });
+
+  it('allow users that may get nodes/metrics to read the reports of all nodes and processes', async () => {
+    const rule = { apiGroups: [''], resources: ['nodes/metrics'], verbs: ['get'] };
+    const name = 'usage-reader';
+    const roles = '/apis/rbac.authorization.k8s.io/v1';
+    const create = (plural: string, body: object) =>
+      harness.call('POST', `${roles}/${plural}`, { body, headers: { authorization: 'Bearer admin' } });
+    const subject = { kind: 'User', apiGroup: 'rbac.authorization.k8s.io', name: 'system:reader' };
+    const roleRef = { kind: 'ClusterRole', apiGroup: 'rbac.authorization.k8s.io', name };
+    expect((await create('clusterroles', { metadata: { name }, rules: [rule] })).status).toBe(201);
+    expect((await create('clusterrolebindings', { metadata: { name }, roleRef, subjects: [subject] })).status).toBe(
+      201,
+    );
+    const { nats } = claimsOf(await ask('system:reader'));
+    expect(nats.sub.allow).toEqual(expect.arrayContaining([usageSubject(), processReportSubject()]));
+    expect(nats.pub.allow).toContain(processMetricsSubject);
+    expect(claimsOf(await ask('system:kube-scheduler')).nats.sub.allow).not.toContain(usageSubject());
+  });
+
+  it.each([
+    ['that is not a component', 'admin'],
+    ['with the name of a node but without its group', 'system:node:fraud'],
+    ['without credentials', ''],
+  ])('are denied to a user %s', async (_, user) => {
+    const answer = await ask(user);
+    expect(answer.status).toBe(403);
+    expect(answer.body).toMatchObject({ kind: 'Status', reason: 'Forbidden' });
+  });
+
+  it('are denied with an invalid token', async () => expect((await ask('nobody')).status).toBe(401));
+
+  it.each<[string, unknown]>([
+    ['an empty body', ''],
+    ['malformed JSON', '{'],
+    ['null', 'null'],
+    ['no key', {}],
+    ['a key of another kind', { publicKey: 7 }],
+    ['an account’s key', { publicKey: 'ABJHLOVMPA4CI6R5KLNGOB4GSLNIY7IOUPAJC4YFNDLQVIOBYQGUWVLA' }],
+    ['an invalid key', { publicKey: 'U' }],
+    ['a body that is too large', { publicKey: 'U'.repeat(100_000) }],
+  ])('are denied for %s', async (_, body) => {
+    const answer = await ask('system:kube-scheduler', body);
+    expect(answer.status).toBe(400);
+    expect(answer.body).toMatchObject({ kind: 'Status', reason: 'BadRequest' });
+  });
+
+  it('require POST', async () => {
+    expect((await ask('system:kube-scheduler', undefined, 'GET')).status).toBe(405);
+  });
+});

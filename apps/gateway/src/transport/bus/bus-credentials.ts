@@ -1,0 +1,152 @@
+import { base32, eventSubject, inboxPrefix, requestSubjects } from '#bus';
+import { type UserInfo } from '#kinds';
+import { ApiError, type Clock, badRequest, genericServerResponse } from '#machinery';
+import { type BusPermissions, issueBusToken } from '#pki';
+import { logQueue, logReadySubject, logSubject } from '#bus/log-batches';
+import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type PathRoute } from '../../core/request/path-route';
+import { busCredentialsPath } from '../../auth/authz/allowed-paths';
+import { type Attributes, type Authorizer } from '../../auth/authz/attributes';
+import { authenticated } from '../../auth/authn/authenticator';
+import { jsonResult } from '../../core/request/api-result';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type GroupsOf } from './request-context';
+
+const lifetimeMs = 24 * 3600_000;
+const nodePrefix = 'system:node:';
+const longestBody = 64 << 10;
+
+export interface BusCredentialsOptions {
+  readonly accountSeed: string;
+  readonly servers?: readonly string[];
+  /** Users that a component may act as, besides itself; undefined for users that are not components. */
+  readonly actsAs: (user: string) => readonly string[] | undefined;
+  readonly groupsOf: GroupsOf;
+  readonly authorizer: Authorizer;
+  readonly table: ResourceTable;
+  readonly clock: Clock;
+}
+
+/**
+ * `POST {"publicKey": "U…"}` answers `{"token": …, "expiresAt": …, "servers": […]}`: a credential for the sender that
+ * is valid for a day. With it the sender may make requests as itself and the users that it may act as, and subscribe to
+ * the event streams of resources that it may watch. A node may publish its usage reports and send its logs. Users that may
+ * `get` `nodes/metrics` may subscribe to the reports of all nodes and read the metrics of all components, and those that may `get` `nodes/log`
+ * receive their logs.
+ */
+export function busCredentialsRoute(options: BusCredentialsOptions): PathRoute {
+  return async (request) => {
+    if (request.path !== busCredentialsPath) return undefined;
+    if (request.method !== 'POST') throw genericServerResponse(405);
+    const { user } = request;
+    const actsAs = options.actsAs(user.name) ?? (isNode(user) ? [] : undefined);
+    if (actsAs === undefined) throw notForYou(user);
+    const publicKey = await publicKeyOf(request);
+    const expiresAt = options.clock.now() + lifetimeMs;
+    const token = await issueBusToken(options.accountSeed, {
+      user: user.name,
+      publicKey,
+      permissions: permissionsOf(user, actsAs, options),
+      expiresAt,
+    }).catch((error: unknown) => {
+      throw error instanceof RangeError ? badRequest(`publicKey: ${error.message}`) : error;
+    });
+    return jsonResult(201, { token, expiresAt, servers: options.servers });
+  };
+}
+
+/** Permissions of a gateway: it answers requests, publishes events, and reports the metrics of the store. */
+export function gatewayPermissions(user: string): BusPermissions {
+  return {
+    publish: ['nestor.event.>', processReportSubject(user)],
+    subscribe: ['nestor.api.> gateway', 'nestor.event.>', processMetricsSubject, `${inboxPrefix(user)}.>`],
+    answersWithinMs: 60_000,
+  };
+}
+
+function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCredentialsOptions): BusPermissions {
+  const users = [user, ...actsAs.map((name) => authenticated({ name, groups: options.groupsOf(name) }))];
+  const seesAll = users.some((who) => isAllowed(options.authorizer, who, { verb: 'watch', group: '*', resource: '*' }));
+  // The wildcard includes custom resources that are defined later.
+  const streams = seesAll
+    ? ['nestor.event.*.*']
+    : [...options.table.all, ...options.table.views]
+        .filter(({ definition: { verbs } }) => verbs.includes('watch'))
+        .filter(({ definition: { group, plural } }) =>
+          users.some((who) => isAllowed(options.authorizer, who, { verb: 'watch', group, resource: plural })),
+        )
+        .map(({ definition: { group, plural } }) => eventSubject(group, plural));
+  const readMetrics = { verb: 'get', group: '', resource: 'nodes', subresource: 'metrics' };
+  const publish = requestSubjects(user.name, actsAs);
+  if (users.some((who) => isAllowed(options.authorizer, who, readMetrics))) {
+    streams.push(usageSubject(), processReportSubject());
+    publish.push(processMetricsSubject);
+  }
+  if (isNode(user)) {
+    const node = user.name.slice(nodePrefix.length);
+    streams.push(`${eventSubject('', 'pods')}.node.${base32(node)}`);
+    publish.push(usageSubject(node), logSubject(node));
+    streams.push(logReadySubject);
+  } else {
+    publish.push(processReportSubject(user.name));
+    streams.push(processMetricsSubject);
+  }
+  const readLogs = { verb: 'get', group: '', resource: 'nodes', subresource: 'log' };
+  const receivesLogs = users.some((who) => isAllowed(options.authorizer, who, readLogs));
+  if (receivesLogs) {
+    streams.push(`${logSubject()} ${logQueue}`);
+    publish.push(logReadySubject);
+  }
+  return {
+    ...(receivesLogs ? { answersWithinMs: 60_000 } : {}),
+    publish,
+    subscribe: [`${inboxPrefix(user.name)}.>`, ...new Set(streams)],
+  };
+}
+
+function isAllowed(
+  authorizer: Authorizer,
+  user: UserInfo,
+  request: Pick<Attributes, 'verb' | 'group' | 'resource'> & Partial<Pick<Attributes, 'subresource'>>,
+): boolean {
+  return authorizer.authorize({
+    user,
+    isResourceRequest: true,
+    subresource: '',
+    ...request,
+    namespace: '',
+    name: '',
+    path: '',
+  }).allowed;
+}
+
+function isNode({ name, groups }: UserInfo): boolean {
+  return name.startsWith(nodePrefix) && groups.includes('system:nodes');
+}
+
+async function publicKeyOf({ body }: ApiRequest): Promise<string> {
+  const bytes = await body.bytes();
+  if (bytes === undefined || bytes.length > longestBody) throw badRequest('send {"publicKey": "U…"}');
+  let value: unknown;
+  try {
+    value = JSON.parse(bytes.toString('utf8'));
+  } catch {
+    throw badRequest('the body is not JSON');
+  }
+  const { publicKey } = (value ?? {}) as { publicKey?: unknown };
+  if (typeof publicKey !== 'string') throw badRequest('publicKey: Required value');
+  return publicKey;
+}
+
+function notForYou({ name }: UserInfo): ApiError {
+  return new ApiError({
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    message: `user ${JSON.stringify(name)} is no component of this cluster and gets no credentials for its bus`,
+    reason: 'Forbidden',
+    code: 403,
+  });
+}

@@ -1,0 +1,82 @@
+import { type Payload } from '#bus';
+import { type Fence } from '#client';
+import { type UserInfo } from '#kinds';
+import { badRequest } from '#machinery';
+import { type ApiRequest, noBody } from '../../core/request/api-request';
+import { decodePath } from '../../core/request/decode-path';
+
+/** A request as components send it to `nestor.api.<base32(sender)>.<base32(user)>`. */
+interface BusRequest {
+  readonly method: string;
+  /** Path and query. */
+  readonly path: string;
+  readonly contentType?: string;
+  readonly accept?: string;
+  readonly body?: object;
+  readonly userAgent?: string;
+  readonly fence?: Fence;
+}
+
+/** Leaves room for JSON around the objects: a plain NATS server takes messages of at most 1 MiB. */
+const MAX_LIST_BYTES = 768 << 10;
+/** The default of `#client`, after which callers no longer wait for an answer. */
+const CALLER_WAITS_MS = 10_000;
+/** The limit for request lines over HTTP. */
+const MAX_TEXT = 16 << 10;
+
+/** Reads a request from a message. @throws BadRequest for malformed messages; senders may be faulty or malicious */
+export function readBusRequest(payload: Payload, user: UserInfo): ApiRequest {
+  if (!isBusRequest(payload)) throw badRequest('the message is not a request: it needs a method and a path');
+  const { method, contentType, accept, body, userAgent, fence } = payload;
+  const question = payload.path.indexOf('?');
+  const path = decodePath(question < 0 ? payload.path : payload.path.slice(0, question));
+  if (path === undefined) throw badRequest('the path is not valid percent-encoding');
+  const headers: Readonly<Record<string, string | undefined>> = {
+    'content-type': contentType,
+    accept,
+    'user-agent': userAgent,
+  };
+  return {
+    method,
+    path,
+    query: new URLSearchParams(question < 0 ? '' : payload.path.slice(question + 1)),
+    header: (name) => headers[name],
+    body: body === undefined ? noBody : { ...noBody, value: body },
+    user,
+    maximumListBytes: MAX_LIST_BYTES,
+    ...(fence === undefined ? {} : { fence }),
+    // Callers on the bus cannot abort. Without an end, requests to servers that do not answer would pile up. Created
+    // lazily, since it is rarely used and costs more than the rest of the request.
+    get signal() {
+      return AbortSignal.timeout(CALLER_WAITS_MS);
+    },
+  };
+}
+
+function isBusRequest(payload: unknown): payload is BusRequest {
+  if (!isRecord(payload)) return false;
+  const { method, path, contentType, accept, body, userAgent, fence } = payload;
+  return (
+    isText(method) &&
+    isText(path) &&
+    path.startsWith('/') &&
+    [contentType, accept, userAgent].every((text) => text === undefined || isText(text)) &&
+    (body === undefined || (typeof body === 'object' && body !== null)) &&
+    (fence === undefined || isFence(fence))
+  );
+}
+
+/** An unreadable term must not count as no term: the write would not be fenced. */
+function isFence(value: unknown): value is Fence {
+  if (!isRecord(value) || !isRecord(value['lease'])) return false;
+  const { namespace, name } = value['lease'];
+  return isText(namespace) && isText(name) && isText(value['holder']) && Number.isSafeInteger(value['transitions']);
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === 'string' && value.length <= MAX_TEXT;
+}

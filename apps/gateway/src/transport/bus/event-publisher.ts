@@ -1,0 +1,272 @@
+import {
+  type BeforeApplicationShutdown,
+  type OnApplicationBootstrap,
+  type OnApplicationShutdown,
+} from '@nestjs/common';
+import {
+  type Bus,
+  type BusSubscription,
+  type EventMessage,
+  type ObjectEvent,
+  base32,
+  eventSubject,
+  isEventMessage,
+} from '#bus';
+import { resources } from '#api';
+import { type LeaderElector, type Supervisor } from '#controller';
+import { type Clock, delay } from '#machinery';
+import { type ResourceTable } from '../../core/resources/resource-table';
+import { type CacheFeed } from '../../core/cache/cache-feed';
+import { type CacheEvent } from '../../core/cache/resource-cache';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { publishedObject } from './published-object';
+
+/** Interval between heartbeats: empty intervals that show that no event was lost. */
+const heartbeatMs = 1000;
+const everyEvent = 'nestor.event.>';
+/** Larger intervals are announced without their events. Informers then request a replay, which comes in parts. */
+const maximumBytes = 512 << 10;
+
+/** An event with the size of its object in the store. */
+interface SizedEvent {
+  readonly event: ObjectEvent;
+  readonly bytes: number;
+}
+
+/** An event stream: of a resource, or of the pods on one node. */
+interface Stream {
+  readonly subject: string;
+  prev: number;
+}
+
+/**
+ * Publishes the events of the watch caches as contiguous intervals of revisions.
+ *
+ * One gateway publishes at a time. The others listen, so that the next publisher continues where the last one stopped.
+ * Two publishers at once do no harm: intervals are made of store revisions, and informers drop intervals that they
+ * already know.
+ */
+export class EventPublisher implements OnApplicationBootstrap, BeforeApplicationShutdown, OnApplicationShutdown {
+  private readonly streams: { resource: ServedResource; stream: Stream; unsubscribe: () => void }[] = [];
+  private readonly nodeStreams = new Map<string, Stream>();
+  /** While on standby: the end of the last interval received, by subject. */
+  private readonly heard = new Map<string, number>();
+  private listening: BusSubscription | undefined;
+  private empty: EventMessage = { prev: 0, rev: 0, events: [] };
+  private isStopped = false;
+  private publishing: Promise<void> = Promise.resolve();
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly feed: CacheFeed,
+    private readonly table: ResourceTable,
+    private readonly clock: Clock,
+    private readonly elector: LeaderElector,
+    private readonly supervisor: Supervisor,
+  ) {}
+
+  /** Starts on standby. */
+  onApplicationBootstrap(): void {
+    this.listen();
+    this.publishing = this.elector.run((term) =>
+      this.supervisor.run('the event publisher', term, (signal) => this.publish(signal)),
+    );
+  }
+
+  /** The next publisher may start before the last events of this one arrive, which does no harm. */
+  async beforeApplicationShutdown(): Promise<void> {
+    await this.elector.stop();
+    await this.publishing;
+  }
+
+  onApplicationShutdown(): void {
+    this.isStopped = true;
+    this.listening?.close();
+  }
+
+  /** Publishes until the signal aborts, then returns to standby. */
+  private async publish(signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    this.listening?.close();
+    const endFollowing = this.table.onChange(() => this.followTable());
+    try {
+      this.takeOver();
+      for (;;) {
+        await delay(this.clock, heartbeatMs, signal).catch(() => undefined);
+        if (signal.aborted) return;
+        this.beat();
+      }
+    } finally {
+      endFollowing();
+      for (const { unsubscribe } of this.streams.splice(0)) unsubscribe();
+      this.nodeStreams.clear();
+      if (!this.isStopped) this.listen();
+    }
+  }
+
+  private listen(): void {
+    this.heard.clear();
+    this.listening = this.bus.subscribe(everyEvent, ({ subject, payload }) => {
+      if (isEventMessage(payload)) this.heard.set(subject, Math.max(this.heard.get(subject) ?? 0, payload.rev));
+    });
+  }
+
+  /**
+   * Opens all streams. Each begins with the events after the last interval received on it, if the cache still has them.
+   */
+  private takeOver(): void {
+    const pods = this.table.require(resources.pods);
+    this.followTable();
+    this.followNodes();
+    for (const [node, stream] of this.nodeStreams) {
+      this.send(
+        stream,
+        this.missed(pods, stream)?.filter((event) => nodeOf(event) === node),
+      );
+    }
+    // Streams opened later start at the current revision.
+    this.heard.clear();
+  }
+
+  /** Node agents read the views only to apply NetworkPolicies. */
+  private get hasPolicies(): boolean {
+    return this.table.require(resources.networkPolicies).cache.size > 0;
+  }
+
+  /** Opens a stream for each resource that is served and needed, and ends the others. */
+  private followTable(): void {
+    const served = new Map<string, ServedResource>();
+    for (const resource of this.table.all) {
+      const { group, plural, verbs } = resource.definition;
+      const subject = eventSubject(group, plural);
+      // All versions of a resource share one stream.
+      if (verbs.includes('watch') && !served.has(subject)) served.set(subject, resource);
+    }
+    if (this.hasPolicies) {
+      for (const view of this.table.views)
+        served.set(eventSubject(view.definition.group, view.definition.plural), view);
+    }
+    for (const one of [...this.streams]) {
+      if (served.get(one.stream.subject) === one.resource) {
+        served.delete(one.stream.subject);
+        continue;
+      }
+      one.unsubscribe();
+      this.streams.splice(this.streams.indexOf(one), 1);
+      this.heard.set(one.stream.subject, one.stream.prev);
+    }
+    for (const [subject, resource] of served) this.publishResource(resource, this.open(subject));
+  }
+
+  private publishResource(resource: ServedResource, stream: Stream): void {
+    const isPods = resource === this.table.require(resources.pods);
+    const isPolicies = resource === this.table.require(resources.networkPolicies);
+    this.send(stream, this.missed(resource, stream));
+    const unsubscribe = resource.cache.subscribe({
+      onEvents: (events) => {
+        const published = toEvents(resource, events);
+        this.send(stream, published);
+        if (isPods && published !== undefined) this.publishToNodes(published);
+        if (isPolicies) this.followTable();
+      },
+      // The next interval starts at the caches' current revision. Informers detect the gap and request a replay.
+      onReset: () => {
+        stream.prev = this.feed.revision;
+        if (isPods) for (const node of this.nodeStreams.values()) node.prev = this.feed.revision;
+        if (isPolicies) this.followTable();
+      },
+    });
+    this.streams.push({ resource, stream, unsubscribe });
+  }
+
+  private open(subject: string): Stream {
+    return { subject, prev: Math.min(this.heard.get(subject) ?? this.feed.revision, this.feed.revision) };
+  }
+
+  /**
+   * The events since the stream's last interval. Empty if the cache no longer has them; the next interval then leaves a
+   * gap.
+   */
+  private missed(resource: ServedResource, stream: Stream): readonly SizedEvent[] | undefined {
+    const events = resource.cache.eventsAfter(stream.prev);
+    if (events === undefined) stream.prev = this.feed.revision;
+    return toEvents(resource, events ?? []);
+  }
+
+  private beat(): void {
+    for (const { stream } of this.streams) this.send(stream, []);
+    this.followNodes();
+    for (const stream of this.nodeStreams.values()) this.send(stream, []);
+  }
+
+  /** Keeps a stream for each node, even if nothing happens to its pods. */
+  private followNodes(): void {
+    const nodes = this.table.require(resources.nodes);
+    for (const { object } of nodes.cache.range(nodes.cache.prefix)) this.nodeStream(object.metadata?.name ?? '');
+    for (const name of this.nodeStreams.keys()) {
+      if (nodes.cache.get(nodes.key('', name)) === undefined) this.nodeStreams.delete(name);
+    }
+  }
+
+  private nodeStream(node: string, prev?: number): Stream {
+    let stream = this.nodeStreams.get(node);
+    if (stream === undefined) {
+      stream = this.open(`nestor.event.core.pods.node.${base32(node)}`);
+      if (prev !== undefined) stream.prev = prev;
+      this.nodeStreams.set(node, stream);
+    }
+    return stream;
+  }
+
+  /** @param sized undefined if readers must request a replay */
+  private send(stream: Stream, sized: readonly SizedEvent[] | undefined): void {
+    const rev = this.feed.revision;
+    const isLarge = sized === undefined || sized.reduce((sum, { bytes }) => sum + bytes, 0) > maximumBytes;
+    // An empty interval with `prev` equal to `rev` tells readers that they missed the events before it.
+    const message: EventMessage =
+      isLarge || sized.length === 0
+        ? this.emptyInterval(isLarge ? rev : stream.prev, rev)
+        : { prev: stream.prev, rev, events: sized.map(({ event }) => event) };
+    stream.prev = rev;
+    this.bus.publish(stream.subject, message);
+  }
+
+  /** Idle streams share one message object. Nearly all streams are idle at any time. */
+  private emptyInterval(prev: number, rev: number): EventMessage {
+    if (this.empty.prev !== prev || this.empty.rev !== rev) this.empty = { prev, rev, events: [] };
+    return this.empty;
+  }
+
+  /** Publishes pod events on the streams of the pods' nodes. */
+  private publishToNodes(events: readonly SizedEvent[]): void {
+    const byNode = new Map<string, SizedEvent[]>();
+    for (const sized of events) {
+      const node = nodeOf(sized);
+      if (node === '') continue;
+      const list = byNode.get(node);
+      if (list === undefined) byNode.set(node, [sized]);
+      else list.push(sized);
+    }
+    for (const [node, list] of byNode) {
+      const stream = this.nodeStream(node, (list[0]?.event.revision ?? 1) - 1);
+      this.send(stream, list);
+    }
+  }
+}
+
+function nodeOf({ event }: SizedEvent): string {
+  return (event.object as { spec?: { nodeName?: string } }).spec?.nodeName ?? '';
+}
+
+/** Undefined if a webhook must convert an object before. The replay that readers then request waits for it. */
+function toEvents(resource: ServedResource, events: readonly CacheEvent[]): readonly SizedEvent[] | undefined {
+  if (!events.every(({ object }) => resource.isPrepared(object))) return undefined;
+  return events.map((event) => toEvent(resource, event));
+}
+
+function toEvent(resource: ServedResource, { type, revision, object }: CacheEvent): SizedEvent {
+  const shown =
+    resource.strategy.conversion?.webhook === undefined ? resource.show(object.object) : resource.serve(object).object;
+  const event = { type, revision, object: publishedObject(resource, shown) };
+  return { event, bytes: object.value.byteLength };
+}

@@ -1,0 +1,35 @@
+import { type BaseRpcContext } from '@nestjs/microservices';
+import { type UserInfo } from '#kinds';
+import { type ApiServer } from '../../api/api-server';
+import { type CacheFeed } from '../../core/cache/cache-feed';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type Auditor } from '../../core/request/request-audit';
+import { type RequestObserver } from '../../core/request/request-metrics';
+
+/** Groups of a component's user, besides `system:authenticated`. */
+export type GroupsOf = (user: string) => readonly string[];
+
+export interface BusRequestOptions {
+  readonly api: ApiServer;
+  readonly groupsOf: GroupsOf;
+  readonly observer: RequestObserver;
+  readonly auditor?: Auditor;
+  readonly feed: Pick<CacheFeed, 'revision' | 'waitFor'>;
+}
+
+/** Token of `BusRequestOptions`. */
+export const OPTIONS = Symbol('options');
+
+/** The context of a message, as `SenderGuard` and the controller complete it. Its argument is the subject. */
+export interface BusRequestContext extends BaseRpcContext<[string]> {
+  sender?: string;
+  user?: UserInfo;
+  /** Undefined if the message is not a request. */
+  request?: ApiRequest;
+}
+
+/** The answer to a request; `body` is an object of the API or a `Status`. */
+export interface Reply {
+  readonly status: number;
+  readonly body: unknown;
+}

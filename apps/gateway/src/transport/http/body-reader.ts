@@ -1,0 +1,106 @@
+import { type IncomingMessage } from 'node:http';
+import { badRequest, type Clock, requestEntityTooLarge, requestTimeout } from '#machinery';
+import { type RequestBody } from '../../core/request/api-request';
+import { largeBytes, nextStep } from '../../core/request/pacing';
+import { type BodyClaim, type LargeBodies } from './large-bodies';
+
+/** Upstream's `MaxRequestBodyBytes`. */
+export const maximumBodyBytes = 3 * 1024 * 1024;
+
+/** Upstream's timeout for a whole request (`--request-timeout`), so that stalled clients do not hold connections. */
+export const maximumBodyMs = 60_000;
+
+/** The body of an HTTP request. It is read on first use, at most once. */
+export class HttpBody implements RequestBody {
+  private pending: Promise<Buffer | undefined> | undefined;
+  private claim: BodyClaim | undefined;
+  private isReleased = false;
+
+  constructor(
+    private readonly request: IncomingMessage,
+    private readonly clock: Clock,
+    private readonly largeBodies: LargeBodies,
+  ) {}
+
+  get isLarge(): boolean {
+    return this.claim !== undefined;
+  }
+
+  /** Rejects with `RequestEntityTooLarge`, `TooManyRequests`, `Timeout` or `BadRequest`. */
+  bytes(): Promise<Buffer | undefined> {
+    return (this.pending ??= this.read());
+  }
+
+  /** Call it when the request has been handled. */
+  release(): void {
+    this.isReleased = true;
+    this.claim?.release();
+  }
+
+  private async read(): Promise<Buffer | undefined> {
+    const { request } = this;
+    // A destroyed request emits no further events.
+    if (request.destroyed) throw clientClosed();
+    // Small bodies arrive with the headers.
+    if (request.complete && request.readableLength <= largeBytes) return (request.read() as Buffer | null) ?? undefined;
+    let onTimeout: (error: Error) => void = () => undefined;
+    const late = new Promise<never>((_resolve, reject) => (onTimeout = reject));
+    const timer = this.clock.setTimer(maximumBodyMs, () => {
+      onTimeout(requestTimeout('request did not complete within the allotted timeout'));
+    });
+    try {
+      return await Promise.race([this.readAndWait(), late]);
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  private async readAndWait(): Promise<Buffer | undefined> {
+    const chunks = await this.readChunks();
+    if (this.claim !== undefined) {
+      await this.claim.admit();
+      await nextStep();
+    }
+    return chunks.length <= 1 ? chunks[0] : Buffer.concat(chunks);
+  }
+
+  private readChunks(): Promise<Buffer[]> {
+    const { request } = this;
+    return new Promise((resolve, reject: (error: Error) => void) => {
+      if (Number(request.headers['content-length'] ?? 0) > maximumBodyBytes) return reject(tooLarge());
+      const chunks: Buffer[] = [];
+      let size = 0;
+      request.on('data', (chunk: Buffer) => {
+        try {
+          this.account((size += chunk.length), chunk.length);
+          chunks.push(chunk);
+        } catch (error) {
+          reject(error as Error);
+          chunks.length = 0;
+          request.removeAllListeners('data').resume();
+        }
+      });
+      request.on('end', () => resolve(chunks));
+      request.on('error', () => reject(badRequest('the request body could not be read')));
+      request.on('close', () => {
+        // Creating an error is expensive, and every request ends with this event.
+        if (!request.readableEnded) reject(clientClosed());
+      });
+    });
+  }
+
+  private account(size: number, added: number): void {
+    // Data may still arrive after a timeout.
+    if (this.isReleased) throw clientClosed();
+    if (size > maximumBodyBytes) throw tooLarge();
+    if (size > largeBytes) (this.claim ??= this.largeBodies.claim()).grow(added);
+  }
+}
+
+function clientClosed(): Error {
+  return badRequest('the client closed the connection');
+}
+
+function tooLarge(): Error {
+  return requestEntityTooLarge(`limit is ${maximumBodyBytes}`);
+}

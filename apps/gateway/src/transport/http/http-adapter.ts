@@ -1,0 +1,278 @@
+import { randomUUID } from 'node:crypto';
+import { type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
+import { isIP, type Socket } from 'node:net';
+import { pipeline } from 'node:stream/promises';
+import { type Fence, fenceHeader, parseFence } from '#client';
+import { type Clock, type KubernetesObject, badRequest } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type ApiServer, statusOf } from '../../api/api-server';
+import { WarnedError } from '../../api/warned-error';
+import { type Authenticator } from '../../auth/authn/authenticator';
+import { impersonate } from '../../auth/authn/impersonation';
+import { joinParts } from '../../core/cache/encoded-parts';
+import { type ApiRequest, noBody } from '../../core/request/api-request';
+import { negotiate, offerOf, representation, watchRepresentation } from '../../core/request/accept';
+import { type ApiResult } from '../../core/request/api-result';
+import { decodePath } from '../../core/request/decode-path';
+import { type FlowGate, type Ticket } from '../../core/request/flow-gate';
+import { nextStep } from '../../core/request/pacing';
+import { type Auditor, type AuditTrail } from '../../core/request/request-audit';
+import { joinBatch } from '../../core/request/request-batch';
+import { type RequestObserver } from '../../core/request/request-metrics';
+import { HttpBody, maximumBodyMs } from './body-reader';
+import { ClientConnection } from './client-connection';
+import { type Connection, HttpRequest } from './http-request';
+import { LargeBodies } from './large-bodies';
+import { type Rendered, type RenderOptions, contentTypes, encodeItems, render } from './render';
+import { addWarnings, type Head, refuseBody, refuseForNow, send, sendPlain } from './send';
+import { streamWatch } from './watch-response';
+
+/** Bytes that a client has not received yet. */
+const largeAnswer = 256 * 1024;
+
+/** Translates between HTTP and the API server: authenticates requests and encodes answers. */
+export class HttpAdapter {
+  private readonly watches = new Set<{ end?: () => void }>();
+  private readonly largeBodies = new LargeBodies();
+  private isClosing = false;
+  /** Connections to close after their next answer. */
+  private readonly closing = new WeakSet<Socket>();
+
+  constructor(
+    private readonly api: ApiServer,
+    private readonly authenticator: Authenticator,
+    private readonly clock: Clock,
+    private readonly logger: Logger,
+    private readonly observer: RequestObserver,
+    private readonly flows: FlowGate,
+    private readonly auditor?: Auditor,
+  ) {}
+
+  /** Sends `Connection: close` with the next answer. @param connections default: all, including new ones */
+  closeAfterNextAnswer(connections?: readonly Socket[]): void {
+    if (connections === undefined) this.isClosing = true;
+    else for (const connection of connections) this.closing.add(connection);
+  }
+
+  /** Ends all watches, so that their connections can close. */
+  endWatches(): void {
+    for (const { end } of [...this.watches]) end?.();
+  }
+
+  /** Answers one request. Never rejects. */
+  async handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { url = '/' } = incoming;
+    const finish = this.observer.begin(incoming.method ?? '', url);
+    const head: Head = { 'audit-id': auditIdOf(incoming), 'cache-control': 'no-cache, private' };
+    if (this.isClosing || this.closing.has(incoming.socket)) head['connection'] = 'close';
+    const audit = this.follow(incoming, url);
+    const body = new HttpBody(incoming, this.clock, this.largeBodies);
+    let request: ApiRequest | undefined;
+    let ticket: Ticket | undefined;
+    try {
+      const connection = new ClientConnection(response);
+      await joinBatch();
+      request = await this.toRequest(incoming, url, connection, audit, body);
+      const admitted = this.flows.admit(request);
+      ticket = admitted instanceof Promise ? await admitted : admitted;
+      Object.assign(head, ticket?.headers);
+      if (ticket?.retryAfterSeconds !== undefined) refuseForNow(response, head, ticket.retryAfterSeconds);
+      else await this.answer(request, incoming, response, head, ticket);
+    } catch (error) {
+      audit?.fail(error);
+      this.fail(error, request, response, head, incoming);
+    } finally {
+      body.release();
+      if (ticket !== undefined) this.release(ticket, response);
+      finish(request, response.statusCode);
+      audit?.end(response.statusCode);
+    }
+  }
+
+  /** Starts the audit trail of a request. Undefined if there is no audit log. */
+  follow(incoming: IncomingMessage, url: string): AuditTrail | undefined {
+    return this.auditor?.begin({
+      id: auditIdOf(incoming),
+      method: incoming.method ?? '',
+      url,
+      userAgent: incoming.headers['user-agent'],
+      sources: sourcesOf(incoming),
+    });
+  }
+
+  /** Converts an HTTP request to an API request. @throws Unauthorized, Forbidden, BadRequest */
+  async toRequest(
+    incoming: IncomingMessage,
+    originalUrl: string,
+    connection: Connection,
+    audit?: AuditTrail,
+    body = noBody,
+  ): Promise<ApiRequest> {
+    const question = originalUrl.indexOf('?');
+    const path = decodePath(question < 0 ? originalUrl : originalUrl.slice(0, question));
+    const authenticated = this.authenticator.authenticate(incoming, path ?? '');
+    const user = authenticated instanceof Promise ? await authenticated : authenticated;
+    const logged = audit?.receive(user);
+    if (logged !== undefined) await logged;
+    if (path === undefined) throw badRequest('the path is not valid percent-encoding');
+    const actual = impersonate(incoming.headers, user, this.api);
+    if (actual !== user) audit?.impersonate(actual);
+    const target = { path, query: question < 0 ? '' : originalUrl.slice(question + 1) };
+    return new HttpRequest(incoming, target, actual, fenceOf(incoming), connection, body, audit);
+  }
+
+  /** The encoding and form that the client requests. */
+  renderOptions(request: ApiRequest): RenderOptions {
+    return {
+      accept: request.header('accept'),
+      pretty: wantsPretty(request),
+      includeObject: request.query.get('includeObject') ?? '',
+      nowMs: this.clock.now(),
+    };
+  }
+
+  private async answer(
+    request: ApiRequest,
+    incoming: IncomingMessage,
+    response: ServerResponse,
+    head: Head,
+    ticket: Ticket | undefined,
+  ): Promise<void> {
+    const options = this.renderOptions(request);
+    const result = await this.api.handle(request);
+    if (request.body.isLarge === true) await nextStep();
+    addWarnings(head, result.warnings);
+    request.audit?.answer(result, () => jsonOf(result, options));
+    if (result.type === 'stream') {
+      request.audit?.start(result.status);
+      // The headers of a backend may have any case. `setHeader` lets them replace ours.
+      for (const [name, value] of Object.entries(head)) response.setHeader(name, value);
+      response.writeHead(result.status, result.headers as OutgoingHttpHeaders);
+      response.flushHeaders();
+      const watch = { end: () => response.destroy() };
+      if (result.endsOnStop === true) this.watches.add(watch);
+      // A disconnected client is not an error. If the node disconnects, the answer is truncated.
+      await pipeline(result.body, response).catch(() => response.destroy());
+      this.watches.delete(watch);
+      return;
+    }
+    if (result.type !== 'watch') {
+      const items = encodeItems(result, options);
+      const { status, headers, body } = render(result, options, items && (await items));
+      const timer = body.length < largeAnswer ? undefined : this.clock.setTimer(maximumBodyMs, () => ticket?.end());
+      try {
+        // A copy: if Node.js rejects one of these headers, the answer with that error must not have it.
+        return await send(incoming, response, status, { ...head, ...headers }, body);
+      } finally {
+        timer?.cancel();
+      }
+    }
+    request.audit?.start(200);
+    const form = watchRepresentation(options.accept, offerOf(result.resource));
+    head['content-type'] = `${contentTypes[form.encoding]}${form.encoding === 'json' ? '' : ';stream=watch'}`;
+    response.writeHead(200, head);
+    response.flushHeaders();
+    await new Promise<void>((resolve) => {
+      // The watch may end before `streamWatch` returns, for example with an expired revision.
+      const watch: { end?: () => void } = {};
+      this.watches.add(watch);
+      watch.end = streamWatch(response, result, form, options, () => {
+        this.watches.delete(watch);
+        resolve();
+      });
+      ticket?.end();
+    });
+  }
+
+  /**
+   * A large answer keeps its seats until the client has received it. Otherwise many of them could fill the memory.
+   */
+  private release(ticket: Ticket, response: ServerResponse): void {
+    if (response.destroyed || response.writableLength < largeAnswer) return ticket.end();
+    const timer = this.clock.setTimer(maximumBodyMs, () => ticket.end());
+    response.once('close', () => {
+      timer.cancel();
+      ticket.end();
+    });
+  }
+
+  private fail(
+    error: unknown,
+    request: ApiRequest | undefined,
+    response: ServerResponse,
+    head: Head,
+    incoming: IncomingMessage,
+  ): void {
+    if (response.headersSent || response.destroyed) {
+      response.destroy();
+      return;
+    }
+    const { code, body } = statusOf(error);
+    if (code === 500 && !(error instanceof Error && error.name === 'ApiError')) {
+      this.logger.error({ err: error, path: request?.path }, 'internal error');
+    }
+    const retry = (body as { details?: { retryAfterSeconds?: number } }).details?.retryAfterSeconds;
+    const rendered = renderError(code, body as unknown as KubernetesObject, {
+      accept: incoming.headers.accept,
+      pretty: request !== undefined && wantsPretty(request),
+      includeObject: '',
+      nowMs: this.clock.now(),
+    });
+    const content = joinParts(rendered.body);
+    Object.assign(head, rendered.headers);
+    if (retry !== undefined) head['retry-after'] = String(retry);
+    if (error instanceof WarnedError) addWarnings(head, error.warnings);
+    if (!incoming.complete && (code === 413 || code === 429 || code === 504))
+      refuseBody(incoming, response, code, head, content);
+    else sendPlain(incoming, response, code, head, content);
+  }
+}
+
+/** Encodes a Status as the client requests. If it accepts none of the encodings, the answer is indented JSON, as upstream's. */
+function renderError(status: number, object: KubernetesObject, options: RenderOptions): Rendered {
+  const isAccepted = negotiate(options.accept, 'document') !== undefined;
+  return render({ type: 'object', status, object }, isAccepted ? options : { ...options, accept: '', pretty: true });
+}
+
+/** The identifier of a request in audit logs: the client's, or a new one, which extension API servers then also use. */
+function auditIdOf({ headers }: IncomingMessage): string {
+  return String((headers['audit-id'] ||= randomUUID()));
+}
+
+/** The client's address, after those that proxies report. */
+function sourcesOf({ headers, socket }: IncomingMessage): readonly string[] {
+  const reported = String(headers['x-forwarded-for'] ?? headers['x-real-ip'] ?? '');
+  const addresses = reported.split(',').map((address) => address.trim());
+  const own = socket.remoteAddress?.replace(/^::ffff:/, '') ?? '';
+  return [...addresses.filter((address) => address !== own), own].filter((address) => isIP(address) !== 0);
+}
+
+/** An answer in JSON for the audit log, whatever the client gets; '' if it has no object. */
+function jsonOf(result: ApiResult, options: RenderOptions): string {
+  if (result.type === 'watch' || result.type === 'stream') return '';
+  if (result.type === 'raw') {
+    return result.headers['content-type']?.includes('json') === true ? result.body.toString('utf8') : '';
+  }
+  const { as, version } = representation(options.accept, offerOf(result.resource));
+  const accept = `application/json${as === '' ? '' : `;as=${as};g=meta.k8s.io;v=${version}`}`;
+  const { body } = render(result, { ...options, accept, pretty: false });
+  return joinParts(body).toString('utf8');
+}
+
+/** @throws BadRequest for an unreadable term, which must not count as no term */
+function fenceOf({ headers }: IncomingMessage): Fence | undefined {
+  const text = headers[fenceHeader];
+  if (text === undefined) return undefined;
+  const fence = parseFence(String(text));
+  if (fence === undefined)
+    throw badRequest(`the header ${fenceHeader} is not namespace/lease;transitions=n;holder=name`);
+  return fence;
+}
+
+/** Whether to indent JSON: if the query asks for it, or for browsers and curl, as upstream does. */
+function wantsPretty(request: ApiRequest): boolean {
+  const pretty = request.query.get('pretty') ?? '';
+  // The words that Go's `strconv.ParseBool` takes for true.
+  if (pretty !== '') return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(pretty);
+  return /^(?:curl|Wget|Mozilla\/5\.0)/.test(request.header('user-agent') ?? '');
+}

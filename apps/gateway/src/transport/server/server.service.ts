@@ -1,0 +1,86 @@
+import { type Server } from 'node:https';
+import { type AddressInfo } from 'node:net';
+import {
+  type BeforeApplicationShutdown,
+  Inject,
+  Injectable,
+  type OnApplicationBootstrap,
+  type OnModuleDestroy,
+} from '@nestjs/common';
+import { HttpAdapterHost } from '@nestjs/core';
+import { type FastifyInstance } from 'fastify';
+import { type Clock, delay } from '#machinery';
+import { type GatewayConfig } from '../../config';
+import { CLOCK, CONFIG } from '../../core/core.module';
+import { GatewayStatus } from '../../core/gateway-status';
+import { HttpAdapter } from '../http/http-adapter';
+import { Listener } from '../http/server';
+import { UpgradeProxy } from '../streams/upgrade-proxy';
+
+/** Time for pending requests on stop. */
+export const drainMs = 5000;
+
+/** Serves the API over HTTPS. The default objects exist before. */
+@Injectable()
+export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, BeforeApplicationShutdown {
+  private listener: Listener | undefined;
+  private endRenewal: (() => void) | undefined;
+  private listenPort = 0;
+
+  constructor(
+    @Inject(HttpAdapterHost) private readonly host: HttpAdapterHost,
+    @Inject(CONFIG) private readonly config: GatewayConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(GatewayStatus) private readonly status: GatewayStatus,
+    @Inject(HttpAdapter) private readonly http: HttpAdapter,
+    @Inject(UpgradeProxy) private readonly upgrades: UpgradeProxy,
+  ) {}
+
+  get port(): number {
+    if (this.listener === undefined) throw new TypeError('the gateway does not listen yet');
+    return this.listenPort;
+  }
+
+  async onApplicationBootstrap(): Promise<void> {
+    const { tls, host, port, advertise, shared } = this.config;
+    const { httpAdapter } = this.host;
+    // The server that `createAdapter` has created.
+    const server = httpAdapter.getHttpServer() as Server;
+    const listener = new Listener(server, (request, socket, head) =>
+      this.upgrades.handle(this.http, request, socket, head),
+    );
+    if (shared === undefined) {
+      await httpAdapter.listen(port, host);
+      this.listenPort = (server.address() as AddressInfo).port;
+    } else {
+      await httpAdapter.getInstance<FastifyInstance>().ready();
+      this.listenPort = await shared.listen(server, {
+        get size() {
+          return listener.size;
+        },
+        shed: (count) => this.http.closeAfterNextAnswer(listener.oldest(count)),
+      });
+      // Node.js only follows connections from this event on. Without it, neither the timeout of headers nor `closeIdleConnections` works.
+      server.emit('listening');
+    }
+    this.listener = listener;
+    this.endRenewal = tls.onRenewed?.((pair) => listener.renew({ ...tls, ...pair }));
+    this.status.address = `${advertise?.address ?? host}:${advertise?.port ?? this.listenPort}`;
+  }
+
+  /** Load balancers learn that the gateway stops, before anything else does. */
+  async onModuleDestroy(): Promise<void> {
+    if (this.listener === undefined) return;
+    this.status.isStopping = true;
+    this.endRenewal?.();
+    this.http.closeAfterNextAnswer();
+    await delay(this.clock, this.config.shutdownDelayMs ?? 0);
+  }
+
+  async beforeApplicationShutdown(): Promise<void> {
+    this.config.shared?.close();
+    this.http.endWatches();
+    this.upgrades.stop();
+    await this.listener?.close(drainMs);
+  }
+}
