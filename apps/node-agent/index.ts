@@ -7,23 +7,12 @@ import { NodeAgentModule, NodeAgentService } from './src/node-agent.module';
 export { type RunningNodeAgent } from './src/agent';
 export { type NodeAgentConfig } from './src/config';
 export { type NodeAgentDependencies } from './src/dependencies';
-export { createNetworkPolicies, type NetworkPolicies } from './src/network-policy/network-policies';
-export { createPolicyHost, removeNetworkPolicies } from './src/network-policy/policy-host';
-export { createOverlay, type OverlayDependencies } from './src/overlay/overlay';
-export {
-  createOverlayHost,
-  type OverlayHost,
-  type OverlayHostOptions,
-  removeOverlay,
-} from './src/overlay/overlay-host';
-export { podNetworkOptions, type PodNetworkFacts } from './src/overlay/pod-network';
 export {
   ensureNodeIdentity,
   type NodeIdentity,
   type NodeIdentityOptions,
   type RenewedCertificate,
 } from './src/identity/node-identity';
-export * from './src/service-proxy';
 export { nodeConfigOf, nodeSettings } from './src/node-settings';
 
 /**

@@ -61,7 +61,7 @@ function ownMs() {
 const { FakeCluster } = require('../../dist/libs/testing/index.js');
 const { Registry, silentLogger } = require('../../dist/libs/telemetry/index.js');
 const { systemClock } = require('../../dist/libs/machinery/index.js');
-const { createHostNetwork, createServiceProxy } = require('../../dist/apps/node-agent/src/service-proxy/index.js');
+const { createHostNetwork, createServiceProxy } = require('../../dist/libs/host-network/index.js');
 
 // Otherwise the proxy expects the bridge of the first pod soon, and looks for it in each pass.
 for (const command of ['link add br0 type bridge', 'address add 10.128.0.1/14 dev br0', 'link set br0 up']) {

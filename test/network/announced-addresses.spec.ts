@@ -1,5 +1,5 @@
 import { silentLogger } from '#telemetry';
-import { AnnouncedAddresses } from '../../apps/node-agent/src/service-proxy/announced-addresses';
+import { AnnouncedAddresses } from '../../libs/host-network/src/service-proxy/announced-addresses/announced-addresses.fixture';
 import { eventually } from '../tools/eventually';
 import { HostsLab } from './hosts-lab';
 import { canMakeNamespaces } from './namespace-lab';

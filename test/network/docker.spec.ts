@@ -5,17 +5,17 @@ import os from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { type EndpointSlice, type Service } from '#api';
+import {
+  createHostNetwork,
+  createServiceProxy,
+  hostNetworkError,
+  removeServiceRules,
+  type ServiceProxy,
+} from '#host-network';
 import { systemClock } from '#machinery';
 import { nftTableName } from '#network';
 import { Registry, silentLogger } from '#telemetry';
 import { FakeCluster } from '#testing';
-import {
-  createHostNetwork,
-  createServiceProxy,
-  removeServiceRules,
-  type ServiceProxy,
-  hostNetworkError,
-} from '../../apps/node-agent/src/service-proxy';
 
 const run = promisify(execFile);
 const id = `nestor-nettest-${process.pid}`;

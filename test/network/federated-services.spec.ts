@@ -1,11 +1,11 @@
 import { type EndpointSlice, resources, type Service } from '#api';
+import { createHostNetwork, createServiceProxy, type ServiceProxy } from '#host-network';
 import { systemClock } from '#machinery';
 import { Registry, silentLogger } from '#telemetry';
 import { type FakeCluster, type ReconcilerRun, startReconciler } from '#testing';
 import { resourceBindings, serviceImports } from '../../apps/federation/src/api/resources';
 import { ServiceImportReconciler } from '../../apps/federation/src/services/service-import.reconciler';
 import { FakeFederation } from '../../apps/federation/src/testing/fake-federation';
-import { createHostNetwork, createServiceProxy, type ServiceProxy } from '../../apps/node-agent';
 import { eventually } from '../tools/eventually';
 import { HostsLab, type LabHost, nodeOf } from './hosts-lab';
 import { canMakeNamespaces } from './namespace-lab';

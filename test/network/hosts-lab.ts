@@ -1,5 +1,5 @@
 import { type Node } from '#api';
-import { type HostFiles } from '../../apps/node-agent/src/service-proxy';
+import { type HostFiles } from '#host-network';
 import { NamespaceLab } from './namespace-lab';
 
 /** A host of the lab: `host1`, with the pod `pod1`. */

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createRunCommand, type RunCommand } from '../../apps/node-agent/src/host/command';
+import { createRunCommand, type RunCommand } from '#host-network';
 
 /** Whether this machine supports network namespaces. If not, the tests are reported as skipped, but fail in CI. */
 export function canMakeNamespaces(): boolean {

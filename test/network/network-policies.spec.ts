@@ -1,14 +1,14 @@
 import { type NetworkPolicy, type NetworkPolicySpec, type Pod, resources } from '#api';
-import { systemClock } from '#machinery';
-import { silentLogger } from '#telemetry';
-import { FakeCluster, pod } from '#testing';
 import {
   createNetworkPolicies,
   createPolicyHost,
+  type HostFiles,
   type NetworkPolicies,
   removeNetworkPolicies,
-} from '../../apps/node-agent';
-import { type HostFiles } from '../../apps/node-agent/src/service-proxy';
+} from '#host-network';
+import { systemClock } from '#machinery';
+import { silentLogger } from '#telemetry';
+import { FakeCluster, pod } from '#testing';
 import { eventually } from '../tools/eventually';
 import { Lab } from './lab';
 import { canMakeNamespaces } from './namespace-lab';

@@ -1,7 +1,7 @@
 import { type Node } from '#api';
+import { createOverlayHost, type OverlayHost, removeOverlay } from '#host-network';
 import { computeOverlay, type OverlayBackend, type OverlayOptions, overlayDeviceName } from '#network';
 import { silentLogger } from '#telemetry';
-import { createOverlayHost, type OverlayHost, removeOverlay } from '../../apps/node-agent';
 import { eventually } from '../tools/eventually';
 import { HostsLab, type LabHost, nodeOf } from './hosts-lab';
 import { canMakeNamespaces } from './namespace-lab';

@@ -1,15 +1,15 @@
 import { type Namespace, type NetworkPolicy, type NetworkPolicyPeer, type Pod, resources } from '#api';
-import { systemClock } from '#machinery';
-import { computeOverlay } from '#network';
-import { silentLogger } from '#telemetry';
-import { FakeCluster, pod } from '#testing';
 import {
   createNetworkPolicies,
   createOverlayHost,
   createPolicyHost,
   type NetworkPolicies,
   removeNetworkPolicies,
-} from '../../apps/node-agent';
+} from '#host-network';
+import { systemClock } from '#machinery';
+import { computeOverlay } from '#network';
+import { silentLogger } from '#telemetry';
+import { FakeCluster, pod } from '#testing';
 import { eventually } from '../tools/eventually';
 import { HostsLab, type LabHost, nodeOf } from './hosts-lab';
 import { canMakeNamespaces } from './namespace-lab';

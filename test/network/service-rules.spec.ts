@@ -1,10 +1,6 @@
 import { type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { type EndpointSlice, resources, type Service, type ServiceSpec } from '#api';
-import { systemClock } from '#machinery';
-import { conditionsWithAnnouncer, nftTableName } from '#network';
-import { Registry, silentLogger } from '#telemetry';
-import { FakeCluster } from '#testing';
 import {
   createHostNetwork,
   createServiceProxy,
@@ -12,7 +8,11 @@ import {
   type HostNetwork,
   removeServiceRules,
   type ServiceProxy,
-} from '../../apps/node-agent/src/service-proxy';
+} from '#host-network';
+import { systemClock } from '#machinery';
+import { conditionsWithAnnouncer, nftTableName } from '#network';
+import { Registry, silentLogger } from '#telemetry';
+import { FakeCluster } from '#testing';
 import { Lab } from './lab';
 import { canMakeNamespaces } from './namespace-lab';
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { resources } from '#api';
 import { type Bus, createInProcessBus, createNatsBus } from '#bus';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory } from '#controller';
+import { hostNetworkError, podNetworkOptions } from '#host-network';
 import { type Clock, delay, hasReason, nodeNameOf, systemClock, Turns } from '#machinery';
 import { kubeletClientRequest } from '#pki';
 import { ensureNodeNetwork, nodeAddress, resolverAddress } from '#runtime';
@@ -25,7 +26,7 @@ import { announceDns, createDns } from '../../dns';
 import { createGateway, type RunningGateway } from '../../gateway';
 import { component as ingress } from '../../ingress/component';
 import { component as logs } from '../../logs/component';
-import { createNodeAgent, podNetworkOptions, hostNetworkError, nodeConfigOf, nodeSettings } from '../../node-agent';
+import { createNodeAgent, nodeConfigOf, nodeSettings } from '../../node-agent';
 import { type ClusterIdentity, type ClusterPki } from './cluster-state';
 import { DatabaseOnDemand } from './database-on-demand';
 import { type ClusterOptions } from './composition/cluster-options';
@@ -37,13 +38,8 @@ import { freePort } from './free-ports';
 import { type NetworkPlan, networkPlan } from './network-plan';
 import { chooseRuntime, type RuntimeChoice } from './runtime-choice';
 
-export {
-  ensureNodeIdentity,
-  type NodeIdentity,
-  removeNetworkPolicies,
-  removeOverlay,
-  removeServiceRules,
-} from '../../node-agent';
+export { ensureNodeIdentity, type NodeIdentity } from '../../node-agent';
+export { removeNetworkPolicies, removeOverlay, removeServiceRules } from '#host-network';
 
 export interface RunningCluster extends RunningComponent {
   readonly server: string;

@@ -1,6 +1,6 @@
+import { type RunCommand } from '#host-network';
 import { type RunningComponent } from '#telemetry';
 import { type RunningNodeAgent } from './agent';
-import { type RunCommand } from './host/command';
 import { type ShutdownPeriods } from './worker/node-shutdown';
 
 /**

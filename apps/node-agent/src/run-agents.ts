@@ -1,4 +1,17 @@
 import { join } from 'node:path';
+import {
+  createHostNetwork,
+  createNetworkPolicies,
+  createOverlay,
+  createOverlayHost,
+  createPolicyHost,
+  createRunCommand,
+  createServiceProxy,
+  hostNetworkError,
+  type NetworkPolicies,
+  podNetworkOptions,
+  type ServiceProxy,
+} from '#host-network';
 import { nthAddress, type OverlayBackend } from '#network';
 import { podAddresses } from '#pods';
 import {
@@ -14,13 +27,6 @@ import { type ContainerRuntime, createDockerRuntime, createFakeRuntime, createNa
 import { type RunningNodeAgent } from './agent';
 import { type NodeAgentConfig } from './config';
 import { type NodeAgentDependencies } from './dependencies';
-import { createRunCommand } from './host/command';
-import { createNetworkPolicies, type NetworkPolicies } from './network-policy/network-policies';
-import { createPolicyHost } from './network-policy/policy-host';
-import { createOverlay } from './overlay/overlay';
-import { createOverlayHost } from './overlay/overlay-host';
-import { podNetworkOptions } from './overlay/pod-network';
-import { createHostNetwork, createServiceProxy, type ServiceProxy, hostNetworkError } from './service-proxy';
 import { type JoinedCluster } from './join-cluster';
 import { endPodsWithMachine } from './machine-shutdown';
 import { nodeConfigOf } from './node-settings';

@@ -1,7 +1,4 @@
 import { resources } from '#api';
-import { type ComponentDependencies, users } from '#process';
-import { nodeAddress, type Relay, RelayedPorts } from '#runtime';
-import { type Logger, type RunningComponent } from '#telemetry';
 import {
   createHostNetwork,
   createNetworkPolicies,
@@ -9,8 +6,11 @@ import {
   createOverlayHost,
   createPolicyHost,
   createServiceProxy,
-  type NodeAgentDependencies,
-} from '../../../node-agent';
+} from '#host-network';
+import { type ComponentDependencies, users } from '#process';
+import { nodeAddress, type Relay, RelayedPorts } from '#runtime';
+import { type Logger, type RunningComponent } from '#telemetry';
+import { type NodeAgentDependencies } from '../../../node-agent';
 import { type NetworkPlan } from '../network-plan';
 
 /** What the agents call before pods get and lose their network. */

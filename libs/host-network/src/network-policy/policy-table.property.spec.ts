@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { type LabelSelector, type NetworkPolicy, type NetworkPolicyPeer, type NetworkPolicyPort, type Pod } from '#api';
 import { isInCidr } from '#network';
-import { isForwarded, type Packet } from '../testing/packet-verdict';
+import { isForwarded, type Packet } from './packet-verdict.fixture';
 import { computePolicyTable } from './policy-table';
 
 /** Labels and selectors with two keys and two values, so that many match. */

@@ -1,7 +1,7 @@
 import { type NetworkPolicy, type NetworkPolicySpec, type Pod } from '#api';
 import { type NftTable, renderNftChange } from '#network';
 import { pod } from '#testing';
-import { isForwarded, reachesHost } from '../testing/packet-verdict';
+import { isForwarded, reachesHost } from './packet-verdict.fixture';
 import { CompiledPolicies, computePolicyTable } from './policy-table';
 
 const namespaces = [
