@@ -18,7 +18,10 @@ export {
 } from './src/body';
 export { type Clock, type Timer, delay, formatMicroTime, formatTime, systemClock } from './src/clock';
 export { type CronSchedule, CronScheduleError, parseCronSchedule } from './src/cron-schedule';
-export { durationMs } from './src/duration';
+export { findCondition, isConditionTrue, withCondition, withoutCondition, withTransitionTime } from './src/conditions';
+export { durationMs, formatDuration, parseDuration } from './src/duration';
+export { hasFinalizer, withFinalizer, withoutFinalizer } from './src/finalizers';
+export { asError, errorMessage } from './src/thrown';
 export { type Decoded, decodeValue, showEmptyCollections, zeroStruct } from './src/decode';
 export {
   alreadyExists,

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { type ChaosMember } from './chaos-cluster';
 import { hashOf, stateOf } from './raw';
@@ -15,7 +16,7 @@ export async function finalDifferences(members: readonly ChaosMember[]): Promise
     }, CONVERGENCE_MS);
     return [];
   } catch (error) {
-    return [`the members have different data (${(error as Error).message}): ${states.join('; ')}`];
+    return [`the members have different data (${errorMessage(error)}): ${states.join('; ')}`];
   }
 }
 

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { type Client } from '@grpc/grpc-js';
-import { systemClock } from '#machinery';
+import { errorMessage, systemClock } from '#machinery';
 import { connectOperator, connectStore, type KeyValueStore, type StoreMember, type StoreOperator } from '#store';
 import { silentLogger } from '#telemetry';
 import { ManagedProcess } from '../cluster/managed-process';
@@ -95,7 +95,7 @@ export class ChaosCluster {
     const ends = this.members.map(
       ({ name, process }) => `--- ${name}: ${process.ending ?? 'running'}\n${process.log.slice(-3_000)}`,
     );
-    return new Error(`${(error as Error).message}\n${ends.join('\n')}`, { cause: error });
+    return new Error(`${errorMessage(error)}\n${ends.join('\n')}`, { cause: error });
   }
 
   /** Rejects while the members disagree, to be retried. @returns false if a member has exited */

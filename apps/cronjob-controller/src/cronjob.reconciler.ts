@@ -13,7 +13,17 @@ import {
   indexByController,
   isNamespaceTerminating,
 } from '#controller';
-import { type DeepReadonly, controllerOf, formatTime, hasReason, keyOf, parseCronSchedule, parseKey } from '#machinery';
+import {
+  type DeepReadonly,
+  asError,
+  controllerOf,
+  errorMessage,
+  formatTime,
+  hasReason,
+  keyOf,
+  parseCronSchedule,
+  parseKey,
+} from '#machinery';
 import { Histogram } from '#telemetry';
 import { type DueRun, dueRun } from './missed-runs';
 import { jobName, newJob } from './new-job';
@@ -129,7 +139,7 @@ export class CronJobReconciler implements Reconciler {
     try {
       parseCronSchedule(schedule);
     } catch (error) {
-      return warn('UnparseableSchedule', `unparseable schedule: ${JSON.stringify(schedule)} : ${messageOf(error)}`);
+      return warn('UnparseableSchedule', `unparseable schedule: ${JSON.stringify(schedule)} : ${errorMessage(error)}`);
     }
     try {
       const due = this.dueRunOf(cronJob);
@@ -139,7 +149,7 @@ export class CronJobReconciler implements Reconciler {
       }
       return due;
     } catch (error) {
-      return warn('InvalidSchedule', `invalid schedule: ${schedule} : ${messageOf(error)}`);
+      return warn('InvalidSchedule', `invalid schedule: ${schedule} : ${errorMessage(error)}`);
     }
   }
 
@@ -185,7 +195,7 @@ export class CronJobReconciler implements Reconciler {
         status: { ...status, active: [...others, referenceTo(job)], lastScheduleTime: formatTime(time) },
       };
     } catch (failure) {
-      return { status: { ...status, active: others }, error: toError(failure) };
+      return { status: { ...status, active: others }, error: asError(failure) };
     }
   }
 
@@ -206,7 +216,7 @@ export class CronJobReconciler implements Reconciler {
         return controllerOf(job)?.uid === cronJob.metadata?.uid ? job : undefined;
       }
       if (!isNamespaceTerminating(error)) {
-        this.recorder.event(cronJob, 'Warning', 'FailedCreate', `Error creating job: ${messageOf(error)}`);
+        this.recorder.event(cronJob, 'Warning', 'FailedCreate', `Error creating job: ${errorMessage(error)}`);
       }
       throw error;
     }
@@ -224,13 +234,13 @@ export class CronJobReconciler implements Reconciler {
         } catch (error) {
           this.jobWrites.notDeleting(key, uid);
           if (hasReason(error, 'NotFound')) return;
-          this.recorder.event(cronJob, 'Warning', 'FailedDelete', `Deleted job: ${messageOf(error)}`);
+          this.recorder.event(cronJob, 'Warning', 'FailedDelete', `Deleted job: ${errorMessage(error)}`);
           throw error;
         }
       }),
     );
     const failure = results.find((result) => result.status === 'rejected');
-    return failure === undefined ? undefined : toError(failure.reason);
+    return failure === undefined ? undefined : asError(failure.reason);
   }
 }
 
@@ -241,12 +251,4 @@ function zoneOf({ spec }: CronJobView): TimeZone {
 function referenceTo({ metadata }: JobView): ActiveJob {
   const { namespace = '', name = '', uid = '', resourceVersion = '' } = metadata ?? {};
   return { apiVersion: 'batch/v1', kind: 'Job', namespace, name, uid, resourceVersion };
-}
-
-function toError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
-}
-
-function messageOf(error: unknown): string {
-  return toError(error).message;
 }

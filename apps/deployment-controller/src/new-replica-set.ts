@@ -1,6 +1,6 @@
 import { type Deployment, resources } from '#api';
 import { type ControllerDependencies, type EventRecorder, deepEqualSemantic } from '#controller';
-import { type DeepReadonly, controllerOf, hasReason } from '#machinery';
+import { type DeepReadonly, controllerOf, errorMessage, hasReason } from '#machinery';
 import { type ConditionView, findCondition, newCondition, reasons, withCondition } from './conditions';
 import { hasProgressDeadline } from './deployment-status';
 import { isSameTemplate } from './pod-template';
@@ -85,7 +85,7 @@ export class NewReplicaSet {
   }
 
   private async reportFailure(rollout: Rollout, wanted: SetView, error: unknown): Promise<unknown> {
-    const text = error instanceof Error ? error.message : String(error);
+    const text = errorMessage(error);
     const message = `Failed to create new replica set "${wanted.metadata?.name}": ${text}`;
     if (hasProgressDeadline(rollout.deployment)) {
       this.setProgress(rollout, 'False', reasons.replicaSetCreateError, message);

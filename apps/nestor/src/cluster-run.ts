@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { systemClock } from '#machinery';
+import { errorMessage, systemClock } from '#machinery';
 import { hostAddresses } from '#process';
 import { Relay } from '#runtime';
 import { type LocalStore, type SnapshotDownload } from '#store';
@@ -139,7 +139,7 @@ export class ClusterRun {
       state.dashboard = { url: await cluster.startDashboard() };
     } catch (error) {
       this.logger.error({ err: error }, 'the dashboard does not start');
-      state.dashboard = { error: (error as Error).message };
+      state.dashboard = { error: errorMessage(error) };
     }
   }
 
@@ -151,7 +151,7 @@ export class ClusterRun {
       if (this.cluster !== undefined) this.options = { ...this.options, logs: true };
     } catch (error) {
       this.logger.error({ err: error }, 'the log service does not start');
-      this.state.logsError = (error as Error).message;
+      this.state.logsError = errorMessage(error);
     }
   }
 

@@ -1,20 +1,12 @@
-/** The units of Go's durations, and days. */
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+import { durationMs as parseMs } from '#machinery';
 
 /**
  * Converts `'10m'`, `'1h30m'`, `'2.5s'` or `'3d'` to milliseconds. Numbers are milliseconds already. Throws a `TypeError` for
  * invalid and negative durations.
  */
 export function durationMs(duration: number | string): number {
-  if (typeof duration === 'number') {
-    if (Number.isFinite(duration) && duration >= 0) return duration;
-  } else if (/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(duration)) {
-    let total = 0;
-    for (const [, amount, unit = ''] of duration.matchAll(/(\d+(?:\.\d+)?)(ms|[smhd])/g)) {
-      total += Number(amount) * (units[unit] ?? 0);
-    }
-    return total;
-  }
+  const ms = typeof duration === 'number' ? duration : parseMs(duration);
+  if (ms !== undefined && Number.isFinite(ms) && ms >= 0) return ms;
   throw new TypeError(
     `${JSON.stringify(duration)} is not a valid duration: use milliseconds, or text such as '500ms', '10m', '1h30m', '3d'`,
   );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { resources } from '#api';
 import { createInProcessBus } from '#bus';
 import { type ClosableObjectClient } from '#client';
-import { ApiError, decodeJson, encodeJson, type KubernetesObject } from '#machinery';
+import { ApiError, decodeJson, encodeJson, type KubernetesObject, errorMessage } from '#machinery';
 import { ClientFactory, users } from '#process';
 import { type KeyValueStore } from '#store';
 import { silentLogger } from '#telemetry';
@@ -199,6 +199,6 @@ async function outcomeOf(act: () => Promise<unknown>): Promise<Outcome> {
     return { value: await act() };
   } catch (error) {
     if (error instanceof ApiError) return { status: error.status };
-    return { error: error instanceof Error ? error.message : String(error) };
+    return { error: errorMessage(error) };
   }
 }

@@ -1,6 +1,6 @@
 import { type Binding, resources } from '#api';
 import { type ActionRecorder, type ControllerDependencies } from '#controller';
-import { hasReason, keyOf, parseKey } from '#machinery';
+import { errorMessage, hasReason, keyOf, parseKey } from '#machinery';
 import { ClusterCache } from './cluster-cache';
 import { ClusterWatch } from './cluster-watch';
 import { type DefaultSelectors } from './default-selectors';
@@ -204,7 +204,7 @@ export class Scheduler {
     if (failure === undefined) return this.track(this.bind(info, node, active, stop));
     stop('error');
     if (failure.error instanceof BindingCancelled) return this.cache.forget(info.uid);
-    const cause = `running PreBind plugin "VolumeBinding": binding volumes: ${textOf(failure.error)}`;
+    const cause = `running PreBind plugin "VolumeBinding": binding volumes: ${errorMessage(failure.error)}`;
     await this.failBinding(nominated, active, cause);
   }
 
@@ -234,7 +234,7 @@ export class Scheduler {
       stop('error');
       if (hasReason(error, 'NotFound')) this.queue.remove(info.uid);
       else this.deps.logger.warn({ err: error, pod: keyOf(pod), node }, 'binding failed');
-      await this.failBinding(info, active, `running Bind plugin "DefaultBinder": ${textOf(error)}`);
+      await this.failBinding(info, active, `running Bind plugin "DefaultBinder": ${errorMessage(error)}`);
     }
   }
 
@@ -278,8 +278,4 @@ export class Scheduler {
       ...(hasNewNode ? { nominatedNodeName: nominatedNode } : {}),
     });
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,7 +1,7 @@
 import { type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder, type Expectations } from '#controller';
-import { hasReason, keyOf } from '#machinery';
+import { errorMessage, hasReason, keyOf } from '#machinery';
 import { type ClaimView } from './claims';
 import { type Repair } from './repair';
 import { type Step } from './situation';
@@ -93,9 +93,9 @@ export class PodWriter {
         this.recorder.event(set, 'Normal', 'SuccessfulCreate', text);
       } catch (error) {
         if (hasReason(error, 'AlreadyExists')) continue;
-        const text = `create Claim ${name} for Pod ${podName} in StatefulSet ${setName} failed error: ${messageOf(error)}`;
+        const text = `create Claim ${name} for Pod ${podName} in StatefulSet ${setName} failed error: ${errorMessage(error)}`;
         this.recorder.event(set, 'Warning', 'FailedCreate', text);
-        failures.push(`failed to create PVC ${name}: ${messageOf(error)}`);
+        failures.push(`failed to create PVC ${name}: ${errorMessage(error)}`);
       }
     }
     if (failures.length === 0) return;
@@ -106,10 +106,6 @@ export class PodWriter {
     const action = `${verb[0]?.toUpperCase()}${verb.slice(1)}`;
     const subject = `${verb} Pod ${pod.metadata?.name} in StatefulSet ${set.metadata?.name}`;
     if (error === undefined) this.recorder.event(set, 'Normal', `Successful${action}`, `${subject} successful`);
-    else this.recorder.event(set, 'Warning', `Failed${action}`, `${subject} failed error: ${messageOf(error)}`);
+    else this.recorder.event(set, 'Warning', `Failed${action}`, `${subject} failed error: ${errorMessage(error)}`);
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

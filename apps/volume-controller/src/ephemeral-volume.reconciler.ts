@@ -9,7 +9,7 @@ import {
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, formatKey, hasReason, keyOf, parseKey } from '#machinery';
+import { type DeepReadonly, errorMessage, formatKey, hasReason, keyOf, parseKey } from '#machinery';
 import { claimNameOf, isClaimOf } from '#volumes';
 import { type VolumeControllerConfig } from './config';
 
@@ -66,7 +66,7 @@ export class EphemeralVolumeReconciler implements Reconciler {
     } catch (error) {
       // The cache will show whose claim it is.
       if (hasReason(error, 'AlreadyExists')) return;
-      const cause = error instanceof Error ? error.message : String(error);
+      const cause = errorMessage(error);
       this.report(pod, volumeName, `create PVC ${claim.metadata?.name}: ${cause}`);
       throw error;
     }

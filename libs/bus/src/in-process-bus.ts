@@ -1,4 +1,4 @@
-import { type Clock, decodeJson, deepFreeze, encodeJson } from '#machinery';
+import { type Clock, decodeJson, deepFreeze, encodeJson, errorMessage } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
 import { type Bus, BusError, type Message, type Payload, type RequestOptions } from './bus';
 import { withFaults } from './faults';
@@ -89,9 +89,7 @@ class InProcessBus implements Bus {
             resolve(deepFreeze(this.travel(reply)));
             settle();
           })
-          .catch((error: unknown) =>
-            fail(new BusError('remote', error instanceof Error ? error.message : String(error))),
-          );
+          .catch((error: unknown) => fail(new BusError('remote', errorMessage(error))));
       }
     });
   }

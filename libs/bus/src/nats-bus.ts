@@ -8,7 +8,7 @@ import {
   type RequestStrategy,
   type TlsOptions,
 } from 'nats';
-import { decodeFrozenJson, encodeJson } from '#machinery';
+import { decodeFrozenJson, encodeJson, errorMessage } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
 import { type Bus, BusError, type BusErrorCode, type Payload, type RequestOptions } from './bus';
 import { type BusIdentity, inboxPrefix, isReplyToSender } from './identity';
@@ -224,10 +224,7 @@ class NatsBus implements Bus {
         if (this.connection.isClosed()) return;
         const failure = this.headers();
         if (error instanceof BusError && error.code === 'too-large') failure.set(partsHeader, 'required');
-        failure.set(
-          errorHeader,
-          encodeURIComponent(error instanceof Error ? error.message : String(error)).slice(0, 8192),
-        );
+        failure.set(errorHeader, encodeURIComponent(errorMessage(error)).slice(0, 8192));
         message.respond(undefined, { headers: failure });
       }
     };

@@ -1,5 +1,5 @@
 import { type Bus, BusError, type BusErrorCode, apiSubject } from '#bus';
-import { ApiError, type Clock, type Status } from '#machinery';
+import { ApiError, type Clock, type Status, asError } from '#machinery';
 import { type Fence } from './fence';
 import { type RawCall } from './object-client';
 import { type ClosableObjectClient, createTransportClient } from './transport-client';
@@ -66,7 +66,7 @@ const final: Partial<Record<BusErrorCode, Pick<Status, 'code' | 'reason'>>> = {
 };
 
 function toTransportError(error: unknown): Error {
-  if (!(error instanceof BusError)) return error instanceof Error ? error : new Error(String(error));
+  if (!(error instanceof BusError)) return asError(error);
   const { code, message } = error;
   const status = final[code];
   if (status === undefined) return new TransportError(message, code === 'no-responders' || code === 'disconnected');

@@ -1,6 +1,14 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { ApiError, type DeepReadonly, type KubernetesObject, hasReason, keyOf } from '#machinery';
+import {
+  ApiError,
+  type DeepReadonly,
+  type KubernetesObject,
+  asError,
+  errorMessage,
+  hasReason,
+  keyOf,
+} from '#machinery';
 import { type EventRecorder } from './event-recorder';
 import { type Expectations } from './expectations';
 import { slowStart } from './slow-start';
@@ -48,14 +56,14 @@ export class PodControl {
         if (!isRejection(failure)) this.unclear.add(key);
         if (!isNamespaceTerminating(failure)) {
           onResult?.(false);
-          recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${messageOf(failure)}`);
+          recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${errorMessage(failure)}`);
         }
         throw failure;
       }
     });
     if (this.unclear.has(key)) await this.expectUnclear(owner);
     // A terminating namespace accepts no pods: retrying is useless.
-    return error === undefined || isNamespaceTerminating(error) ? undefined : toError(error);
+    return error === undefined || isNamespaceTerminating(error) ? undefined : asError(error);
   }
 
   /** Lets the owner wait until the cache shows every pod that exists now. Resolves to the error if that is unknown. */
@@ -70,7 +78,7 @@ export class PodControl {
       this.unclear.delete(key);
       return undefined;
     } catch (error) {
-      return toError(error);
+      return asError(error);
     }
   }
 
@@ -88,13 +96,13 @@ export class PodControl {
           expectations.notDeleting(keyOf(owner), uid);
           // The pod is already deleted, or has been replaced by one of the same name.
           if (hasReason(error, 'NotFound', 'Conflict')) return;
-          recorder.event(owner, 'Warning', 'FailedDelete', `Error deleting: ${messageOf(error)}`);
+          recorder.event(owner, 'Warning', 'FailedDelete', `Error deleting: ${errorMessage(error)}`);
           throw error;
         }
       }),
     );
     const failure = results.find((result) => result.status === 'rejected');
-    return failure === undefined ? undefined : toError(failure.reason);
+    return failure === undefined ? undefined : asError(failure.reason);
   }
 }
 
@@ -107,12 +115,4 @@ export function isNamespaceTerminating(error: unknown): boolean {
 /** The server has answered that it did not create the object. After other errors it may exist. */
 function isRejection(error: unknown): boolean {
   return error instanceof ApiError && error.code < 500;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
-function toError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

@@ -1,7 +1,7 @@
 import { type DynamicModule, type INestApplicationContext, type Type } from '@nestjs/common';
 import { type AbstractHttpAdapter, DiscoveryService, NestFactory } from '@nestjs/core';
 import { type Resource } from '#api';
-import { type Clock, type KubernetesObject } from '#machinery';
+import { type Clock, type KubernetesObject, asError } from '#machinery';
 import { type RunningComponent } from '#telemetry';
 import { ControllerModule } from './controller.module';
 import { type ControllerDependencies } from './dependencies';
@@ -172,7 +172,7 @@ function untilAborted(promise: Promise<void>, signal: AbortSignal): Promise<void
     promise
       .then(resolve, (error: unknown) => {
         if (signal.aborted) resolve();
-        else reject(error instanceof Error ? error : new Error(String(error)));
+        else reject(asError(error));
       })
       .finally(() => signal.removeEventListener('abort', onAbort));
   });

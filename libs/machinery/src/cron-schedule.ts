@@ -1,3 +1,5 @@
+import { parseDuration } from './duration';
+
 /** A schedule that cannot be parsed. */
 export class CronScheduleError extends Error {}
 
@@ -61,27 +63,16 @@ const descriptors: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *',
 };
 
-const unitMs: Readonly<Record<string, number>> = {
-  ns: 1e-6,
-  us: 1e-3,
-  µs: 1e-3,
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-};
-
 function parseDescriptor(text: string): CronSchedule {
   if (Object.hasOwn(descriptors, text)) return parseCronSchedule(descriptors[text]!);
   const every = /^@every (.*)$/s.exec(text)?.[1];
   if (every === undefined) throw new CronScheduleError(`unrecognized descriptor: ${text}`);
-  if (!/^[+-]?(\d+(\.\d*)?(ns|us|µs|ms|s|m|h))+$/.test(every)) {
-    throw new CronScheduleError(`failed to parse duration ${text}: time: invalid duration ${JSON.stringify(every)}`);
+  const parsed = parseDuration(every);
+  if ('error' in parsed) {
+    throw new CronScheduleError(`failed to parse duration ${text}: time: ${parsed.error}`);
   }
-  const parts = [...every.matchAll(/([\d.]+)([a-zµ]+)/g)];
-  const milliseconds = parts.reduce((sum, [, value, unit = '']) => sum + Number(value) * (unitMs[unit] ?? 0), 0);
   // Whole seconds, and at least one.
-  const seconds = every.startsWith('-') ? 1 : Math.max(1, Math.floor(milliseconds / 1000));
+  const seconds = Math.max(1, Number(parsed.nanos / 1_000_000_000n));
   return { kind: 'interval', milliseconds: seconds * 1000 };
 }
 

@@ -9,6 +9,7 @@ import {
 import { isSpace, JsonSyntaxError, maximumDepth, readJsonNodes, valueOfNode } from './json-reader';
 import { inspect, type ParsedText } from './json-text';
 import { type JsonValue } from './objects';
+import { errorMessage } from './thrown';
 
 /** Parses a request body and detects duplicate keys. Throws `JsonSyntaxError` with Go's message, or a 413. */
 export function parseJson(text: string): ParsedText {
@@ -19,7 +20,7 @@ export function parseJson(text: string): ParsedText {
   } catch (cause) {
     readJsonNodes(text);
     // Reached only if the two parsers disagree.
-    throw new JsonSyntaxError(cause instanceof Error ? cause.message : String(cause));
+    throw new JsonSyntaxError(errorMessage(cause));
   }
   const { keys, isExact } = inspect(value, maximumDepth);
   const hasDuplicates = countKeysInText(text) !== keys;

@@ -20,6 +20,7 @@ import { shorten } from './go-text';
 import { type ParsedText } from './json-text';
 import { setOwn } from './json-tree';
 import { type JsonValue } from './objects';
+import { errorMessage } from './thrown';
 import { keyText, resolvePlain, resolveTagged, shownKey, type YamlScalar } from './yaml-scalar';
 
 /** The text is not valid YAML, or cannot be converted to JSON. The message is the one of go-yaml. */
@@ -247,7 +248,7 @@ class Converter {
     try {
       if (node.tag !== undefined && node.tag !== '!') return resolveTagged(text, node.tag);
     } catch (error) {
-      throw new YamlSyntaxError(`yaml: ${(error as Error).message}`);
+      throw new YamlSyntaxError(`yaml: ${errorMessage(error)}`);
     }
     return node.type === 'PLAIN' && node.tag === undefined ? resolvePlain(text) : text;
   }

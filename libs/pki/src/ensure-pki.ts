@@ -1,6 +1,6 @@
 import crypto, { X509Certificate } from 'node:crypto';
 import path from 'node:path';
-import { type Clock, systemClock } from '#machinery';
+import { type Clock, errorMessage, systemClock } from '#machinery';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './atomic-file';
 import { type CertificateRequest, type KeyPair, createAuthority, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';
@@ -126,7 +126,7 @@ function parse<T>(file: string, read: () => T): T {
   try {
     return read();
   } catch (cause) {
-    throw new Error(`${file} is damaged: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    throw new Error(`${file} is damaged: ${errorMessage(cause)}`, { cause });
   }
 }
 

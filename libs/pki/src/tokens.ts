@@ -1,6 +1,6 @@
 import crypto from 'node:crypto';
 import { type JWK, type JWTPayload, SignJWT, errors, exportJWK, jwtVerify } from 'jose';
-import { type Clock, systemClock } from '#machinery';
+import { type Clock, errorMessage, systemClock } from '#machinery';
 
 export const signingAlgorithm = 'ES256';
 
@@ -163,7 +163,7 @@ export function toTokenError(error: unknown): TokenError {
   }
   if (error instanceof errors.JWSSignatureVerificationFailed)
     return new TokenError('invalid signature', false, { cause: error });
-  return new TokenError(error instanceof Error ? error.message : String(error), true, { cause: error });
+  return new TokenError(errorMessage(error), true, { cause: error });
 }
 
 function readClaims(payload: JWTPayload): TokenClaims {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
+import { errorMessage } from '#machinery';
 import { urlParameters } from './connection-url';
 import { PostgresError } from './postgres-error';
 
@@ -168,6 +169,6 @@ function readFile(parameters: UrlParameters, name: string): string | undefined {
   try {
     return path === undefined ? undefined : readFileSync(path, 'utf8');
   } catch (error) {
-    throw new PostgresError(`cannot read the database's ${name}: ${(error as Error).message}`, { cause: error });
+    throw new PostgresError(`cannot read the database's ${name}: ${errorMessage(error)}`, { cause: error });
   }
 }

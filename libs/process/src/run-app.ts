@@ -1,4 +1,4 @@
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, type Timer, errorMessage } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
 import { addHandleGauges, type HealthCheck, type Logger, Registry, type RunningComponent } from '#telemetry';
 import { processSettings } from './common-settings';
@@ -117,7 +117,7 @@ class Life<T extends SettingsTable> {
       if (this.stopping.signal.aborted) return;
       // The app has found invalid settings that `readSettings` does not recognise.
       if (error instanceof SettingsError) throw error;
-      this.host.print('err', `${this.app.name} does not start: ${(error as Error).message}\n`);
+      this.host.print('err', `${this.app.name} does not start: ${errorMessage(error)}\n`);
       this.fatal(error, 'start failed');
     }
   }

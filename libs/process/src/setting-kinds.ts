@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { durationMs } from '#machinery';
 import { isIpv4, parseBlock } from '#network';
 import { type Setting } from './settings';
 
@@ -71,11 +72,7 @@ export const parsers: { readonly [K in keyof Kinds]: Parser<Kinds[K]> } = {
     if (first === '' || low < 1 || high > 65_535 || low > high) return refuse('it must be two ports like 30000-32767');
     return [low, high];
   },
-  duration: (text) => {
-    const [, number, unit] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
-    const factor = unit === undefined ? undefined : { ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit];
-    return factor === undefined ? refuse('it must be a duration like 500ms, 15s or 5m') : Number(number) * factor;
-  },
+  duration: (text) => durationMs(text) ?? refuse('it must be a duration like 500ms, 15s or 5m'),
   bool: (text) => {
     if (/^(true|1|yes|on)$/i.test(text)) return true;
     return /^(false|0|no|off)$/i.test(text) ? false : refuse('it must be true or false');

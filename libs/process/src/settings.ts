@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { type Kinds, parsers } from './setting-kinds';
 
 /** One environment variable. */
@@ -52,7 +53,7 @@ export function readSettings<T extends SettingsTable>(table: T, env: NodeJS.Proc
     try {
       values[name] = parsers[setting.kind](text, setting);
     } catch (error) {
-      problems.push(`${name} is ${JSON.stringify(text)}, but ${(error as Error).message}.`);
+      problems.push(`${name} is ${JSON.stringify(text)}, but ${errorMessage(error)}.`);
     }
   }
   if (problems.length > 0) throw new SettingsError(problems);

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { errorMessage } from '#machinery';
 import { RuntimeError } from './container-runtime';
 import { type ImageStore } from './native/images/image-store';
 
@@ -32,7 +33,7 @@ export class ImageVolumes {
       await mountLayers(layers, directory, this.isRootless);
     } catch (error) {
       await this.images.release(userPrefix + directory);
-      const message = error instanceof Error ? error.message.trim() : String(error);
+      const message = errorMessage(error).trim();
       throw new RuntimeError('create-failed', `failed to mount image "${image}" at ${directory}: ${message}`);
     }
   }

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { type DockerApi } from './docker/docker-api';
 import { type Engine } from './docker/engine';
 import { statusOf } from './docker/errors';
@@ -95,7 +96,7 @@ async function load(docker: DockerApi, image: LocalImage): Promise<void> {
   try {
     text.split('\n').forEach(checkProgress);
   } catch (error) {
-    throw new Error(`the engine failed to load the image ${image.tags[0]}: ${(error as Error).message}`, {
+    throw new Error(`the engine failed to load the image ${image.tags[0]}: ${errorMessage(error)}`, {
       cause: error,
     });
   }

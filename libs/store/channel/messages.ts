@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import {
   type KeyValueStore,
   StoreError,
@@ -33,7 +34,7 @@ export interface ErrorMessage {
 }
 
 export function encodeError(error: unknown): ErrorMessage {
-  if (!(error instanceof StoreError)) return { message: error instanceof Error ? error.message : String(error) };
+  if (!(error instanceof StoreError)) return { message: errorMessage(error) };
   const { code, message, compactRevision } = error;
   return { code, message, ...(compactRevision === undefined ? {} : { compactRevision }) };
 }

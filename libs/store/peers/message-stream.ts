@@ -1,6 +1,6 @@
 import { type ClientRequest, type IncomingMessage } from 'node:http';
 import { type Socket } from 'node:net';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, type Timer, errorMessage } from '#machinery';
 import { type Connector, readAnswer } from './connector';
 import { EMPTY_FRAME, FrameReader } from './frames';
 import { type Envelope, MESSAGES_PROTOCOL, PATHS, writeEnvelope } from './protocol';
@@ -122,7 +122,7 @@ export class MessageStream {
       await readAnswer(response);
       this.end('the peer did not upgrade the connection');
     } catch (error) {
-      this.end(error instanceof Error ? error.message : String(error));
+      this.end(errorMessage(error));
     }
   }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { type Logger } from '#telemetry';
 
 /** Rejects a request with an HTTP status. The message is for the peer's log. */
@@ -20,5 +21,5 @@ export function failureOf(error: unknown, logger: Logger): { readonly status: nu
     logger.warn({ err: error }, 'a peer sent an invalid message');
     return { status: 400, text: 'invalid message' };
   }
-  return { status: 503, text: error instanceof Error ? error.message : String(error) };
+  return { status: 503, text: errorMessage(error) };
 }

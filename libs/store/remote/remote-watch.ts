@@ -1,5 +1,5 @@
 import { type etcdserverpb, watchService } from '#protocols/etcd';
-import { type Clock, delay, type Timer } from '#machinery';
+import { type Clock, asError, delay, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { storeErrors } from '../src/errors';
 import {
@@ -118,7 +118,7 @@ export class RemoteWatch implements Watch {
           try {
             this.receive(connection, response);
           } catch (error) {
-            reject(error instanceof Error ? error : new Error(String(error)));
+            reject(asError(error));
           }
         });
         createTimeout = clock.setTimer(2 * keepAliveMs, () =>

@@ -13,6 +13,7 @@ import {
   type JsonValue,
   type KubernetesObject,
   type ObjectKey,
+  errorMessage,
   parseKey,
 } from '#machinery';
 import { Registry, silentLogger } from '#telemetry';
@@ -286,7 +287,7 @@ function applyPatch(old: Stored | undefined, type: string, patch: JsonValue): St
     if (type === 'json') return jsonPatch(target, patch as never) as Stored;
     return (type === 'merge' ? mergePatch(target, patch) : strategicPatch(target, patch)) as Stored;
   } catch (error) {
-    throw failure(422, 'Invalid', error instanceof Error ? error.message : String(error));
+    throw failure(422, 'Invalid', errorMessage(error));
   }
 }
 

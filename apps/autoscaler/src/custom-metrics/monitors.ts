@@ -116,7 +116,7 @@ function target(
   const known = { namespace: pod.metadata?.namespace ?? '', pod: pod.metadata?.name ?? '', ...labels };
   return {
     url,
-    intervalMs: durationMs(interval ?? ''),
+    intervalMs: durationMs(interval ?? '') ?? 0,
     relabel: (series) => {
       const labeled = withLabels(series, known, honorLabels);
       return metricRelabelings.length === 0 ? labeled : loadRelabeling().relabel(labeled, metricRelabelings);

@@ -1,8 +1,7 @@
 import { type V2HorizontalPodAutoscaler, type V2MetricStatus } from '#api';
 import { type EventRecorder } from '#controller';
-import { type Clock, type DeepReadonly, keyOf } from '#machinery';
+import { type Clock, type DeepReadonly, errorMessage, keyOf } from '#machinery';
 import { type AutoscalerStatus } from './autoscaler-status';
-import { messageOf } from './error-messages';
 import { type Action } from './horizontal-metrics';
 import { type ReplicaProposals } from './replica-proposals';
 import { type ScaleTarget, type ScaleTargets } from './scale-targets';
@@ -49,7 +48,7 @@ export class Autoscaling {
     try {
       target = await this.targets.get(autoscaler.metadata?.namespace ?? '', autoscaler.spec.scaleTargetRef);
     } catch (error) {
-      const cause = messageOf(error);
+      const cause = errorMessage(error);
       this.recorder.event(autoscaler, 'Warning', 'FailedGetScale', cause);
       const message = `the HPA controller was unable to get the target's current scale: ${cause}`;
       status.set('AbleToScale', false, 'FailedGetScale', message);
@@ -93,7 +92,7 @@ export class Autoscaling {
       failure,
     } = await this.proposals.propose(autoscaler, scale, status);
     if (desired === undefined) {
-      this.recorder.event(autoscaler, 'Warning', 'FailedComputeMetricsReplicas', messageOf(failure));
+      this.recorder.event(autoscaler, 'Warning', 'FailedComputeMetricsReplicas', errorMessage(failure));
       return { replicas: undefined, reason: '', metrics, failure };
     }
     const now = this.clock.monotonic();
@@ -114,7 +113,7 @@ export class Autoscaling {
     try {
       await this.targets.update(target, replicas);
     } catch (error) {
-      const cause = messageOf(error);
+      const cause = errorMessage(error);
       const event = `New size: ${replicas}; reason: ${reason}; error: ${cause}`;
       this.recorder.event(autoscaler, 'Warning', 'FailedRescale', event);
       const message = `the HPA controller was unable to update the target scale: ${cause}`;

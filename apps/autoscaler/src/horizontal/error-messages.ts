@@ -1,12 +1,10 @@
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
+import { errorMessage } from '#machinery';
 
 /** Puts a prefix before the message of errors. */
 export async function withPrefix<T>(prefix: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (error) {
-    throw new Error(`${prefix}${messageOf(error)}`, { cause: error });
+    throw new Error(`${prefix}${errorMessage(error)}`, { cause: error });
   }
 }

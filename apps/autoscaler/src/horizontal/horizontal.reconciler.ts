@@ -10,12 +10,11 @@ import {
   deepEqualSemantic,
   writeStatus,
 } from '#controller';
-import { type DeepReadonly, keyOf, parseKey } from '#machinery';
+import { type DeepReadonly, errorMessage, keyOf, parseKey } from '#machinery';
 import { UsageService } from '../usage/usage.service';
 import { AutoscalerStatus } from './autoscaler-status';
 import { Autoscaling } from './autoscaling';
 import { Discovery } from './discovery';
-import { messageOf } from './error-messages';
 import { HorizontalMetrics } from './horizontal-metrics';
 import { MetricEvaluator } from './metric-evaluator';
 import { MetricsApi } from './metrics-api';
@@ -99,7 +98,7 @@ export class HorizontalReconciler implements Reconciler {
       await writeStatus(this.deps.client, resources.horizontalPodAutoscalers, autoscaler, status);
       return undefined;
     } catch (error) {
-      this.recorder.event(autoscaler, 'Warning', 'FailedUpdateStatus', messageOf(error));
+      this.recorder.event(autoscaler, 'Warning', 'FailedUpdateStatus', errorMessage(error));
       return error;
     }
   }

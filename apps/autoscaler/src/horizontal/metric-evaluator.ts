@@ -11,13 +11,14 @@ import {
 import {
   type DeepReadonly,
   type LabelMatcher,
+  errorMessage,
   formatQuantity,
   milliValue,
   parseQuantity,
   quantityOf,
 } from '#machinery';
 import { selectorText } from './selector-text';
-import { messageOf, withPrefix } from './error-messages';
+import { withPrefix } from './error-messages';
 import { type MetricsApi } from './metrics-api';
 import { type ResourceMetricSource } from './pod-metrics';
 import {
@@ -208,7 +209,7 @@ async function failWith<T>(reason: string, prefix: string, action: () => Promise
   try {
     return await action();
   } catch (error) {
-    const detail = messageOf(error);
+    const detail = errorMessage(error);
     throw new MetricError(reason, detail, `${prefix}${detail}`);
   }
 }

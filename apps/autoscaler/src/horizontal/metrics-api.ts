@@ -72,7 +72,7 @@ export class MetricsApi implements ResourceMetricSource {
       const usage = counted.map((one) => one.usage?.[resource]);
       if (usage.length === 0 || usage.includes(undefined)) continue;
       const value = usage.reduce((sum, amount) => sum + milli(amount ?? '0'), 0n);
-      metrics.set(metadata.name, { time: Date.parse(timestamp), windowMs: durationMs(window), value });
+      metrics.set(metadata.name, { time: Date.parse(timestamp), windowMs: durationMs(window) ?? 0, value });
     }
     return metrics;
   }

@@ -1,8 +1,7 @@
 import { type Scale, type V2HorizontalPodAutoscaler, type V2MetricSpec, type V2MetricStatus } from '#api';
 import { type EventRecorder } from '#controller';
-import { type Clock, type DeepReadonly, type LabelMatcher, keyOf, parseLabelSelector } from '#machinery';
+import { type Clock, type DeepReadonly, type LabelMatcher, errorMessage, keyOf, parseLabelSelector } from '#machinery';
 import { type AutoscalerStatus } from './autoscaler-status';
-import { messageOf } from './error-messages';
 import { type Action, type HorizontalMetrics } from './horizontal-metrics';
 import { type Evaluation, MetricError, type MetricEvaluator, type TargetPods } from './metric-evaluator';
 import { type SelectedPods } from './selected-pods';
@@ -113,7 +112,7 @@ export class ReplicaProposals {
     } catch (error) {
       return fail(
         'InvalidSelector',
-        `couldn't convert selector into a corresponding internal selector object: ${messageOf(error)}`,
+        `couldn't convert selector into a corresponding internal selector object: ${errorMessage(error)}`,
       );
     }
     owners.set(keyOf(autoscaler), namespace, selector);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { canonicalQuantity } from '#machinery';
-import { cpuQuantity, duration, memoryQuantity } from './format';
+import { canonicalQuantity, formatDuration } from '#machinery';
+import { cpuQuantity, memoryQuantity } from './format';
 
 test.each([
   [0, '0s'],
@@ -9,7 +9,7 @@ test.each([
   [15_012, '15.012s'],
   [60_000, '1m0s'],
   [3_661_500, '1h1m1.5s'],
-])('writes a duration of %d ms as %s', (ms, text) => expect(duration(ms)).toBe(text));
+])('writes a duration of %d ms as %s', (ms, text) => expect(formatDuration(ms)).toBe(text));
 
 test('writes canonical quantities', () => {
   fc.assert(

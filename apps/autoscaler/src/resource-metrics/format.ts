@@ -21,12 +21,3 @@ function quantity(value: number, factor: number, units: readonly string[]): stri
   }
   return `${rest}${units[unit]}`;
 }
-
-/** A duration as Go writes it: `15s`, `1m0.25s`. */
-export function duration(ms: number): string {
-  if (ms < 1000) return ms === 0 ? '0s' : `${ms}ms`;
-  const minutes = Math.floor(ms / 60_000);
-  const seconds = `${(ms % 60_000) / 1000}s`;
-  if (minutes === 0) return seconds;
-  return minutes < 60 ? `${minutes}m${seconds}` : `${Math.floor(minutes / 60)}h${minutes % 60}m${seconds}`;
-}

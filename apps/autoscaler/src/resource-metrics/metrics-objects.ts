@@ -1,8 +1,8 @@
 import { type Node, type Pod } from '#api';
-import { type DeepReadonly, formatTime } from '#machinery';
+import { type DeepReadonly, formatDuration, formatTime } from '#machinery';
 import { type UsageRate } from '../usage/usage-rate';
 import { type PodUsage } from '../usage/usage-store';
-import { cpuQuantity, duration, memoryQuantity } from './format';
+import { cpuQuantity, memoryQuantity } from './format';
 
 export const apiVersion = 'metrics.k8s.io/v1beta1';
 
@@ -38,7 +38,7 @@ export function nodeMetrics({ metadata }: DeepReadonly<Node>, rate: UsageRate, n
   return {
     metadata: { name, creationTimestamp: formatTime(now), ...(labels === undefined ? {} : { labels }) },
     timestamp: formatTime(rate.time),
-    window: duration(rate.windowMs),
+    window: formatDuration(rate.windowMs),
     usage: resourceList(rate),
   };
 }
@@ -48,7 +48,7 @@ export function podMetrics({ metadata }: DeepReadonly<Pod>, usage: PodUsage, now
   return {
     metadata: { name, namespace, creationTimestamp: formatTime(now), ...(labels === undefined ? {} : { labels }) },
     timestamp: formatTime(usage.time),
-    window: duration(usage.windowMs),
+    window: formatDuration(usage.windowMs),
     containers: usage.containers.map((container) => ({ name: container.name, usage: resourceList(container) })),
   };
 }

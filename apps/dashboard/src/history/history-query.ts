@@ -1,4 +1,4 @@
-import { badRequest } from '#machinery';
+import { badRequest, durationMs } from '#machinery';
 
 /** Parameters of requests for the history. */
 export interface HistoryQuery {
@@ -19,7 +19,6 @@ export interface HistoryQuery {
 
 type Parameters = Readonly<Record<string, string | undefined>>;
 
-const units: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 const DEFAULT_LIMIT = 500;
 const MAX_LIMIT = 5_000;
 
@@ -63,8 +62,8 @@ function readToken(token: string): { readonly time: string; readonly id: string 
 
 /** `2h`, or RFC 3339. */
 function readTime(parameter: string, text: string, now: number): Date {
-  const [, amount, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
-  const time = amount === undefined ? Date.parse(text) : now - Number(amount) * (units[unit] ?? 0);
+  const agoMs = durationMs(text);
+  const time = agoMs === undefined ? Date.parse(text) : now - agoMs;
   // PostgreSQL and JavaScript agree about these years.
   if (!(time > 0 && time < Date.UTC(10_000, 0))) throw badRequest(`${parameter} must be a time, or a duration like 2h`);
   return new Date(time);

@@ -7,7 +7,7 @@ import {
   writeStatus,
 } from '#controller';
 import { type Cluster } from '#api/federation';
-import { type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
+import { type DeepReadonly, errorMessage, hasReason, type KubernetesObject } from '#machinery';
 import { type OverridePolicy, type ResourceBinding } from '../api/types';
 import { rulesOf } from '../kinds/kind-rules';
 import { manifestFor } from '../overrides/manifest';
@@ -174,7 +174,7 @@ export class Placer {
           onChange({ apiVersion: reference.apiVersion, kind: reference.kind, ...key });
         copies.set(name, await service.apply({ cluster, resource, manifest, overwrites, onChange: changed }));
       } catch (error) {
-        const message = error instanceof Error ? error.message : String(error);
+        const message = errorMessage(error);
         errors.set(name, message);
         this.report(template, 'SyncFailed', `cannot place it on the cluster ${name}: ${message}`);
       }

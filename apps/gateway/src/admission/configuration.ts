@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { errorMessage } from '#machinery';
 import { SettingsError } from '#process';
 import { type AdmissionConfig } from '../config';
 import {
@@ -56,6 +57,6 @@ function read(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {
-    throw new SettingsError([`${file.title} cannot be read: ${(error as Error).message}`]);
+    throw new SettingsError([`${file.title} cannot be read: ${errorMessage(error)}`]);
   }
 }

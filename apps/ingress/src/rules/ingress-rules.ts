@@ -1,5 +1,5 @@
 import { type Ingress } from '#api';
-import { type DeepReadonly, keyOf } from '#machinery';
+import { type DeepReadonly, errorMessage, keyOf } from '#machinery';
 import { type Certificate, type Limits, type RoutingTable, type WeightedBackend } from '../table/routing-table';
 import { referencedObjects } from './annotations/context';
 import { AnnotationReader } from './annotations/reader';
@@ -209,7 +209,7 @@ class Compiler {
       if (secret === undefined) throw new Error('it does not exist');
       return readCertificate(secret);
     } catch (error) {
-      const message = `Secret "${secretName}" cannot be used for TLS: ${(error as Error).message}`;
+      const message = `Secret "${secretName}" cannot be used for TLS: ${errorMessage(error)}`;
       this.report(keyOf(ingress), { reason: 'InvalidCertificate', message });
       return undefined;
     }

@@ -1,4 +1,5 @@
 import { RE2JS } from 're2js';
+import { errorMessage } from '#machinery';
 
 /** Why an expression is invalid; undefined if it is valid. */
 export function expressionError(source: string): string | undefined {
@@ -6,7 +7,7 @@ export function expressionError(source: string): string | undefined {
     new Expression(source);
     return undefined;
   } catch (error) {
-    return (error as Error).message;
+    return errorMessage(error);
   }
 }
 

@@ -4,6 +4,7 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { errorMessage } from '#machinery';
 import { Unavailable } from './destination';
 
 const compress = promisify(gzip);
@@ -78,7 +79,7 @@ export class Connection {
       throw new Unavailable(message, seconds > 0 ? Math.min(seconds * 1000, maximumRetryAfterMs) : undefined);
     } catch (error) {
       if (error instanceof Unavailable) throw error;
-      throw new Unavailable(`${this.base.host} cannot be reached: ${(error as Error).message}`);
+      throw new Unavailable(`${this.base.host} cannot be reached: ${errorMessage(error)}`);
     }
   }
 }

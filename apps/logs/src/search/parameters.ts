@@ -1,5 +1,5 @@
 import { labelMatcher } from '#serving/extension-server';
-import { badRequest } from '#machinery';
+import { badRequest, durationMs } from '#machinery';
 import { parseQuery, type Query, QueryError } from '../query/parse-query';
 import { type Place } from './search';
 import { type SourceSelection } from './sources';
@@ -21,8 +21,6 @@ export interface ContinueToken extends Place {
   /** Only lines that were stored when the list began. */
   readonly below: number;
 }
-
-const units: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
 
 /** @throws BadRequest */
 export function selectionOf(parameters: Parameters, namespace: string | undefined, now: number): Selection {
@@ -73,12 +71,8 @@ export function flagOf(parameters: Parameters, name: string): boolean {
 function timeOf(parameters: Parameters, name: string, now: number): number | undefined {
   const text = textOf(parameters, name);
   if (text === undefined) return undefined;
-  if (/^(?:\d{1,9}[smhd])+$/.test(text)) {
-    const seconds = [...text.matchAll(/(\d+)([smhd])/g)].map(
-      ([, count, unit = '']) => Number(count) * (units[unit] ?? 0),
-    );
-    return (now - seconds.reduce((sum, one) => sum + one, 0) * 1000) * 1000;
-  }
+  const agoMs = durationMs(text);
+  if (agoMs !== undefined) return Math.max(0, Math.round((now - agoMs) * 1000));
   const time = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;
   if (Number.isNaN(time))
     throw badRequest(`${name}: must be a time such as 2026-12-23T10:00:00Z, or a duration such as 2h`);

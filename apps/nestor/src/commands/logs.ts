@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiError, hasReason } from '#machinery';
+import { ApiError, errorMessage, hasReason } from '#machinery';
 import { type AdministratorOptions, asAdministrator, readCredentials } from '../administrator';
 import { terminalText } from '../terminal-text';
 import { ask } from '../control-socket';
@@ -96,7 +96,7 @@ async function printStored(query: string, options: LogsOptions): Promise<string>
       } catch (error) {
         if (hasReason(error, 'NotFound'))
           throw new UserError('the cluster collects no logs: start it with nestor up --logs');
-        if (hasReason(error, 'BadRequest', 'Forbidden')) throw new UserError((error as Error).message);
+        if (hasReason(error, 'BadRequest', 'Forbidden')) throw new UserError(errorMessage(error));
         throw error;
       }
     };

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { nodeNameOf, systemClock } from '#machinery';
+import { errorMessage, nodeNameOf, systemClock } from '#machinery';
 import { kubeconfig, writeFileAtomically } from '#pki';
 import { hostAddresses } from '#process';
 import { createLogger } from '#telemetry';
@@ -42,7 +42,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
       logger: createLogger('nestor', { level: options.logLevel, destination: process.stderr }),
       signal: stopping.signal,
     }).catch((error: unknown) => {
-      throw new UserError(error instanceof Error ? error.message : String(error));
+      throw new UserError(errorMessage(error));
     });
     const [server = ''] = options.server;
     const { authorityPem } = identity;

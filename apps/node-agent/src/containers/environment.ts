@@ -1,5 +1,5 @@
 import { type EnvVar, type EnvVarSource, type FileKeySelector, type Service } from '#api';
-import { type DeepReadonly, isRelaxedEnvVarName } from '#machinery';
+import { type DeepReadonly, errorMessage, isRelaxedEnvVarName } from '#machinery';
 import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
 import { type Allocatable, fieldValue, type PodAddresses, resourceValue } from './downward';
 import { configError } from './errors';
@@ -126,7 +126,7 @@ function tryValue(value: () => string): string {
   try {
     return value();
   } catch (error) {
-    throw configError(error instanceof Error ? error.message : String(error));
+    throw configError(errorMessage(error));
   }
 }
 

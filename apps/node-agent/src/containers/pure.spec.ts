@@ -1,6 +1,7 @@
 import fc from 'fast-check';
+import { formatDuration } from '#machinery';
 import { defaultPullPolicy, normalizeImage } from '../images/image-name';
-import { BackOff, goDuration } from '../pods/back-off';
+import { BackOff } from '../pods/back-off';
 import { PodAddressPool } from '../worker/pod-addresses';
 import { fieldValue, resourceValue } from './downward';
 import { expand } from './expansion';
@@ -186,7 +187,7 @@ describe('BackOff', () => {
     [1500, '1.5s'],
     [250, '250ms'],
   ])('%d ms is %s', (ms, text) => {
-    expect(goDuration(ms)).toBe(text);
+    expect(formatDuration(ms)).toBe(text);
   });
 });
 

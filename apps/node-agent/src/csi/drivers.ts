@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
 import { type SocketClient } from '#protocols/csi';
-import { type Clock, type DeepReadonly, type Timer, Turns } from '#machinery';
+import { type Clock, type DeepReadonly, type Timer, errorMessage, Turns } from '#machinery';
 import { type Logger } from '#telemetry';
 import { publishDriver, withdrawDriver } from './csi-node';
 
@@ -187,7 +187,7 @@ export class CsiDrivers {
         await this.writes.run(() => publishDriver(client, nodeName, facts));
       } catch (error) {
         this.close(driver);
-        const cause = error instanceof Error ? error.message : String(error);
+        const cause = errorMessage(error);
         // The usual registrar exits instead of answering.
         await registrar
           .call(registrationService.notifyRegistrationStatus, { pluginRegistered: false, error: cause })

@@ -110,7 +110,7 @@ export function evictionPolicyOf(settings: EvictionSettings): EvictionPolicy {
   const hard =
     settings.EVICTION_HARD === undefined ? defaultHardThresholds : read('EVICTION_HARD', '<', '5%', parseAmount);
   const soft = read('EVICTION_SOFT', '<', '500Mi', parseAmount);
-  const periods = read('EVICTION_SOFT_GRACE_PERIOD', '=', '1m30s', parseDuration);
+  const periods = read('EVICTION_SOFT_GRACE_PERIOD', '=', '1m30s', durationMs);
   const reclaims = read('EVICTION_MINIMUM_RECLAIM', '=', '500Mi', parseAmount);
   for (const signal of soft.keys()) {
     if (!periods.has(signal)) problems.push(`EVICTION_SOFT has ${signal}, but EVICTION_SOFT_GRACE_PERIOD does not.`);
@@ -150,8 +150,4 @@ function parseAmount(text: string): Amount | undefined {
     if (error instanceof QuantityError) return undefined;
     throw error;
   }
-}
-
-function parseDuration(text: string): number | undefined {
-  return /^(\d+(\.\d+)?(ms|[hms]))+$/.test(text) ? durationMs(text) : undefined;
 }

@@ -1,4 +1,5 @@
 import { type ConfigMap } from '#api';
+import { errorMessage } from '#machinery';
 import { bootstrapTokens, isSignedBy, parseBootstrapToken, publicKeyPin, readClusterInfo } from '#pki';
 
 /**
@@ -53,7 +54,7 @@ export async function discoverAuthority({ servers, bootstrapToken, caHash, fetch
     try {
       text = await fetchText(server, path);
     } catch (cause) {
-      failure = new UnansweredError(`${server} does not answer: ${textOf(cause)}`, { cause });
+      failure = new UnansweredError(`${server} does not answer: ${errorMessage(cause)}`, { cause });
       continue;
     }
     const data = dataOf(text);
@@ -87,12 +88,10 @@ async function fetchTrusted(fetchText: FetchText, server: string, authority: str
     const { code = '' } = cause as NodeJS.ErrnoException;
     const isTls = /^(?:CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO|ERR_TLS)/.test(code);
     const ErrorClass = isTls ? DiscoveryError : UnansweredError;
-    throw new ErrorClass(`${server} cannot be verified with the CA that it published: ${textOf(cause)}`, { cause });
+    throw new ErrorClass(`${server} cannot be verified with the CA that it published: ${errorMessage(cause)}`, {
+      cause,
+    });
   }
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function dataOf(text: string): Readonly<Record<string, string>> {

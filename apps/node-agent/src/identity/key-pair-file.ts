@@ -1,4 +1,5 @@
 import crypto, { X509Certificate } from 'node:crypto';
+import { errorMessage } from '#machinery';
 import { type KeyPair, identityOf, readPrivateFile, writeFileAtomically } from '#pki';
 
 /**
@@ -40,7 +41,7 @@ export function problemOf(pair: KeyPair, expected: Expectation): string | undefi
       (expected.ipAddresses ?? []).every((address) => certificate.checkIP(address) !== undefined);
     return covers ? undefined : 'it does not have the required names and addresses';
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 

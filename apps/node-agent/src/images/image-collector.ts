@@ -1,4 +1,4 @@
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, type Timer, errorMessage } from '#machinery';
 import { type ContainerRuntime, type GarbagePolicy, type ImageCollection } from '#runtime';
 import { type Logger } from '#telemetry';
 
@@ -47,7 +47,7 @@ export class ImageCollector {
     } catch (error) {
       logger.error({ err: error }, 'image garbage collection failed');
       // Upstream records no event for the first failure, which may be temporary.
-      if (this.hasFailed) event('Warning', 'ImageGCFailed', error instanceof Error ? error.message : String(error));
+      if (this.hasFailed) event('Warning', 'ImageGCFailed', errorMessage(error));
       this.hasFailed = true;
     }
   }

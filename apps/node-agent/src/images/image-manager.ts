@@ -1,7 +1,7 @@
-import { type Clock, goQuote } from '#machinery';
+import { type Clock, errorMessage, formatDuration, goQuote } from '#machinery';
 import { type ContainerRuntime, type ImageCredentials, type ImageStatus, RuntimeError } from '#runtime';
 import { ContainerError } from '../containers/errors';
-import { type BackOff, goDuration } from '../pods/back-off';
+import { type BackOff } from '../pods/back-off';
 import { defaultPullPolicy, normalizeImage } from './image-name';
 
 export interface ImageRequest {
@@ -78,7 +78,7 @@ export class ImageManager {
     try {
       await this.pullWithAny(image, await request.credentials());
     } catch (error) {
-      const cause = error instanceof Error ? error.message : String(error);
+      const cause = errorMessage(error);
       const now = this.clock.now();
       this.backOff.next(key, now, now);
       event('Warning', 'Failed', `Failed to pull image ${shown}: ${cause}`);
@@ -93,7 +93,7 @@ export class ImageManager {
     const status = await this.runtime.imageStatus(image);
     if (status === undefined)
       throw new ContainerError('ImageInspectError', `Failed to inspect image ${shown}: it is gone`);
-    const took = goDuration(Math.round(this.clock.monotonic() - startedAt));
+    const took = formatDuration(Math.round(this.clock.monotonic() - startedAt));
     event(
       'Normal',
       'Pulled',
@@ -114,7 +114,7 @@ export class ImageManager {
         errors.push(error);
       }
     }
-    const messages = new Set(errors.map((error) => (error instanceof Error ? error.message : String(error))));
+    const messages = new Set(errors.map((error) => errorMessage(error)));
     if (messages.size === 1) throw errors[0];
     throw new AggregateError(errors, `[${[...messages].join(', ')}]`);
   }

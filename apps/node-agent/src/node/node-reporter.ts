@@ -1,6 +1,6 @@
 import { type Node, type NodeStatus, resources } from '#api';
 import { deepEqualSemantic } from '#controller';
-import { type DeepReadonly, hasReason, jsonEquals, type Timer } from '#machinery';
+import { type DeepReadonly, errorMessage, hasReason, jsonEquals, type Timer } from '#machinery';
 import { type ImageStatus, type RuntimeInfo } from '#runtime';
 import { localPath } from '#volumes';
 import { type NodeAgentConfig } from '../config';
@@ -121,7 +121,7 @@ export class NodeReporter {
       this.lastInfo = await this.options.dependencies.runtime.info();
       return { info: this.lastInfo, ...state };
     } catch (error) {
-      return { error: error instanceof Error ? error.message : String(error), ...state };
+      return { error: errorMessage(error), ...state };
     }
   }
 

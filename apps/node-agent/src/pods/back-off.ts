@@ -69,14 +69,3 @@ export const maxRetryMs = 10_000;
 export function retryDelay(failures: number, random: () => number): number {
   return Math.min(maxRetryMs, 1000 * 2 ** failures) * (0.75 + random() / 2);
 }
-
-/** Formats a duration as Go does: `10s`, `1m20s`, `5m0s`. */
-export function goDuration(ms: number): string {
-  if (ms < 1000) return `${Math.round(ms)}ms`;
-  const seconds = ms / 1000;
-  const text = (value: number): string => String(Number(value.toFixed(3)));
-  if (seconds < 60) return `${text(seconds)}s`;
-  const minutes = Math.floor(seconds / 60);
-  const rest = `${minutes % 60}m${text(seconds % 60)}s`;
-  return minutes < 60 ? rest : `${Math.floor(minutes / 60)}h${rest}`;
-}

@@ -1,6 +1,5 @@
 import http2 from 'node:http2';
-import { goQuote } from '#machinery';
-import { goDuration } from '../pods/back-off';
+import { formatDuration, goQuote } from '#machinery';
 import { startDeadline } from './deadline';
 import { dialError } from './dial-error';
 import { type ProbeResult } from './probe-state';
@@ -14,7 +13,7 @@ export function grpcCheck(host: string, port: number, service: string, timeoutMs
     let isDone = false;
     const session = http2.connect(`http://${address}`);
     const stop = startDeadline(timeoutMs, () => {
-      const within = goDuration(timeoutMs);
+      const within = formatDuration(timeoutMs);
       const what = session.connecting ? `failed to connect service ${goQuote(address)}` : 'health rpc did not complete';
       finish({ outcome: 'failure', message: `timeout: ${what} within ${within}` });
     });

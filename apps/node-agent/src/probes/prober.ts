@@ -1,8 +1,7 @@
 import { type LifecycleHandler, type Probe } from '#api';
-import { type DeepReadonly, goQuote } from '#machinery';
+import { type DeepReadonly, errorMessage, formatDuration, goQuote } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type ContainerSpec } from '../pods/pod-containers';
-import { goDuration } from '../pods/back-off';
 import { grpcCheck } from './grpc-action';
 import { httpGet, httpTarget } from './http-action';
 import { resolvePort } from './port';
@@ -35,7 +34,7 @@ export async function runProbe(
     if (grpc !== undefined) return await grpcCheck(ip, grpc.port, grpc.service ?? '', timeoutMs);
     return { outcome: 'unknown', message: `missing probe handler for ${container.name}` };
   } catch (error) {
-    return { outcome: 'unknown', message: error instanceof Error ? error.message : String(error) };
+    return { outcome: 'unknown', message: errorMessage(error) };
   }
 }
 
@@ -49,7 +48,7 @@ async function execProbe(
   if (timedOut) {
     return {
       outcome: 'failure',
-      message: `command timed out: ${goQuote(command.join(' '))} timed out after ${goDuration(timeoutMs)}`,
+      message: `command timed out: ${goQuote(command.join(' '))} timed out after ${formatDuration(timeoutMs)}`,
     };
   }
   const output = Buffer.concat([stdout, stderr])

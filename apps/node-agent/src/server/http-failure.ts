@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { RuntimeError } from '#runtime';
 
 /** An error response. The message is sent to the client as text. */
@@ -14,6 +15,6 @@ export class HttpFailure extends Error {
   static from(error: unknown): HttpFailure {
     if (error instanceof HttpFailure) return error;
     if (error instanceof RuntimeError && error.code === 'not-found') return new HttpFailure(404, error.message);
-    return new HttpFailure(500, error instanceof Error ? error.message : String(error));
+    return new HttpFailure(500, errorMessage(error));
   }
 }

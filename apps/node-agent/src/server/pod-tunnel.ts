@@ -1,4 +1,5 @@
 import { type Duplex } from 'node:stream';
+import { errorMessage } from '#machinery';
 import { uidOf } from '../pods/pod-containers';
 import { connectToPod } from './connect-to-pod';
 import { findPod } from './find-container';
@@ -31,6 +32,6 @@ async function connect({ parameters, query, dependencies }: StreamRequest): Prom
   try {
     return await connectToPod(dependencies, uidOf(pod), port);
   } catch (error) {
-    throw new HttpFailure(502, error instanceof Error ? error.message : String(error));
+    throw new HttpFailure(502, errorMessage(error));
   }
 }

@@ -1,5 +1,6 @@
 import { type Duplex } from 'node:stream';
 import { createWebSocketStream } from 'ws';
+import { errorMessage } from '#machinery';
 import { type SpdyStream, spdyServer } from '#streaming';
 import { uidOf } from '../pods/pod-containers';
 import { connectToPod } from './connect-to-pod';
@@ -64,7 +65,7 @@ async function forward(
     error.end();
   } catch (cause) {
     dependencies.logger.debug({ err: cause, port }, 'port not forwarded');
-    const text = cause instanceof Error ? cause.message : String(cause);
+    const text = errorMessage(cause);
     error.end(`error forwarding port ${port} to pod ${uid}, uid : ${text}`);
     data.end();
   } finally {

@@ -1,5 +1,5 @@
 import { type WebSocket } from 'ws';
-import { type Status } from '#machinery';
+import { type Status, errorMessage } from '#machinery';
 import { channel } from '#streaming';
 import { CommandChannels } from './channels';
 import { findPod, findRunning } from './find-container';
@@ -42,7 +42,7 @@ export const serveExec: StreamHandler = ({ parameters, query, dependencies }) =>
       const exitCode = await dependencies.runtime.exec(id, { command, ...optionsOf(channels, streams) });
       await channels.finish(exitCode === 0 ? success : nonZeroExit(command, exitCode));
     } catch (error) {
-      await channels.finish(internalError(`error executing command in container: ${textOf(error)}`));
+      await channels.finish(internalError(`error executing command in container: ${errorMessage(error)}`));
     }
   };
 };
@@ -58,7 +58,7 @@ export const serveAttach: StreamHandler = ({ parameters, query, dependencies }) 
       await dependencies.runtime.attach(id, optionsOf(channels, streams));
       await channels.finish(success);
     } catch (error) {
-      await channels.finish(internalError(`error attaching to container: ${textOf(error)}`));
+      await channels.finish(internalError(`error attaching to container: ${errorMessage(error)}`));
     }
   };
 };
@@ -101,8 +101,4 @@ function internalError(message: string): Outcome {
     details: { causes: [{ message }] },
     code: 500,
   };
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

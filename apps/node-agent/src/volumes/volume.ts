@@ -1,7 +1,7 @@
 import { type Volume } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder } from '#controller';
-import { type Clock, type DeepReadonly } from '#machinery';
+import { type Clock, type DeepReadonly, errorMessage } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Allocatable, type PodAddresses } from '../containers/downward';
 import { type ObjectReader } from '../containers/object-reader';
@@ -106,5 +106,5 @@ export class VolumeError extends Error {
 
 export function asVolumeError(error: unknown, volume: string, operation?: VolumeError['operation']): VolumeError {
   if (error instanceof VolumeError) return error;
-  return new VolumeError(volume, error instanceof Error ? error.message : String(error), operation);
+  return new VolumeError(volume, errorMessage(error), operation);
 }

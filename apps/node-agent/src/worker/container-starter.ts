@@ -1,5 +1,5 @@
 import { type Secret } from '#api';
-import { type DeepReadonly, delay, goQuote } from '#machinery';
+import { type DeepReadonly, delay, errorMessage, goQuote } from '#machinery';
 import { type ContainerConfig, type ImageCredentials, type Mount, RuntimeError, type SandboxConfig } from '#runtime';
 import { containerConfigOf } from '../containers/container-config';
 import { valueFromFile } from '../containers/env-file';
@@ -219,7 +219,7 @@ async function postStart(
     if (signal.aborted) throw error;
     context.logger.warn({ err: error, container: container.name }, 'postStart hook failed');
     eventsOf(context, pod, container.name)('Warning', 'FailedPostStartHook', 'PostStartHook failed');
-    throw new ContainerError('PostStartHookError', error instanceof Error ? error.message : String(error));
+    throw new ContainerError('PostStartHookError', errorMessage(error));
   }
 }
 
@@ -235,7 +235,7 @@ export function eventsOf(context: WorkerContext, pod: PodObject, container: stri
 function asContainerError(error: unknown, reason: string): Error {
   if (error instanceof ContainerError) return error;
   if (error instanceof RuntimeError && error.code === 'unavailable') return error;
-  return new ContainerError(reason, error instanceof Error ? error.message : String(error));
+  return new ContainerError(reason, errorMessage(error));
 }
 
 /**

@@ -1,7 +1,8 @@
+import { formatDuration } from '#machinery';
 import { runtimeHandlerOf, sandboxConfigOf } from '../containers/container-config';
 import { ContainerError } from '../containers/errors';
 import { hostnameOf } from '../containers/hostname';
-import { goDuration, retryDelay } from '../pods/back-off';
+import { retryDelay } from '../pods/back-off';
 import { containerHash } from '../pods/container-hash';
 import { type Decision, type PodAction } from '../pods/pod-action';
 import { findContainer, podText, uidOf } from '../pods/pod-containers';
@@ -113,7 +114,7 @@ export class ContainerStarts {
   /** Reports why containers are not restarted yet. */
   reportBackOffs({ backingOff }: Decision): void {
     for (const [name, until] of backingOff) {
-      const delayText = goDuration(this.context.restarts.delayOf(this.restartKey(name)));
+      const delayText = formatDuration(this.context.restarts.delayOf(this.restartKey(name)));
       const message = `back-off ${delayText} restarting failed container=${name} pod=${podText(this.pod.current)}`;
       this.errors.set(name, { reason: 'CrashLoopBackOff', message });
       if (this.reportedBackOffs.get(name) === until) continue;

@@ -1,5 +1,5 @@
 import { type PodCondition } from '#api';
-import { formatTime, goQuote } from '#machinery';
+import { errorMessage, formatTime, goQuote } from '#machinery';
 import { type ContainerResources, type ContainerStatus } from '#runtime';
 import { containerResources, podCgroupResources } from '../containers/resources';
 import { type ContainerSpec, containersOf, type PodObject, uidOf } from '../pods/pod-containers';
@@ -110,7 +110,7 @@ export class PodResizer implements ResizeState {
       await podCgroups?.update(uidOf(pod), after);
       await warnIfLimitsAreNotShared(this.context, allocated);
     } catch (error) {
-      return this.fail(allocated, error instanceof Error ? error.message : String(error));
+      return this.fail(allocated, errorMessage(error));
     }
     this.complete(allocated);
   }

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { hasPodLevelResources } from '#pods';
 import { sandboxConfigOf } from '../containers/container-config';
 import { hostnameOf } from '../containers/hostname';
@@ -73,7 +74,7 @@ export class PodSetup {
         sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }),
       );
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       recorder.event(this.pod.current, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${message}`);
       throw error;
     }

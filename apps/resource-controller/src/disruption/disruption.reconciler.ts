@@ -14,6 +14,7 @@ import {
   type Clock,
   controllerOf,
   type DeepReadonly,
+  errorMessage,
   hasReason,
   keyOf,
   labelSelectorMatcher,
@@ -70,7 +71,7 @@ export class DisruptionReconciler implements Reconciler {
     } catch (error) {
       if (hasReason(error, 'Conflict', 'NotFound')) throw error;
       // The previous count may be outdated, so no evictions are allowed.
-      const message = error instanceof Error ? error.message : String(error);
+      const message = errorMessage(error);
       await this.write(budget, failedStatus(budget, message, this.clock.now()));
     }
   }
@@ -111,7 +112,7 @@ export class DisruptionReconciler implements Reconciler {
           : Math.max(0, expectedPods - scaledValue(maxUnavailable, expectedPods, 'up'));
       return { expectedPods, desiredHealthy };
     } catch (error) {
-      const message = `Failed to calculate the number of expected pods: ${error instanceof Error ? error.message : String(error)}`;
+      const message = `Failed to calculate the number of expected pods: ${errorMessage(error)}`;
       this.recorder.event(budget, 'Warning', 'CalculateExpectedPodCountFailed', message);
       throw error;
     }

@@ -12,7 +12,7 @@ import {
   type Watches,
   deepEqualSemantic,
 } from '#controller';
-import { type DeepReadonly, hasReason, keyOf, parseKey } from '#machinery';
+import { type DeepReadonly, errorMessage, hasReason, keyOf, parseKey } from '#machinery';
 import { type ServiceControllerConfig } from '../identities';
 import { isNamespaceTerminating } from '../namespace-terminating';
 import { Pace } from '../pace';
@@ -105,7 +105,7 @@ export class EndpointsReconciler implements Reconciler {
     } catch (error) {
       if (isNew && isNamespaceTerminating(error)) return;
       if (!hasReason(error, 'Conflict', 'NotFound', 'AlreadyExists')) {
-        const text = error instanceof Error ? error.message : String(error);
+        const text = errorMessage(error);
         const { namespace, name } = service.metadata ?? {};
         if (isNew) {
           const message = `Failed to create endpoint for service ${namespace}/${name}: ${text}`;

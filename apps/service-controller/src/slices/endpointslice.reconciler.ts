@@ -13,7 +13,7 @@ import {
   controllerReference,
   deepEqualSemantic,
 } from '#controller';
-import { type DeepReadonly, hasReason, parseKey } from '#machinery';
+import { type DeepReadonly, errorMessage, hasReason, parseKey } from '#machinery';
 import { type ServiceControllerConfig } from '../identities';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
@@ -124,7 +124,7 @@ export class EndpointSliceReconciler implements Reconciler {
       service,
       'Warning',
       'FailedToUpdateEndpointSlices',
-      `Error updating Endpoint Slices for Service ${namespace}/${name}: ${error instanceof Error ? error.message : String(error)}`,
+      `Error updating Endpoint Slices for Service ${namespace}/${name}: ${errorMessage(error)}`,
     );
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { JsonMessageError } from './json-messages';
 
 /**
@@ -51,6 +52,6 @@ function parse(chunks: readonly Uint8Array[]): unknown {
   try {
     return JSON.parse(Buffer.concat(chunks).toString());
   } catch (error) {
-    throw new JsonMessageError(error instanceof Error ? error.message : String(error));
+    throw new JsonMessageError(errorMessage(error));
   }
 }

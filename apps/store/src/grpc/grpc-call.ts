@@ -2,6 +2,7 @@ import { type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { type MethodDefinition, status } from '@grpc/grpc-js';
+import { errorMessage } from '#machinery';
 import { encodeFields, type Field } from '../http2/hpack';
 import { type Http2Stream, type StreamListener } from '../http2/stream';
 import { type CallMetrics } from '../metrics';
@@ -189,8 +190,7 @@ export class GrpcCall implements StreamListener {
     try {
       return definition.requestDeserialize(message);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      throw new RpcError(status.INTERNAL, `grpc: error unmarshalling request: ${reason}`);
+      throw new RpcError(status.INTERNAL, `grpc: error unmarshalling request: ${errorMessage(error)}`);
     }
   }
 

@@ -7,7 +7,7 @@ import {
   InjectDependencies,
   type Lister,
 } from '#controller';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, errorMessage, hasReason } from '#machinery';
 import { isReachableFrom, localPath, type RemovalState, volumeAnnotations } from '#volumes';
 import { type VolumeControllerConfig } from '../config';
 import { type ClaimView, type VolumeView } from '../volume-binder';
@@ -36,7 +36,7 @@ export class LocalVolumes {
     try {
       volume = localVolume(claim, storageClass, this.selectedNode(claim));
     } catch (error) {
-      const cause = error instanceof Error ? error.message : String(error);
+      const cause = errorMessage(error);
       const text = `failed to provision volume with StorageClass "${storageClass.metadata?.name}": ${cause}`;
       this.recorder.event(claim, 'Warning', 'ProvisioningFailed', text);
       return this.reschedule(claim);

@@ -1,5 +1,5 @@
 import { RE2JS, type RE2JS as Pattern } from 're2js';
-import { chargeValidation } from '#machinery';
+import { chargeValidation, errorMessage } from '#machinery';
 import { type Functions } from './declarations';
 import { patternSize } from './pattern-size';
 
@@ -49,7 +49,7 @@ export function compilePattern(pattern: string): Pattern {
     try {
       compiled = RE2JS.compile(pattern);
     } catch (error) {
-      const reason = (error instanceof Error ? error.message : String(error)).replace(/^error parsing regexp: /, '');
+      const reason = errorMessage(error).replace(/^error parsing regexp: /, '');
       throw new RangeError(`error parsing regexp: ${reason}`);
     }
     keptSize += size + 100;

@@ -1,29 +1,15 @@
+import { parseDuration } from '#machinery';
+
 const SECOND = 1_000_000_000n;
-const units: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1000n,
-  µs: 1000n,
-  μs: 1000n,
-  ms: 1_000_000n,
-  s: SECOND,
-  m: 60n * SECOND,
-  h: 3600n * SECOND,
-};
 
 export class Duration {
   constructor(readonly nanos: bigint) {}
 
   /** Reads Go's notation, `1h30m`. */
   static parse(text: string): Duration | undefined {
-    if (text === '0' || text === '+0' || text === '-0') return new Duration(0n);
-    if (!/^[-+]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(text)) return undefined;
-    let nanos = 0n;
-    for (const [, whole = '', fraction = '', unit = ''] of text.matchAll(/(\d*)\.?(\d*)(ns|us|µs|μs|ms|s|m|h)/g)) {
-      const size = units[unit] ?? 0n;
-      nanos += BigInt(whole === '' ? 0 : whole) * size;
-      if (fraction !== '') nanos += (BigInt(fraction) * size) / 10n ** BigInt(fraction.length);
-    }
-    return nanos >= 2n ** 63n ? undefined : new Duration(text.startsWith('-') ? -nanos : nanos);
+    const parsed = parseDuration(text);
+    if ('error' in parsed || parsed.nanos >= 2n ** 63n || parsed.nanos <= -(2n ** 63n)) return undefined;
+    return new Duration(parsed.nanos);
   }
 
   /** Seconds, as upstream converts durations to text. */

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { nftTableName, renderNftRemoval, type RuleSet } from '#network';
 import { type Logger } from '#telemetry';
 import { ownAddresses } from './announced-addresses/own-addresses';
@@ -57,7 +58,7 @@ export async function hostNetworkError(run: RunCommand = createRunCommand()): Pr
     const { code, stderr } = await run(['nft', '-c', '-f', '-'], 'add table ip nestor-probe\n');
     return code === 0 ? undefined : `nft: ${stderr.trim()}`;
   } catch (error) {
-    return `nft cannot be run: ${error instanceof Error ? error.message : String(error)}`;
+    return `nft cannot be run: ${errorMessage(error)}`;
   }
 }
 

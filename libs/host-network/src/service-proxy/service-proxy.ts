@@ -1,6 +1,6 @@
 import { type EndpointSlice, type Node, resources, type Service, type ServiceCIDR } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, type Timer, errorMessage } from '#machinery';
 import {
   announcedAddresses,
   computeServiceRules,
@@ -310,7 +310,7 @@ class NodeServiceProxy implements ServiceProxy {
       // The kernel's state is unknown now, so the next pass replaces the whole table.
       this.table.forget();
       this.ipv6?.forget();
-      this.lastError = error instanceof Error ? error.message : String(error);
+      this.lastError = errorMessage(error);
       this.metrics.failed();
       if (this.failures >= MAX_FAILURES) this.release(Infinity);
       logger.warn({ err: error, failures: this.failures }, 'service rules cannot be applied, retrying');

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { ipOfBytes, renderUdpFrontends, type RuleSet, udpFrontends } from '#network';
 import { type Logger } from '#telemetry';
 import { type RunCommand } from '../host/command';
@@ -32,7 +33,7 @@ export class UdpFlows {
         this.logger.info({ count: Number(stdout) }, 'deleted stale conntrack entries of UDP flows');
       this.lastProblem = undefined;
     } catch (error) {
-      const problem = error instanceof Error ? error.message : String(error);
+      const problem = errorMessage(error);
       if (problem === this.lastProblem) return;
       this.lastProblem = problem;
       this.logger.warn(

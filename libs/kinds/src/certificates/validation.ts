@@ -1,6 +1,7 @@
 import { type CertificateSigningRequest, type CertificateSigningRequestCondition } from '#api';
 import {
   type DeepReadonly,
+  errorMessage,
   FieldPath,
   type FieldError,
   field,
@@ -162,7 +163,7 @@ function certificateProblem(certificate: string): string | undefined {
     readCertificates(Buffer.from(certificate, 'base64').toString('latin1'));
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return errorMessage(error);
   }
 }
 

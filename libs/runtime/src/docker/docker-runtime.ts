@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
-import { delay } from '#machinery';
+import { delay, errorMessage } from '#machinery';
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
@@ -176,7 +176,7 @@ export class DockerRuntime implements ContainerRuntime {
       containerOptions(sandboxId, await this.withCgroupParent(pod), config, this.owner),
       ...config.mounts.map(({ hostPath }) => makeMissing(hostPath)),
     ]).catch((error: unknown) => {
-      throw new RuntimeError('create-failed', error instanceof Error ? error.message : String(error));
+      throw new RuntimeError('create-failed', errorMessage(error));
     });
     return this.create(options);
   }

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { RuntimeError, type RuntimeErrorCode } from '../container-runtime';
 
 interface Rule {
@@ -66,7 +67,7 @@ export function statusOf(error: unknown): number | undefined {
 
 /** The engine's message without what dockerode adds: `(HTTP code 404) no such container - <message> `. */
 export function messageOf(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   return /^\(HTTP code \d+\) .*? - (.*) $/s.exec(message)?.[1]?.trim() ?? message;
 }
 

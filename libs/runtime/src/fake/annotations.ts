@@ -71,7 +71,7 @@ export function readFakeAnnotations(annotations: Readonly<Record<string, string>
 function duration(field: keyof Behaviour): Setting {
   return {
     expected: 'a duration such as 500ms, 10s or 1h30m',
-    read: (value) => (/^(0|(\d+(\.\d+)?(ms|[smhd]))+)$/.test(value) ? { [field]: durationMs(value) } : undefined),
+    read: (value) => (durationMs(value) === undefined ? undefined : { [field]: durationMs(value) }),
   };
 }
 

@@ -3,6 +3,7 @@ import fs from 'node:fs';
 import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { type Header, pack as createPack, type Pack } from 'tar-stream';
+import { asError } from '#machinery';
 import { type Architecture } from './pause-program';
 
 /** An entry of the image's only layer. Paths are absolute. */
@@ -67,7 +68,7 @@ async function writeLayer(layer: Pack, files: readonly ImageFile[]): Promise<voi
     }
     layer.finalize();
   } catch (error) {
-    layer.destroy(error instanceof Error ? error : new Error(String(error)));
+    layer.destroy(asError(error));
     throw error;
   }
 }

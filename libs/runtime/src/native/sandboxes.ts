@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, errorMessage } from '#machinery';
 import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
 import { exists } from '../files';
@@ -65,7 +65,10 @@ export class Sandboxes {
     } catch (error) {
       // If this fails, the sandbox stays in the list, and the agent removes it later.
       await this.remove(records.sandboxes.get(record.id) ?? record).catch((second: unknown) => {
-        throw new RuntimeError('create-failed', `${messageOf(error)}; cannot remove the sandbox: ${messageOf(second)}`);
+        throw new RuntimeError(
+          'create-failed',
+          `${errorMessage(error)}; cannot remove the sandbox: ${errorMessage(second)}`,
+        );
       });
       throw error;
     }
@@ -138,7 +141,7 @@ export class Sandboxes {
       const addresses = { ip, ...(ipv6 === undefined ? {} : { ipv6 }) };
       return { ...record, config: { ...others, ...addresses }, cni: attachment };
     } catch (error) {
-      throw new RuntimeError('create-failed', `failed to setup network for sandbox "${id}": ${messageOf(error)}`);
+      throw new RuntimeError('create-failed', `failed to setup network for sandbox "${id}": ${errorMessage(error)}`);
     }
   }
 }
@@ -146,8 +149,4 @@ export class Sandboxes {
 /** The path of the network namespace, as long as the pause process holds it. */
 export async function networkNamespace(pause: ProcessRef | undefined): Promise<string | undefined> {
   return pause !== undefined && (await isAlive(pause)) ? `/proc/${pause.pid}/ns/net` : undefined;
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

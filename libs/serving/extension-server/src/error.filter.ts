@@ -1,7 +1,7 @@
 import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException } from '@nestjs/common';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { ApiError, genericServerResponse, internalError } from '#machinery';
+import { ApiError, errorMessage, genericServerResponse, internalError } from '#machinery';
 
 /** Answers errors as a Kubernetes API server does: with a `Status`, and unknown paths with plain text. */
 @Catch()
@@ -30,6 +30,6 @@ export class ErrorFilter implements ExceptionFilter {
   private unexpected(error: unknown, host: ArgumentsHost): ApiError {
     const path = host.switchToHttp().getRequest<FastifyRequest>().url;
     this.dependencies.logger.error({ err: error, path }, 'internal error');
-    return internalError((error as Error).message);
+    return internalError(errorMessage(error));
   }
 }

@@ -1,5 +1,5 @@
 import crypto from 'node:crypto';
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, errorMessage } from '#machinery';
 import { encodeConfChange, type Entry } from '#raft';
 import { type Logger } from '#telemetry';
 import { storeErrors } from '../errors';
@@ -118,7 +118,7 @@ async function askMembers({ transport, peerUrls, initialCluster }: ClusterOption
       if (self !== undefined) return { ...description, self };
       failures.push(`${peerUrl} knows of no member at ${peerUrls.join(', ')}`);
     } catch (error) {
-      failures.push(`${peerUrl}: ${error instanceof Error ? error.message : String(error)}`);
+      failures.push(`${peerUrl}: ${errorMessage(error)}`);
     }
   }
   if (failures.length === 0) throw storeErrors.notJoined(['the initial cluster has no other member']);

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { type Logger } from '#telemetry';
 import { storeErrors } from '../errors';
 import { type FileSystem } from '../files';
@@ -56,8 +57,7 @@ export async function recoverMember(
     try {
       applyEntry(machine, entry);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      throw storeErrors.corrupt(file, offset, `entry ${entry.index} cannot be applied: ${reason}`);
+      throw storeErrors.corrupt(file, offset, `entry ${entry.index} cannot be applied: ${errorMessage(error)}`);
     }
     window.append([entry]);
     // A single-member store has no followers to catch up.

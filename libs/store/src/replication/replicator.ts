@@ -7,7 +7,7 @@ import {
   type SnapshotMetadata,
   type SoftState,
 } from '#raft';
-import { type Timer } from '#machinery';
+import { type Timer, errorMessage } from '#machinery';
 import { type Command } from '../command';
 import { storeErrors } from '../errors';
 import { StoreError } from '../key-value-store';
@@ -307,7 +307,7 @@ export class Replicator implements RaftDriverHost {
   onFailure(error: unknown): void {
     if (this.stopReason !== undefined) return;
     const isClosed = error instanceof StoreError && error.code === 'closed';
-    const failure = isClosed ? error : storeErrors.failed(error instanceof Error ? error.message : String(error));
+    const failure = isClosed ? error : storeErrors.failed(errorMessage(error));
     this.end(failure);
     this.hooks.onFailure(failure);
   }

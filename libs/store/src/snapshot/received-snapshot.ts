@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { storeErrors } from '../errors';
 import { type FileSystem, isNoSpace } from '../files';
 import { checkIdentity, type Identity } from '../file-header';
@@ -70,7 +71,7 @@ export async function receiveSnapshot(
 
 function onDisk<T>(work: Promise<T>, directory: string): Promise<T> {
   return work.catch((error: unknown) => {
-    const reason = `cannot store a snapshot in ${directory}: ${error instanceof Error ? error.message : String(error)}`;
+    const reason = `cannot store a snapshot in ${directory}: ${errorMessage(error)}`;
     throw isNoSpace(error) ? storeErrors.noSpace(reason) : storeErrors.failed(reason);
   });
 }

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { type HardState } from '#raft';
 import { type Logger } from '#telemetry';
 import { ByteWriter } from '../byte-writer';
@@ -244,7 +245,7 @@ export class Wal implements Journal {
   private fail(what: string, error: unknown): StoreError {
     const name = this.segments.at(-1)?.name;
     const where = name === undefined ? this.options.directory : path.join(this.options.directory, name);
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.failure = storeErrors.failed(`${what} ${where} failed: ${reason}`);
     return this.failure;
   }

@@ -1,5 +1,5 @@
 import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
-import { backoffMs, type Clock, type Timer } from '#machinery';
+import { backoffMs, type Clock, type Timer, errorMessage } from '#machinery';
 import { type Logger } from '#telemetry';
 import { OwnWrites } from './own-writes';
 import { decodeValue, type StoredValue, UnreadableValue } from './stored-value';
@@ -257,8 +257,7 @@ export class CacheFeed {
 
 /** Turns a failed reload into an error that causes another reload. */
 function toCompactedError(failure: unknown): StoreError {
-  const text = failure instanceof Error ? failure.message : String(failure);
-  return new StoreError('compacted', `cannot start over: ${text}`);
+  return new StoreError('compacted', `cannot start over: ${errorMessage(failure)}`);
 }
 
 /** `/registry/core/pods/ns/name` → `/registry/core/pods/`; undefined for keys that hold no object. */

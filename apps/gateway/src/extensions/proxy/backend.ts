@@ -1,7 +1,7 @@
 import net from 'node:net';
 import { type Duplex } from 'node:stream';
 import tls from 'node:tls';
-import { type ApiError, serviceUnavailable } from '#machinery';
+import { type ApiError, errorMessage, serviceUnavailable } from '#machinery';
 import { tlsReason } from './tls-reason';
 import { verifyServer } from './verify-server';
 
@@ -29,7 +29,7 @@ export function unreachable(reason: string): ApiError {
 
 /** Why a backend is unreachable, from an error of this module. */
 export function unreachableReason(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error);
+  const text = errorMessage(error);
   return text.startsWith(unreachablePrefix) ? text.slice(unreachablePrefix.length) : text;
 }
 

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import {
   type KeyValue,
   type KeyValueStore,
@@ -19,7 +20,7 @@ export function encryptStore(store: KeyValueStore, encryption: Encryption): KeyV
     try {
       return { ...kv, ...encryption.decrypt(kv.key, kv.value) };
     } catch (error) {
-      return { ...kv, problem: (error as Error).message };
+      return { ...kv, problem: errorMessage(error) };
     }
   };
 

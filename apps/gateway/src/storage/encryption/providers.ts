@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { type Cipher } from './ciphers';
 
 /** The beginning of all encrypted values. */
@@ -48,7 +49,7 @@ export function decrypt(providers: readonly Provider[], data: Uint8Array, storeK
         const value = key.cipher.decrypt(body.subarray(Buffer.byteLength(key.name) + 1), storeKey);
         return { value, isStale: index > 0 || key !== keys[0] };
       } catch (error) {
-        errors.push((error as Error).message);
+        errors.push(errorMessage(error));
       }
     }
   }

@@ -1,6 +1,6 @@
 import { type Duplex } from 'node:stream';
 import { type WebSocket } from 'ws';
-import { badRequest, goQuote } from '#machinery';
+import { badRequest, errorMessage, goQuote } from '#machinery';
 import { Throttle } from './throttle';
 import { WebSocketChannels } from './websocket-channels';
 
@@ -67,7 +67,7 @@ function forward(
   channels.send(number, announcement);
   channels.send(number + 1, announcement);
   const say = (cause: unknown): void => {
-    const text = cause instanceof Error ? cause.message : String(cause);
+    const text = errorMessage(cause);
     channels.send(number + 1, Buffer.from(`error forwarding port ${port}: ${text}`));
   };
   const target = open(port).catch((cause: unknown) => {

@@ -1,4 +1,5 @@
 import { type Socket } from 'node:net';
+import { errorMessage } from '#machinery';
 import { type Deadlines, type Expiring } from '../deadlines';
 import { type Fields } from '../exchange';
 import { HttpError } from '../http-error';
@@ -127,7 +128,7 @@ export class UpstreamConnection implements Expiring, UpstreamExchange {
       if (this.reader === undefined) this.readHead(data);
       else this.readBody(data);
     } catch (error) {
-      return this.fail((error as Error).message, 'invalid');
+      return this.fail(errorMessage(error), 'invalid');
     }
     listener.onFlush();
   };

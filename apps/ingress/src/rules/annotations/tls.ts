@@ -1,5 +1,5 @@
 import { type Secret } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, errorMessage } from '#machinery';
 import { type BackendTls, type ClientCertificateRule } from '../../table/routing-table';
 import { backendTls } from '../backend-tls';
 import { type ClusterObjects } from '../cluster-objects';
@@ -52,6 +52,6 @@ function fromSecret<T>(
   try {
     return secret && read(secret);
   } catch (error) {
-    return reader.invalid(annotation, `Secret "${secret?.metadata?.name}" cannot be used: ${(error as Error).message}`);
+    return reader.invalid(annotation, `Secret "${secret?.metadata?.name}" cannot be used: ${errorMessage(error)}`);
   }
 }

@@ -1,4 +1,4 @@
-import { type DeepReadonly, keyOf } from '#machinery';
+import { type DeepReadonly, errorMessage, keyOf } from '#machinery';
 import { type Certificate } from '../../table/routing-table';
 import { readCertificate, type TlsPair } from '../read-certificate';
 import { isConfigMap, readAuthorities } from './authority-refs';
@@ -68,7 +68,7 @@ function readSecret(
   try {
     return { pair: readCertificate(secret) };
   } catch (error) {
-    return invalid((error as Error).message);
+    return invalid(errorMessage(error));
   }
 }
 

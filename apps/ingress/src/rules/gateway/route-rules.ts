@@ -1,4 +1,4 @@
-import { type DeepReadonly, durationMs, keyOf } from '#machinery';
+import { type DeepReadonly, durationMs, errorMessage, keyOf } from '#machinery';
 import { expressionError, literal, literalStart } from '../../table/expression';
 import {
   type Conditions,
@@ -52,7 +52,7 @@ export function routeRules(route: DeepReadonly<RouteObject>, limits: Limits, res
       };
       if (problem === undefined) return matches.map((match) => ({ owner, ...action, ...match }));
     } catch (error) {
-      reject((error as Error).message);
+      reject(errorMessage(error));
     }
     invalidRules.push(`rule ${index}: ${problem}`);
     return matches.map((match) => ({ owner, limits, backends: [{ name: invalidBackend, weight: 1 }], ...match }));

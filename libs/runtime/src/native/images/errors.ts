@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { RuntimeError, type RuntimeErrorCode } from '../../container-runtime';
 import { RegistryError } from './registry/registry-error';
 
@@ -14,7 +15,7 @@ export function toPullError(name: string, error: unknown): Error {
   if (error instanceof Error && error.name === 'AbortError') return error;
   const pulling = `failed to pull and unpack image "${name}"`;
   const resolving = `${pulling}: failed to resolve reference "${name}"`;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = errorMessage(error);
   switch (codeOf(error)) {
     case 'image-unauthorized':
       return new RuntimeError(

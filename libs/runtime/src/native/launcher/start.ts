@@ -2,6 +2,7 @@ import { constants, type FileHandle, open, rm } from 'node:fs/promises';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
+import { errorMessage } from '#machinery';
 
 /**
  * The socket in the launcher's state directory on which a container's first process waits for its start (`ready` in
@@ -23,7 +24,7 @@ export async function startLaunched(state: string): Promise<string> {
     await rm(path.join(state, startSocket), { force: true });
     return said === '' ? '' : `unable to start container process: ${said}`;
   } catch (error) {
-    return `unable to start container process: ${(error as Error).message}`;
+    return `unable to start container process: ${errorMessage(error)}`;
   } finally {
     await directory?.close();
   }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readdir, writeFile } from 'node:fs/promises';
+import { errorMessage } from '#machinery';
 import { type Logger } from '#telemetry';
 import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
@@ -213,5 +214,5 @@ function interfaceOf(sandboxId: string): string {
 }
 
 function failure(what: string, error: unknown): RuntimeError {
-  return new RuntimeError('create-failed', `${what}: ${error instanceof Error ? error.message : String(error)}`);
+  return new RuntimeError('create-failed', `${what}: ${errorMessage(error)}`);
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { type CgroupHierarchies } from '../../cgroups/hierarchies';
 import { limitWrites } from '../../cgroups/limits';
 import { RuntimeError } from '../../container-runtime';
@@ -81,7 +82,6 @@ function filterOf({ linux: { seccomp } }: OciSpec): Uint8Array | undefined {
   try {
     return encodeFilter(compileFilter(seccomp, syscallArchitectures[thisArchitecture()]));
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    throw new RuntimeError('create-failed', `cannot load seccomp profile: ${message}`);
+    throw new RuntimeError('create-failed', `cannot load seccomp profile: ${errorMessage(error)}`);
   }
 }

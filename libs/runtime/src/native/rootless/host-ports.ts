@@ -1,3 +1,4 @@
+import { errorMessage } from '#machinery';
 import { type PortMapping, RuntimeError } from '../../container-runtime';
 import { type Relay, RelayedPorts, type WantedPort } from './relay';
 
@@ -26,7 +27,7 @@ export class HostPorts {
     // Report a failure only to the pod that asks for the port, not again to pods that start later.
     const refused = missing.find(({ port }) => !known.has(JSON.stringify(port)));
     if (refused === undefined) return;
-    const message = refused.error instanceof Error ? refused.error.message : String(refused.error);
+    const message = errorMessage(refused.error);
     throw new RuntimeError('create-failed', `cannot open host port: ${message}`);
   }
 

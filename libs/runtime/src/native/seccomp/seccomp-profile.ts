@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { RuntimeError } from '../../container-runtime';
 import { defaultProfile } from './default-profile';
 import { type SeccompProfile } from './seccomp-types';
@@ -19,8 +20,7 @@ export async function seccompProfile(
   try {
     return profileOf(JSON.parse(await readFile(seccomp, 'utf8')) as Record<string, unknown>);
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    throw new RuntimeError('create-failed', `cannot load seccomp profile "${seccomp}": ${message}`);
+    throw new RuntimeError('create-failed', `cannot load seccomp profile "${seccomp}": ${errorMessage(error)}`);
   }
 }
 

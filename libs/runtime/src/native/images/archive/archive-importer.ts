@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import { type Readable } from 'node:stream';
-import { type Clock } from '#machinery';
+import { type Clock, errorMessage } from '#machinery';
 import { RuntimeError } from '../../../container-runtime';
 import { type BlobStore } from '../content/blob-store';
 import { chainIds, digestOf } from '../content/digest';
@@ -101,8 +101,7 @@ async function archived<T>(what: string, archive: Readable, work: () => Promise<
     return await work();
   } catch (error) {
     if (error instanceof RuntimeError) throw error;
-    const message = error instanceof Error ? error.message : String(error);
-    throw new RuntimeError('pull-failed', `failed to ${what} the archive: ${message}`);
+    throw new RuntimeError('pull-failed', `failed to ${what} the archive: ${errorMessage(error)}`);
   }
 }
 

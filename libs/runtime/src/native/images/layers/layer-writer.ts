@@ -1,4 +1,5 @@
 import fs from 'node:fs/promises';
+import { asError } from '#machinery';
 import { type TarEntry, type TarHeader } from '../tar/tar-reader';
 import { kernelPath, makeSymlink, setAttributes, writeFile } from './layer-files';
 import {
@@ -121,7 +122,7 @@ export class LayerWriter {
     if (this.writes.size >= maxWrites) await Promise.race(this.writes);
     const write: Promise<void> = writeFile(path, chunks, header)
       .catch((error: unknown) => {
-        this.failure ??= error instanceof Error ? error : new Error(String(error));
+        this.failure ??= asError(error);
       })
       .finally(() => this.writes.delete(write));
     this.writes.add(write);

@@ -1,5 +1,6 @@
 import { access, constants } from 'node:fs/promises';
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { type RuntimeLimit, type SandboxConfig } from '../../../container-runtime';
 import { tryProgram } from '../../run-program';
 import { engineOf, type NetworkList, passesResultToDelete, type PluginConfig, readNetworkLists } from './network-list';
@@ -62,7 +63,7 @@ export class CniNetwork {
           : 'NoCniConfiguration';
       return { type, isTrue: chosen !== undefined, reason, message: [`pods use ${network}`, ...ignored].join('; ') };
     } catch (error) {
-      const message = `pods cannot start: ${(error as Error).message}`;
+      const message = `pods cannot start: ${errorMessage(error)}`;
       return { type, isTrue: true, reason: 'InvalidCniConfiguration', message };
     }
   }

@@ -1,5 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { errorMessage } from '#machinery';
 import { ignoreMissing } from '../../../files';
 
 /** The configuration of one plugin. Other fields are the plugin's own. */
@@ -34,7 +35,7 @@ export async function* readNetworkLists(directory: string): AsyncGenerator<{ fil
     try {
       yield { file, list: parseNetworkList(await readFile(file, 'utf8')) };
     } catch (error) {
-      throw new Error(`invalid CNI configuration ${file}: ${(error as Error).message}`, { cause: error });
+      throw new Error(`invalid CNI configuration ${file}: ${errorMessage(error)}`, { cause: error });
     }
   }
 }

@@ -1,0 +1,10 @@
+/** The message of anything that was thrown. Errors of another realm, which fail `instanceof Error`, have theirs too. */
+export function errorMessage(error: unknown): string {
+  const message = (error as { message?: unknown } | null | undefined)?.message;
+  return typeof message === 'string' ? message : String(error);
+}
+
+/** Anything that was thrown, as an `Error`. */
+export function asError(error: unknown): Error {
+  return error instanceof Error ? error : new Error(String(error));
+}
