@@ -21,8 +21,7 @@ module.exports = {
     { name: 'libs-not-to-apps', severity: 'error', from: { path: '^libs/' }, to: { path: '^apps/' } },
     {
       name: 'apps-are-islands',
-      comment:
-        'Only the composition root may start other apps: apps/nestor/src/cluster.ts and the folder composition beside it.',
+      comment: 'Only the composition root may use other apps.',
       severity: 'error',
       from: { path: '^apps/([^/]+)/', pathNot: '^apps/nestor/src/(cluster[.]ts$|composition/)' },
       to: { path: '^apps/', pathNot: '^apps/($1/|components[.]ts$)' },

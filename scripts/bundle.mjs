@@ -32,8 +32,8 @@ const entries = [
 // Most clusters run without these.
 const optional = ['dashboard', 'federation', 'ingress', 'logs'];
 const always = apps.filter((name) => !optional.includes(name));
-const preloaded = ['apps/nestor/src/foreground.js', ...always.map((name) => `apps/${name}/index.js`)].filter((path) =>
-  existsSync(join(dist, path)),
+const preloaded = ['apps/nestor/src/up/foreground.js', ...always.map((name) => `apps/${name}/index.js`)].filter(
+  (path) => existsSync(join(dist, path)),
 );
 const load = (path) => `require(${JSON.stringify(`./${path}`)})`;
 

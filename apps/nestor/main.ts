@@ -1,4 +1,4 @@
-import { runCli } from './src/cli';
+import { runCli } from './src/cli/cli';
 
 const EXIT_GRACE_MS = 2_000;
 

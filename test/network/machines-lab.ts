@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { electedComponents } from '../../apps/components';
-import { ensureDeploymentPki } from '../../apps/nestor/src/deployment-pki';
+import { ensureDeploymentPki } from '../../apps/nestor/src/server/deployment-pki';
 import { ManagedProcess } from '../cluster/managed-process';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';

@@ -1,4 +1,4 @@
-import { freePorts } from '../../apps/nestor/src/free-ports';
+import { freePorts } from '../../apps/nestor/src/cluster/free-ports';
 
 export { freePorts };
 

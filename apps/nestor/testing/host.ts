@@ -8,8 +8,8 @@ import { ApiError, decodeJson, encodeJson, type KubernetesObject, errorMessage }
 import { ClientFactory, users } from '#process';
 import { type KeyValueStore } from '#store';
 import { silentLogger } from '#telemetry';
-import { type RunningCluster, startCluster } from '../src/cluster';
-import { administratorKubeconfig, type ClusterPki } from '../src/cluster-state';
+import { type RunningCluster, startCluster } from '../src/cluster/cluster';
+import { administratorKubeconfig, type ClusterPki } from '../src/cluster/cluster-state';
 import { applyAll, flatten, readManifests } from './apply';
 import { Changes } from './changes';
 import { hasCondition, parseCondition } from './conditions';

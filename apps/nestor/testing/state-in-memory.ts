@@ -7,8 +7,8 @@ import {
   type RenewedKeyPair,
 } from '#pki';
 import { createMemoryStore, type KeyValueStore } from '#store';
-import { certificateRequests, type ClusterPki, type ClusterState } from '../src/cluster-state';
-import { type NetworkPlan, podPrefixFor } from '../src/network-plan';
+import { certificateRequests, type ClusterPki, type ClusterState } from '../src/cluster/cluster-state';
+import { type NetworkPlan, podPrefixFor } from '../src/cluster/network-plan';
 
 /** Creating keys is the slowest part of a start, so all clusters of the process share them. The keys are never stored. */
 const keys = new Map<string, Promise<ClusterPki>>();

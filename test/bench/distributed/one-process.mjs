@@ -8,9 +8,12 @@ const { createInProcessBus } = require('../../../dist/libs/bus/index.js');
 const { systemClock: clock } = require('../../../dist/libs/machinery/index.js');
 const { users } = require('../../../dist/libs/process/index.js');
 const { silentLogger } = require('../../../dist/libs/telemetry/index.js');
-const { startCluster } = require('../../../dist/apps/nestor/src/cluster.js');
-const { stateOnDisk } = require('../../../dist/apps/nestor/src/cluster-state.js');
-const { dataDirectory, ensureDataDirectory } = require('../../../dist/apps/nestor/src/data-directory.js');
+const { startCluster } = require('../../../dist/apps/nestor/src/cluster/cluster.js');
+const { stateOnDisk } = require('../../../dist/apps/nestor/src/cluster/cluster-state.js');
+const {
+  dataDirectory,
+  ensureDataDirectory,
+} = require('../../../dist/apps/nestor/src/data-directory/data-directory.js');
 
 const { directory: home, nodes } = JSON.parse(process.env.BENCH);
 const directory = dataDirectory(home);

@@ -1,7 +1,7 @@
 import { type Resource } from '#api';
 import { type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
-import { type AdministratorOptions, asAdministrator } from '../administrator';
-import { alignColumns } from '../columns';
+import { type AdministratorOptions, asAdministrator } from '../client/administrator';
+import { alignColumns } from '../terminal/columns';
 import { UserError } from '../user-error';
 
 interface ResourceList {

@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { readClusterInfo } from '#pki';
-import { ask } from '../control-socket';
-import { dataDirectory, type DataDirectory } from '../data-directory';
+import { ask } from '../data-directory/control-socket';
+import { dataDirectory, type DataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
 
 export interface DashboardOptions {

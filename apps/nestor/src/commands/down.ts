@@ -1,12 +1,12 @@
 import { existsSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '#machinery';
-import { ask } from '../control-socket';
-import { dataDirectory, type DataDirectory } from '../data-directory';
-import { type DirectoryContents, inspectDirectory, someOf } from '../directory-contents';
-import { holderOf } from '../directory-holder';
-import { isSameProcess, type ProcessIdentity } from '../process-identity';
-import { namespaceFolder, ownNamespace } from '../rootless';
+import { ask } from '../data-directory/control-socket';
+import { dataDirectory, type DataDirectory } from '../data-directory/data-directory';
+import { type DirectoryContents, inspectDirectory, someOf } from '../data-directory/directory-contents';
+import { holderOf } from '../data-directory/directory-holder';
+import { isSameProcess, type ProcessIdentity } from '../data-directory/process-identity';
+import { namespaceFolder, ownNamespace } from '../rootless/rootless';
 import { UserError } from '../user-error';
 
 const POLL_MS = 25;
@@ -29,7 +29,8 @@ export async function down(options: { dataDir: string; purge: boolean; timeout: 
   if (contents !== undefined) {
     // A cluster creates files until it has stopped.
     const last = await inspectDirectory(directory.root);
-    if (last.own.includes(namespaceFolder)) await (await import('../user-namespace.js')).purgeNamespace(directory);
+    if (last.own.includes(namespaceFolder))
+      await (await import('../rootless/user-namespace.js')).purgeNamespace(directory);
     await removeAll(directory, last);
     const kept = last.foreign.length === 0 ? '' : ` that Nestor created. Kept: ${someOf(last.foreign)}`;
     console.log(`Removed everything in ${directory.root}${kept}.`);
@@ -57,7 +58,7 @@ async function endDatabase({ postgres, clusterFile }: DataDirectory): Promise<vo
 }
 
 async function removeAll(directory: DataDirectory, contents: DirectoryContents): Promise<void> {
-  const { purge } = await import('../purge.js');
+  const { purge } = await import('../data-directory/purge.js');
   await purge(directory, contents, (activity) => console.log(`  ${activity}`));
 }
 

@@ -2,9 +2,9 @@ import { type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
 import { delay, type DeepReadonly, hasReason, isDns1123Label, type KubernetesObject, systemClock } from '#machinery';
-import { type AdministratorOptions, asAdministrator, withCluster } from '../administrator';
-import { readClusterKubeconfig } from '../cluster-kubeconfig';
-import { noFederation } from '../no-federation';
+import { type AdministratorOptions, asAdministrator, withCluster } from '../client/administrator';
+import { readClusterKubeconfig } from '../client/cluster-kubeconfig';
+import { noFederation } from '../client/no-federation';
 import { UserError } from '../user-error';
 
 export interface JoinOptions extends AdministratorOptions {

@@ -1,9 +1,9 @@
 import { type ObjectClient, type ObjectList } from '#client';
 import { type Cluster, clusters } from '#api/federation';
 import { type DeepReadonly, hasReason } from '#machinery';
-import { type AdministratorOptions, asAdministrator } from '../administrator';
-import { alignColumns } from '../columns';
-import { noFederation } from '../no-federation';
+import { type AdministratorOptions, asAdministrator } from '../client/administrator';
+import { alignColumns } from '../terminal/columns';
+import { noFederation } from '../client/no-federation';
 import { UserError } from '../user-error';
 
 /** Prints the member clusters. */

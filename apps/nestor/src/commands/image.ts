@@ -14,10 +14,10 @@ import {
   RuntimeError,
 } from '#runtime';
 import { createLogger } from '#telemetry';
-import { alignColumns } from '../columns';
-import { createDataDirectory, dataDirectory } from '../data-directory';
-import { inspectDirectory } from '../directory-contents';
-import { ProgressLine } from '../progress-line';
+import { alignColumns } from '../terminal/columns';
+import { createDataDirectory, dataDirectory } from '../data-directory/data-directory';
+import { inspectDirectory } from '../data-directory/directory-contents';
+import { ProgressLine } from '../terminal/progress-line';
 import { UserError } from '../user-error';
 
 interface ImageOptions {

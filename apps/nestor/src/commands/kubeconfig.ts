@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { dataDirectory } from '../data-directory';
+import { dataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
 
 /** Prints the administrator's kubeconfig, or its path. */

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError, errorMessage, hasReason } from '#machinery';
-import { type AdministratorOptions, asAdministrator, readCredentials } from '../administrator';
-import { terminalText } from '../terminal-text';
-import { ask } from '../control-socket';
-import { dataDirectory } from '../data-directory';
+import { type AdministratorOptions, asAdministrator, readCredentials } from '../client/administrator';
+import { terminalText } from '../terminal/terminal-text';
+import { ask } from '../data-directory/control-socket';
+import { dataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
-import { watchEvents } from '../watch-events';
+import { watchEvents } from '../client/watch-events';
 
 /** As the log service serves it. */
 interface LogEntry {

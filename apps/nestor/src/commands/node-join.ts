@@ -4,8 +4,8 @@ import { errorMessage, nodeNameOf, systemClock } from '#machinery';
 import { kubeconfig, writeFileAtomically } from '#pki';
 import { hostAddresses } from '#process';
 import { createLogger } from '#telemetry';
-import { ensureNodeIdentity, type NodeIdentity } from '../cluster';
-import { agentEnvironment, agentProgram, identityDirectory, runAgent } from '../node-process';
+import { ensureNodeIdentity, type NodeIdentity } from '../cluster/cluster';
+import { agentEnvironment, agentProgram, identityDirectory, runAgent } from '../server/node-process';
 import { UserError } from '../user-error';
 
 export interface JoinOptions {

@@ -1,8 +1,8 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { inspectDirectory, someOf } from '../directory-contents';
-import { removeEntries, removeFromHost, reportLeftovers, reportRemaining } from '../purge';
+import { inspectDirectory, someOf } from '../data-directory/directory-contents';
+import { removeEntries, removeFromHost, reportLeftovers, reportRemaining } from '../data-directory/purge';
 import { UserError } from '../user-error';
 
 /** What a node agent creates in its `DATA_DIR`. */

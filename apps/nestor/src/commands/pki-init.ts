@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { nthAddress } from '#network';
-import { ensureDeploymentPki } from '../deployment-pki';
+import { ensureDeploymentPki } from '../server/deployment-pki';
 
 export interface PkiInitOptions {
   readonly directory: string;

@@ -1,7 +1,7 @@
-import { ask } from '../control-socket';
-import { dataDirectory } from '../data-directory';
-import { holderOf } from '../directory-holder';
-import { describe } from '../report';
+import { ask } from '../data-directory/control-socket';
+import { dataDirectory } from '../data-directory/data-directory';
+import { holderOf } from '../data-directory/directory-holder';
+import { describe } from '../up/report';
 import { UserError } from '../user-error';
 
 /** Prints the status of the cluster on the data directory. Fails if none is running. */

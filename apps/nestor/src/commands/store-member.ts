@@ -1,6 +1,6 @@
 import { type StoreMember, type StoreOperator } from '#store';
-import { alignColumns } from '../columns';
-import { findStore, operate, type StoreConnectionOptions } from '../store-connection';
+import { alignColumns } from '../terminal/columns';
+import { findStore, operate, type StoreConnectionOptions } from '../client/store-connection';
 import { UserError } from '../user-error';
 
 /** Formats a member ID in hexadecimal, like etcdctl. */

@@ -1,7 +1,13 @@
 import { systemClock } from '#machinery';
 import { connectStore, type KeyValueStore, migrateStore } from '#store';
 import { silentLogger } from '#telemetry';
-import { findStore, readTls, type StoreAddress, type StoreConnectionOptions, toUserError } from '../store-connection';
+import {
+  findStore,
+  readTls,
+  type StoreAddress,
+  type StoreConnectionOptions,
+  toUserError,
+} from '../client/store-connection';
 import { UserError } from '../user-error';
 
 export interface MigrateCommandOptions extends StoreConnectionOptions {

@@ -1,6 +1,6 @@
 import { type MemberStatus, StoreError, type StoreOperator } from '#store';
-import { alignColumns } from '../columns';
-import { findStore, operateEach, type StoreConnectionOptions } from '../store-connection';
+import { alignColumns } from '../terminal/columns';
+import { findStore, operateEach, type StoreConnectionOptions } from '../client/store-connection';
 import { UserError } from '../user-error';
 import { idOf } from './store-member';
 

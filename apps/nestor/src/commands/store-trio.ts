@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { dataDirectory, ensureDataDirectory } from '../data-directory';
-import { StoreMembers } from '../store-members';
+import { dataDirectory, ensureDataDirectory } from '../data-directory/data-directory';
+import { StoreMembers } from '../cluster/store-members';
 
 export interface StoreTrioOptions {
   readonly dataDir: string;

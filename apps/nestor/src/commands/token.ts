@@ -11,8 +11,8 @@ import {
   publicKeyPin,
   readClusterInfo,
 } from '#pki';
-import { type AdministratorOptions, asAdministrator } from '../administrator';
-import { alignColumns } from '../columns';
+import { type AdministratorOptions, asAdministrator } from '../client/administrator';
+import { alignColumns } from '../terminal/columns';
 import { UserError } from '../user-error';
 
 const { namespace, secretPrefix, secretType, keys, clusterInfo } = bootstrapTokens;

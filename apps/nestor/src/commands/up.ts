@@ -1,10 +1,10 @@
-import { ask } from '../control-socket';
-import { dataDirectory, ensureDataDirectory, type DataDirectory } from '../data-directory';
-import { startDetached } from '../detach';
-import { DiskReserve } from '../disk-reserve';
-import { describe } from '../report';
-import { isUnprivileged } from '../rootless';
-import { type RuntimeOption } from '../runtime-choice';
+import { ask } from '../data-directory/control-socket';
+import { dataDirectory, ensureDataDirectory, type DataDirectory } from '../data-directory/data-directory';
+import { startDetached } from '../up/detach';
+import { DiskReserve } from '../data-directory/disk-reserve';
+import { describe } from '../up/report';
+import { isUnprivileged } from '../rootless/rootless';
+import { type RuntimeOption } from '../cluster/runtime-choice';
 import { UserError } from '../user-error';
 
 export interface UpOptions {
@@ -45,7 +45,7 @@ export async function up(options: UpOptions): Promise<void> {
   try {
     await startOrReport(directory, options);
   } catch (error) {
-    const { explainStartError } = await import('../start-error.js');
+    const { explainStartError } = await import('../up/start-error.js');
     throw explainStartError(error, { root: directory.root, port: options.port });
   }
 }
@@ -62,11 +62,11 @@ async function startOrReport(directory: DataDirectory, options: UpOptions): Prom
   }
   await new DiskReserve(directory.reserveFile).makeRoomToStart();
   if (isUnprivileged()) {
-    const { startInNamespace } = await import('../user-namespace.js');
+    const { startInNamespace } = await import('../rootless/user-namespace.js');
     await startInNamespace(directory, options);
   }
   if (options.detach) return startDetached(directory, options);
-  const { runForeground } = await import('../foreground.js');
+  const { runForeground } = await import('../up/foreground.js');
   await runForeground(directory, options);
 }
 

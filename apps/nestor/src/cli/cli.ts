@@ -1,0 +1,270 @@
+import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
+import { defaultDataDirectory } from '../data-directory/data-directory';
+import { addFederationCommands } from './federation-commands';
+import { addImageCommands } from './image-commands';
+import { lazyCommand } from './lazy-command';
+import { ChildExit } from '../rootless/rootless';
+import { addStoreCommands } from './store-commands';
+import { UserError } from '../user-error';
+import { dropUnsearchableFromPath } from './search-path';
+
+/** Parses the command line and runs the command. Resolves with the exit code. Prints a `UserError` without a stack trace. */
+export async function runCli(argv: readonly string[]): Promise<number> {
+  dropUnsearchableFromPath();
+  try {
+    await program().parseAsync([...argv]);
+    return 0;
+  } catch (error) {
+    if (error instanceof CommanderError || error instanceof ChildExit) return error.exitCode;
+    if (error instanceof UserError || isPathError(error)) {
+      console.error(`nestor: ${error.message}`);
+      return 1;
+    }
+    console.error(error);
+    return 1;
+  }
+}
+
+/** A file that the user has named cannot be used. Node's message has the reason and the path. */
+function isPathError(error: unknown): error is Error {
+  const { code = '', path } = (error ?? {}) as NodeJS.ErrnoException;
+  return (
+    path !== undefined && ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ENAMETOOLONG'].includes(code)
+  );
+}
+
+const kubeconfigHelp = "the administrator's kubeconfig; default: that in the data directory";
+
+function program(): Command {
+  const root = new Command('nestor')
+    .description('Kubernetes on your machine: one process, no VM.')
+    .exitOverride()
+    .showHelpAfterError('(nestor --help lists the commands)');
+  const dataDir = (): Option =>
+    new Option('--data-dir <directory>', 'directory for state, keys and kubeconfig').default(
+      defaultDataDirectory(process.env),
+      'NESTOR_HOME, or ~/.nestor',
+    );
+
+  root
+    .command('up')
+    .description('start a cluster in the foreground')
+    .addOption(dataDir())
+    .option('--port <port>', 'port of the API server', integer(0, 65535), 6443)
+    .addOption(
+      new Option('--runtime <runtime>', 'container runtime')
+        .choices(['auto', 'docker', 'native', 'fake'])
+        .default('auto'),
+    )
+    .option('--nodes <count>', 'number of node agents', integer(1, 5000), 1)
+    .option(
+      '--gateway-workers <count>',
+      'further processes that serve the API; auto: started when one is not enough',
+      (text: string) => (text === 'auto' ? text : integer(0, 64)(text)),
+      'auto',
+    )
+    .option('--bus <url>', 'NATS server for messages between components (loopback only); default: in process')
+    .option('--scheduler-config <file>', 'profiles of the scheduler, a KubeSchedulerConfiguration')
+    .option('--feature-gates <gates>', 'features of Kubernetes that are off by default: HPAScaleToZero=true')
+    .option(
+      '--enable-admission-plugins <names>',
+      'admission plugins that are off by default: ExtendedResourceToleration',
+    )
+    .option('--dual-stack', 'IPv6 in addition to IPv4, for pods and for the Services that ask for it', false)
+    .option('--ha', 'create the cluster with three store members, each in a separate process', false)
+    .option('--dashboard', 'start the dashboard, too; nestor dashboard opens it', false)
+    .option('--logs', 'collect the logs of all containers; nestor logs searches them', false)
+    .option('--ingress', 'serve Ingresses on the ports 80 and 443 of this machine', false)
+    .option('--ingress-http-port <port>', 'port of the ingress for HTTP; 0: any free port', integer(0, 65535), 80)
+    .option('--ingress-https-port <port>', 'port of the ingress for HTTPS; 0: any free port', integer(0, 65535), 443)
+    .option('--federation', 'place workloads on the clusters that join, instead of running pods', false)
+    .option('--detach', 'run in the background; return when the cluster is ready', false)
+    .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  nestor up                      a cluster of one node on Docker\n  nestor up --detach             … in the background\n  nestor up --runtime fake --nodes 100   a hundred simulated nodes\n\nEnvironment:\n  PROMETHEUS_URL   Prometheus server with the custom and external metrics for autoscalers\n  DATABASE_URL     PostgreSQL server for the dashboard; default: one of its own\n  OIDC_ISSUER_URL, OIDC_CLIENT_ID, …   OpenID Connect issuer of users (docs/dashboard.md)\n  AUTHENTICATION_CONFIG   several issuers (docs/security.md)\n  AUDIT_POLICY_FILE, AUDIT_LOG_PATH, …   audit log (docs/security.md)\n  ENCRYPTION_PROVIDER_CONFIG   encryption at rest (docs/security.md)',
+    )
+    .action(lazyCommand(async () => (await import('../commands/up.js')).up));
+  root
+    .command('down')
+    .description('stop the control plane; containers keep running')
+    .addOption(dataDir())
+    .option('--purge', 'also remove containers, networks, packet filter rules and all data', false)
+    .option('--timeout <seconds>', 'time for a clean stop; --purge then kills the process', integer(1, 3600), 30)
+    .action(lazyCommand(async () => (await import('../commands/down.js')).down));
+  root
+    .command('status')
+    .description('print the status of the cluster')
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await import('../commands/status.js')).status));
+  root
+    .command('kubeconfig')
+    .description("print the administrator's kubeconfig")
+    .addOption(dataDir())
+    .option('--path', 'print the path of the file instead of its content', false)
+    .action(lazyCommand(async () => (await import('../commands/kubeconfig.js')).printKubeconfig));
+  root
+    .command('dashboard')
+    .description('open the dashboard in the browser, signed in')
+    .addOption(dataDir())
+    .option('--url', 'print the link instead; it works once, within five minutes', false)
+    .option('--server <url>', 'a dashboard that runs as a service; default: that of the local cluster')
+    .option('--kubeconfig <file>', `for signing in; ${kubeconfigHelp}`)
+    .action(lazyCommand(async () => (await import('../commands/dashboard.js')).openDashboard));
+  root
+    .command('advise')
+    .description('recommend CPU and memory requests for containers, from their observed usage')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .option('-n, --namespace <name>', 'only this namespace')
+    .addOption(new Option('-o, --output <format>', 'print all data').choices(['json']))
+    .action(lazyCommand(async () => (await import('../commands/advise.js')).advise));
+  root
+    .command('logs')
+    .description('search the logs of containers, also of those that are gone; the first search starts their collection')
+    .argument('[query...]', 'timeout -retry "connection refused" status:500 level:error')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .option('-n, --namespace <name>', 'namespace', 'default')
+    .option('-A, --all-namespaces', 'all namespaces', false)
+    .option('-l, --selector <labels>', 'labels of the pods: app=web,tier!=cache')
+    .option('-w, --workload <name>', 'web, or deployment/web')
+    .option('-p, --pod <name>', 'a single pod')
+    .option('-c, --container <name>', 'containers with this name')
+    .option('--since <time>', 'a duration such as 90s, 15m, 2h, 7d, or a time such as 2026-01-31T10:00:00Z')
+    .option('--until <time>', 'as --since')
+    .option('--tail <count>', 'only the last lines; default: 100 without --since, otherwise all', integer(0, 1e9))
+    .option('-f, --follow', 'wait for further lines', false)
+    .option('--timestamps', 'print the time of each line', false)
+    .addOption(new Option('-o, --output <format>', 'format').choices(['text', 'raw', 'json']).default('text'))
+    .addHelpText(
+      'after',
+      '\nExamples:\n  nestor logs timeout -n shop --since 2h --follow\n  nestor logs level:error -A -o json --tail 20\n  nestor logs -w deployment/web -- -healthz \'"GET /cart"\'',
+    )
+    .action(lazyCommand(async () => (await import('../commands/logs.js')).searchLogs));
+  addTokenCommands(root.command('token').description('bootstrap tokens for joining nodes'), dataDir);
+  addNodeCommands(
+    root.command('node').description('join this machine to a cluster as a node, or clean up after it'),
+    dataDir,
+  );
+  addStoreCommands(
+    root.command('store').description("members, snapshots and migration of the cluster's store"),
+    dataDir,
+  );
+  addFederationCommands(
+    root.command('federation').description('the member clusters of nestor up --federation'),
+    dataDir,
+    kubeconfigHelp,
+  );
+  addImageCommands(root.command('image').description('images of the native runtime'), dataDir);
+  addPkiCommands(root.command('pki').description('keys and certificates for components in separate processes'));
+  return root;
+}
+
+function addPkiCommands(pki: Command): void {
+  const collect = (value: string, more: string[]): string[] => [
+    ...more,
+    ...value.split(',').filter((one) => one !== ''),
+  ];
+  pki
+    .command('init')
+    .description('create or renew keys, certificates and the NATS configuration, in a folder for each component')
+    .requiredOption('--directory <directory>', 'output directory')
+    .option('--gateway-host <names>', 'DNS names and IP addresses of the gateways, comma separated', collect, [])
+    .option('--store-host <names>', 'DNS names and IP addresses of the store', collect, [])
+    .option('--store-member <names>', 'names of the store members; each gets a folder', collect, [])
+    .option('--nats-host <names>', 'DNS names and IP addresses of NATS', collect, [])
+    .option('--node <names>', 'nodes to create a certificate for, so that they join without a token', collect, [])
+    .option('--server <url>', 'API server URL for the kubeconfig; default: the first gateway')
+    .option('--service-cidr <cidr>', 'range of cluster IPs, as SERVICE_CIDR of the gateway', '10.96.0.0/16')
+    .option('--cluster-domain <domain>', 'DNS domain of the cluster', 'cluster.local')
+    .option('--nats-mount <directory>', 'path at which NATS has its folder mounted, if different')
+    .option('--nats-port <port>', 'listen port of NATS', integer(1, 65535), 4222)
+    .option('--owner <id>', 'user and group ID that own the folders of the components', integer(0, 2 ** 31))
+    .addHelpText(
+      'after',
+      '\nRun it again to renew certificates that are about to expire. Running components load the new ones within a minute.',
+    )
+    .action(lazyCommand(async () => (await import('../commands/pki-init.js')).initPki));
+}
+
+function addTokenCommands(token: Command, dataDir: () => Option): void {
+  token
+    .command('create')
+    .description('create a token, and print the command that joins a node with it')
+    .argument('[token]', 'in the form abcdef.0123456789abcdef; default: random')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .option('--ttl <duration>', 'lifetime: 30m, 24h, 7d; 0: never expires', durationMs, 24 * 3_600_000)
+    .option('--description <text>', 'description shown by nestor token list')
+    .action(lazyCommand(async () => (await import('../commands/token.js')).createToken));
+  token
+    .command('list')
+    .description('print the tokens')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .action(lazyCommand(async () => (await import('../commands/token.js')).listTokens));
+  token
+    .command('delete')
+    .description('delete a token; nodes that joined with it keep working')
+    .argument('<token>', 'the token, or its ID (the first six characters)')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .action(lazyCommand(async () => (await import('../commands/token.js')).deleteToken));
+}
+
+function addNodeCommands(node: Command, dataDir: () => Option): void {
+  node
+    .command('join')
+    .description('join this machine to a running cluster as a node; nestor token create prints the command')
+    .addOption(dataDir())
+    .requiredOption(
+      '--server <url>',
+      'URL of an API server; can be repeated',
+      (url: string, more: string[]) => [...more, url],
+      [],
+    )
+    .option('--token <token>', 'bootstrap token; not needed once the node has a certificate')
+    .option(
+      '--ca-hash <hash>',
+      "sha256:… of the cluster CA's public key; without it the CA is verified with the token only",
+    )
+    .option('--node-name <name>', "default: the machine's name")
+    .option('--node-ip <address>', "default: the machine's first address")
+    .option(
+      '--identity-only',
+      "obtain the certificates and print the agent's environment, without running the agent",
+      false,
+    )
+    .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
+    .action(lazyCommand(async () => (await import('../commands/node-join.js')).joinNode));
+  node
+    .command('reset')
+    .description('remove containers, networks, packet filter rules and files of stopped node agents from this machine')
+    .requiredOption(
+      '--data-dir <directory>',
+      'DATA_DIR of the agent, or a directory with those of several agents; other files in it are kept',
+    )
+    .requiredOption('--cluster-name <name>', 'CLUSTER_NAME')
+    .requiredOption('--cluster-cidr <network>', 'CLUSTER_CIDR', '10.244.0.0/16')
+    .action(lazyCommand(async () => (await import('../commands/node-reset.js')).resetNode));
+}
+
+function durationMs(text: string): number {
+  const [, amount, unit = 'h'] = /^(\d{1,6})([smhd]?)$/.exec(text) ?? [];
+  const units: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+  if (amount === undefined || (amount !== '0' && !/[smhd]$/.test(text))) {
+    throw new InvalidArgumentError('must be a duration such as 30m, 24h or 7d, or 0.');
+  }
+  return Number(amount) * (units[unit] ?? 0);
+}
+
+function integer(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text);
+    if (!Number.isInteger(value) || value < min || value > max) {
+      throw new InvalidArgumentError(`must be a whole number from ${min} to ${max}.`);
+    }
+    return value;
+  };
+}

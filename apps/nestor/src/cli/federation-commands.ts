@@ -1,0 +1,29 @@
+import { type Command, type Option } from 'commander';
+import { lazyCommand } from './lazy-command';
+
+/** Adds the commands of `nestor federation`. */
+export function addFederationCommands(federation: Command, dataDir: () => Option, kubeconfigHelp: string): void {
+  federation
+    .command('join')
+    .description('add a cluster, Nestor or any other Kubernetes; again: renew its credentials')
+    .argument('<name>', 'name of the cluster in the federation')
+    .requiredOption('--cluster-kubeconfig <file>', 'kubeconfig of an administrator of the cluster that joins')
+    .option('--label <labels>', 'labels for policies to select it by: tier=production,provider=local')
+    .option('--region <name>', 'region of the cluster')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .action(lazyCommand(async () => (await import('../commands/federation-join.js')).joinFederation));
+  federation
+    .command('unjoin')
+    .description('remove a cluster; its workloads move to the others')
+    .argument('<name>', 'name of the cluster in the federation')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .action(lazyCommand(async () => (await import('../commands/federation-members.js')).unjoinFederation));
+  federation
+    .command('list')
+    .description('print the member clusters')
+    .addOption(dataDir())
+    .option('--kubeconfig <file>', kubeconfigHelp)
+    .action(lazyCommand(async () => (await import('../commands/federation-members.js')).listMembers));
+}

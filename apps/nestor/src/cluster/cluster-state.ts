@@ -1,0 +1,125 @@
+import { randomBytes } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import {
+  adminRequest,
+  apiServerRequest,
+  frontProxyRequest,
+  keepPki,
+  kubeconfig,
+  kubeletClientRequest,
+  type KeptPki,
+  nodeRequest,
+  readPrivateFile,
+  type SignedRequest,
+  writeFileAtomically,
+} from '#pki';
+import { hostAddresses } from '#process';
+import { type Clock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type DiskStoreOptions, type KeyValueStore, type LocalStore, openStore } from '#store';
+import { components } from '../../../components';
+import { type DataDirectory } from '../data-directory/data-directory';
+import { freePlanIndex, type NetworkPlan, podPrefixFor } from './network-plan';
+
+/** Properties of a cluster that never change. */
+export interface ClusterIdentity {
+  /** Eight hexadecimal digits, part of the names of the cluster's networks, rules and containers. */
+  readonly name: string;
+  /** Index of the network plan. */
+  readonly plan: number;
+  /** Prefix length of the cluster CIDR. Default 16, which is enough for 256 nodes. */
+  readonly podPrefix?: number;
+}
+
+export interface OpenedStore {
+  readonly store: KeyValueStore;
+  close(): Promise<void>;
+}
+
+/** The persistent state of a cluster. */
+export interface ClusterState {
+  /** Directory for the files of pods. */
+  readonly root: string;
+  /** @param nodes the number of nodes that a new cluster needs pod addresses for; an existing cluster keeps its cluster CIDR */
+  identity(nodes: number): Promise<ClusterIdentity>;
+  /** All keys and certificates of the cluster. They are renewed until `stop` is called on the result. */
+  pki(plan: NetworkPlan, nodeName: string, process: { clock: Clock; logger: Logger }): Promise<ClusterPki>;
+  openStore(options: Pick<DiskStoreOptions, 'clock' | 'logger'>): Promise<OpenedStore>;
+  /** Writes the administrator's kubeconfig. Called when the API server is ready, and after each renewal of the certificate. */
+  announce(pki: ClusterPki, server: string): Promise<void>;
+}
+
+/** Stores the state in a data directory. */
+export function stateOnDisk(
+  directory: DataDirectory,
+  {
+    onStore,
+    ...disk
+  }: Pick<DiskStoreOptions, 'files' | 'onFailure'> & { readonly onStore?: (store: LocalStore) => void } = {},
+): ClusterState {
+  return {
+    root: directory.root,
+    identity: (nodes) => ensureIdentity(directory, nodes),
+    pki: (plan, nodeName, process) =>
+      keepPki(directory.pki, { certificates: certificateRequests(plan, nodeName), ...process }),
+    openStore: async (options) => {
+      const store = await openStore({ directory: directory.store, sharesValues: true, ...disk, ...options });
+      onStore?.(store);
+      return { store, close: () => store.close() };
+    },
+    announce: async (pki, server) => {
+      const text = administratorKubeconfig(pki, server);
+      // Most starts change nothing, and then need no space on the disk.
+      if ((await readPrivateFile(directory.kubeconfig)) !== text) await writeFileAtomically(directory.kubeconfig, text);
+    },
+  };
+}
+
+/** Reads the cluster's identity, or creates it on the first start. */
+async function ensureIdentity(directory: DataDirectory, nodes: number): Promise<ClusterIdentity> {
+  const known = await readIdentity(directory);
+  if (known !== undefined) return known;
+  const podPrefix = podPrefixFor(nodes);
+  const identity = { name: randomBytes(4).toString('hex'), plan: freePlanIndex(undefined, podPrefix), podPrefix };
+  await writeFileAtomically(directory.clusterFile, `${JSON.stringify(identity)}\n`);
+  return identity;
+}
+
+export async function readIdentity(directory: DataDirectory): Promise<ClusterIdentity | undefined> {
+  try {
+    const text = await readFile(directory.clusterFile, 'utf8');
+    // Earlier versions left an empty file if the first start found the disk full.
+    return text === '' ? undefined : (JSON.parse(text) as ClusterIdentity);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+export type ClusterPki = KeptPki<
+  'apiserver' | 'admin' | 'kubelet-client' | 'front-proxy-client' | 'components' | 'node'
+>;
+
+export function certificateRequests(
+  plan: NetworkPlan,
+  nodeName: string,
+): Readonly<Record<keyof ClusterPki['certificates'], SignedRequest>> {
+  const ipAddresses = [plan.gateway, ...hostAddresses()];
+  const { clusterDomain, apiService: serviceAddress } = plan;
+  return {
+    apiserver: apiServerRequest({ serviceAddress, clusterDomain, dnsNames: [nodeName], ipAddresses }),
+    admin: adminRequest(),
+    'kubelet-client': kubeletClientRequest(),
+    'front-proxy-client': frontProxyRequest(),
+    components: {
+      commonName: 'nestor',
+      dnsNames: components.flatMap(({ serves = [] }) => serves),
+      usages: ['server'],
+    },
+    node: nodeRequest(nodeName, ['127.0.0.1', ...ipAddresses]),
+  };
+}
+
+export function administratorKubeconfig({ authority, certificates }: ClusterPki, server: string): string {
+  return kubeconfig({ server, authorityPem: authority.certificatePem, credentials: certificates.admin });
+}

@@ -1,0 +1,80 @@
+import { chmod, mkdir } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { inspectDirectory, someOf } from './directory-contents';
+import { UserError } from '../user-error';
+
+/** Paths in the data directory of a cluster. */
+export interface DataDirectory {
+  readonly root: string;
+  readonly kubeconfig: string;
+  readonly pidFile: string;
+  readonly lockFile: string;
+  readonly socket: string;
+  readonly logFile: string;
+  /** See `DiskReserve`. */
+  readonly reserveFile: string;
+  readonly clusterFile: string;
+  readonly pki: string;
+  readonly store: string;
+  /** Names and ports of the store members of a cluster with `--ha`. */
+  readonly membersFile: string;
+  readonly members: string;
+  /** Data of `nestor store trio`. */
+  readonly trio: string;
+  readonly nodes: string;
+  readonly images: string;
+  /** The cluster's own database server, for services that need one. */
+  readonly postgres: string;
+}
+
+/** `NESTOR_HOME`, or `~/.nestor`. */
+export function defaultDataDirectory(env: NodeJS.ProcessEnv): string {
+  return env['NESTOR_HOME'] ? resolve(env['NESTOR_HOME']) : join(homedir(), '.nestor');
+}
+
+export function dataDirectory(path: string): DataDirectory {
+  const root = resolve(path);
+  return {
+    root,
+    kubeconfig: join(root, 'kubeconfig'),
+    pidFile: join(root, 'nestor.pid'),
+    lockFile: join(root, 'nestor.lock'),
+    socket: join(root, 'nestor.sock'),
+    logFile: join(root, 'nestor.log'),
+    reserveFile: join(root, 'nestor.reserve'),
+    clusterFile: join(root, 'cluster.json'),
+    pki: join(root, 'pki'),
+    store: join(root, 'store'),
+    membersFile: join(root, 'store-members.json'),
+    members: join(root, 'store-members'),
+    trio: join(root, 'trio'),
+    nodes: join(root, 'nodes'),
+    images: join(root, 'images'),
+    postgres: join(root, 'postgres'),
+  };
+}
+
+/**
+ * Creates the directory with mode 0700.
+ * @throws UserError if it has other files and no data of Nestor
+ */
+export async function ensureDataDirectory(directory: DataDirectory): Promise<void> {
+  await createDataDirectory(directory);
+  const { isDataDirectory, foreign } = await inspectDirectory(directory.root);
+  if (!isDataDirectory) {
+    throw new UserError(
+      `cannot use the data directory ${directory.root}: it has files that Nestor did not create (${someOf(foreign)}); choose a new or empty directory`,
+    );
+  }
+  await chmod(directory.root, 0o700);
+}
+
+/** Creates the directory with mode 0700. Leaves an existing one as it is. */
+export async function createDataDirectory(directory: DataDirectory): Promise<void> {
+  await mkdir(directory.root, { mode: 0o700 }).catch(async (error: NodeJS.ErrnoException) => {
+    // Try without `recursive` first: with it, a read-only file system is reported as ENOENT.
+    if (error.code !== 'ENOENT' && error.code !== 'EEXIST') throw error;
+    await mkdir(directory.root, { recursive: true, mode: 0o700 });
+  });
+}

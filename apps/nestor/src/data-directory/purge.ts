@@ -1,0 +1,156 @@
+import { existsSync } from 'node:fs';
+import { lstat, readdir, rm, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { systemClock } from '#machinery';
+import { connectToDocker, type Leftover, purgeNative, RuntimeError } from '#runtime';
+import { createLogger } from '#telemetry';
+import { removeNetworkPolicies, removeOverlay, removeServiceRules } from '../cluster/cluster';
+import { readIdentity } from '../cluster/cluster-state';
+import { type DataDirectory } from './data-directory';
+import { type DirectoryContents, inspectDirectory } from './directory-contents';
+import { unmountTree } from './mounts';
+import { networkPlan } from '../cluster/network-plan';
+import { namespaceFolder, ownNamespace } from '../rootless/rootless';
+import { UserError } from '../user-error';
+
+const identityFile = 'cluster.json';
+
+/** Why a file or directory cannot be removed, by error code. */
+const reasons: Readonly<Record<string, string>> = {
+  EACCES: 'no permission to change its parent directory',
+  EPERM: 'the operation is not permitted',
+  EBUSY: 'it is a mount point',
+  EROFS: 'the file system is read-only',
+};
+
+/**
+ * Removes everything that `up` created: containers, networks, images, packet filter rules, routes, mounts and data. Removes the
+ * directory itself only if nothing else is in it.
+ * @throws UserError if Docker or the file system refuses to remove something. Everything else is removed then, and the message has the commands that
+ * remove the rest. After any other error the data remains, so that the purge can be repeated.
+ */
+export async function purge(
+  directory: DataDirectory,
+  { own, foreign }: DirectoryContents,
+  progress: (activity: string) => void,
+): Promise<void> {
+  const { root } = directory;
+  // Removing containers writes a few files, and the disk may be full.
+  await removeEntries(
+    root,
+    own.filter((name) => /^nestor\.(reserve|log)/.test(name)),
+  );
+  const identity = await readIdentity(directory);
+  let leftovers: readonly Leftover[] = [];
+  if (identity !== undefined) {
+    // The cluster may have used IPv6 at some time.
+    const { clusterCidr, ipv6 } = networkPlan(identity.plan, identity.podPrefix, true);
+    const network = { clusterCidr, ipv6ClusterCidr: ipv6?.clusterCidr };
+    leftovers = await removeFromHost({ cluster: identity.name, ...network, dataDirs: [root] }, progress);
+  }
+  const isOutside = ownNamespace() === undefined;
+  if (isOutside) progress(`removing ${foreign.length === 0 ? root : `the data in ${root}`}`);
+  // The folder of the namespace that this process runs in is removed from outside.
+  const data = own.filter((name) => name !== identityFile && (isOutside || name !== namespaceFolder));
+  const remaining = await removeEntries(root, data);
+  // Last, because a purge that is repeated recognises the directory by it.
+  if (remaining.length === 0 && own.includes(identityFile))
+    remaining.push(...(await removeEntries(root, [identityFile])));
+  if (isOutside && remaining.length === 0) remaining.push(...(await removeIfEmpty(root)));
+  reportLeftovers(leftovers);
+  reportRemaining(remaining);
+}
+
+/**
+ * Removes entries of a directory. What is mounted in them is unmounted first, and keeps its data.
+ * @returns what cannot be removed, with the reasons
+ */
+export async function removeEntries(root: string, names: readonly string[]): Promise<string[]> {
+  const remaining: string[] = [];
+  for (const name of names) {
+    const path = join(root, name);
+    await unmountTree(path);
+    await rm(path, { recursive: true, force: true }).catch((error: unknown) => remaining.push(explain(error, path)));
+  }
+  return remaining;
+}
+
+async function removeIfEmpty(root: string): Promise<string[]> {
+  // A symbolic link, and the directory that it points to, were created by the user.
+  if (!existsSync(root) || (await lstat(root)).isSymbolicLink() || (await readdir(root)).length > 0) return [];
+  return rmdir(root).then(
+    () => [],
+    (error: unknown) => [explain(error, root)],
+  );
+}
+
+/** Rethrows errors that the user cannot fix. */
+function explain(error: unknown, path: string): string {
+  const { code = '', path: failed = path } = error as NodeJS.ErrnoException;
+  const reason = reasons[code];
+  if (reason === undefined) throw error;
+  return `${failed} (${reason})`;
+}
+
+/** @throws UserError if there are any */
+export function reportRemaining(remaining: readonly string[]): void {
+  if (remaining.length > 0) throw new UserError(`everything is removed except ${remaining.join(', ')}`);
+}
+
+/** @throws UserError if there are any */
+export function reportLeftovers(leftovers: readonly Leftover[]): void {
+  if (leftovers.length === 0) return;
+  const lines = leftovers.map(({ name, reason, command }) => `  ${name} (${reason})\n    remove it with: ${command}`);
+  throw new UserError(`Docker refuses to remove some things. Everything else is removed.\n${lines.join('\n')}`);
+}
+
+/**
+ * Removes what the nodes of a cluster created on this machine: containers and networks, packet filter rules, images.
+ * @returns what Docker refuses to remove
+ */
+export async function removeFromHost(
+  {
+    cluster,
+    clusterCidr,
+    ipv6ClusterCidr,
+    dataDirs,
+  }: {
+    readonly cluster: string;
+    readonly clusterCidr: string;
+    readonly ipv6ClusterCidr?: string | undefined;
+    readonly dataDirs: readonly string[];
+  },
+  progress: (activity: string) => void,
+): Promise<readonly Leftover[]> {
+  progress('removing containers and networks');
+  const leftovers = await removeContainers(cluster);
+  for (const dataDir of dataDirs) {
+    const directory = join(dataDir, 'native');
+    const { own } = await inspectDirectory(dataDir);
+    // Containers are removed also if the user has moved their folder to another disk and left a link.
+    if (own.includes('native') || existsSync(join(directory, 'setup', 'sandboxes'))) {
+      await purgeNative({ directory, cluster, clock: systemClock });
+    }
+  }
+  progress('removing packet filter rules');
+  const network = { cluster, clusterCidr, ipv6ClusterCidr, logger: createLogger('purge', { level: 'warn' }) };
+  await removeServiceRules(network);
+  await removeNetworkPolicies(network);
+  await removeOverlay(network);
+  return leftovers;
+}
+
+/** Succeeds if no engine answers. */
+async function removeContainers(cluster: string): Promise<readonly Leftover[]> {
+  const docker = connectToDocker();
+  try {
+    const leftovers = await docker.purgeCluster(cluster);
+    await docker.removeLocalImages();
+    return leftovers;
+  } catch (error) {
+    if (!(error instanceof RuntimeError) || error.code !== 'unavailable') throw error;
+    return [];
+  } finally {
+    docker.close();
+  }
+}

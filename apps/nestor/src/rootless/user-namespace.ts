@@ -1,0 +1,106 @@
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { systemClock } from '#machinery';
+import { withHostMutex } from '#process';
+import { connectToDocker, NamespaceError, NodeNamespace, RuntimeError } from '#runtime';
+import { type DataDirectory } from '../data-directory/data-directory';
+import { ChildExit, isUnprivileged, namespaceOf, namespaceVariable } from './rootless';
+import { runtimeCandidates, type RuntimeOption } from '../cluster/runtime-choice';
+import { UserError } from '../user-error';
+
+/** Whether the cluster needs a user namespace: without root, the native runtime does. */
+async function needsNamespace(directory: DataDirectory, wanted: RuntimeOption): Promise<boolean> {
+  if (!isUnprivileged() || wanted === 'docker' || wanted === 'fake') return false;
+  if (wanted === 'native') return true;
+  const [first] = runtimeCandidates(directory.root);
+  return first === 'native' || (!existsSync(directory.nodes) && !(await hasDocker()));
+}
+
+/**
+ * Runs the cluster in a user namespace if it needs one, and then throws `ChildExit` when it exits. Returns if it needs none, or
+ * if the kernel forbids user namespaces and `--runtime auto` allows a cluster without pods.
+ */
+export async function startInNamespace(
+  directory: DataDirectory,
+  { runtime, bus }: { readonly runtime: RuntimeOption; readonly bus?: string },
+): Promise<void> {
+  if (!(await needsNamespace(directory, runtime))) return;
+  if (bus !== undefined) {
+    throw new UserError(
+      '--bus requires root, Docker or --runtime fake: a node without root cannot reach a server on the loopback address',
+    );
+  }
+  try {
+    await rerunInNamespace(directory);
+  } catch (error) {
+    if (!(error instanceof NamespaceError)) throw error;
+    if (runtime === 'native') throw namespaceUserError(error);
+  }
+}
+
+/**
+ * Runs the purge in the user namespace, because only there the user may delete files of subordinate user IDs. Then ends the
+ * remaining processes of the namespace.
+ */
+export async function purgeNamespace(directory: DataDirectory): Promise<void> {
+  // Root can delete all files without entering the namespace.
+  if (isUnprivileged() && (await runInNamespace(directory, process.argv.slice(1))) !== 0) {
+    throw new UserError('the purge in the user namespace failed; see the errors above');
+  }
+  await endNamespace(directory);
+}
+
+/**
+ * Runs this command line again in the user namespace of the data directory, which is created if necessary. Never resolves.
+ * @throws ChildExit with the exit code of the command
+ * @throws NamespaceError if the namespace cannot be used; the command has not run then
+ */
+export async function rerunInNamespace(directory: DataDirectory): Promise<never> {
+  throw new ChildExit(await runInNamespace(directory, process.argv.slice(1)));
+}
+
+/** Runs this program in the namespace. @returns its exit code */
+async function runInNamespace(directory: DataDirectory, argv: readonly string[]): Promise<number> {
+  const place = namespaceOf(directory);
+  const namespace = await withHostMutex(place, () => NodeNamespace.ensure(place, systemClock));
+  const [program, ...args] = namespace.command(process.execPath, ...process.execArgv, ...argv);
+  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, [namespaceVariable]: place } });
+  // Ctrl-C in a terminal sends SIGINT to the child too, so ignore it here and wait for the child.
+  const ignore = (): void => undefined;
+  const passOn = (): void => void child.kill('SIGTERM');
+  process.on('SIGINT', ignore).on('SIGTERM', passOn).on('SIGHUP', passOn);
+  try {
+    return await new Promise<number>((resolve, reject) => {
+      child.once('error', (error) => reject(new NamespaceError(`cannot run ${program}: ${error.message}`)));
+      child.once('exit', (code, signal) => resolve(code ?? (signal === 'SIGKILL' ? 137 : 143)));
+    });
+  } finally {
+    process.off('SIGINT', ignore).off('SIGTERM', passOn).off('SIGHUP', passOn);
+  }
+}
+
+/** Ends all processes in the user namespace of the data directory. Must be called from outside the namespace. */
+async function endNamespace(directory: DataDirectory): Promise<void> {
+  const place = namespaceOf(directory);
+  await withHostMutex(place, () => NodeNamespace.end(place, systemClock));
+}
+
+function namespaceUserError(error: NamespaceError): UserError {
+  return new UserError(
+    `Containers cannot run without root: ${error.message} Alternatively, run nestor as root, with Docker, or with --runtime fake.`,
+    { cause: error },
+  );
+}
+
+async function hasDocker(): Promise<boolean> {
+  const connection = connectToDocker();
+  try {
+    await connection.version();
+    return true;
+  } catch (error) {
+    if (error instanceof RuntimeError && error.code === 'unavailable') return false;
+    throw error;
+  } finally {
+    connection.close();
+  }
+}

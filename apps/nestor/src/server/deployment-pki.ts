@@ -1,0 +1,195 @@
+import { existsSync } from 'node:fs';
+import { chown, readdir } from 'node:fs/promises';
+import { isIP } from 'node:net';
+import { join } from 'node:path';
+import {
+  adminRequest,
+  apiServerRequest,
+  type CertificateRequest,
+  ensureBusAuthority,
+  ensurePki,
+  frontProxyAuthority,
+  frontProxyRequest,
+  kubeconfig,
+  kubeletClientRequest,
+  type KeyPair,
+  makePrivateDirectory,
+  natsServerConfig,
+  nodeRequest,
+  type SignedRequest,
+  writeFileAtomically,
+} from '#pki';
+import { processUser } from '#process';
+import { components } from '../../../components';
+import { UserError } from '../user-error';
+
+export interface DeploymentPkiOptions {
+  readonly directory: string;
+  /** DNS names and IP addresses for the certificates. */
+  readonly gatewayHosts: readonly string[];
+  readonly storeHosts: readonly string[];
+  /** DNS names of the store members. Each gets a folder. Default: one member, with the folder `store`. */
+  readonly storeMembers?: readonly string[];
+  readonly natsHosts: readonly string[];
+  /** Nodes to create a certificate for, so that they join without a bootstrap token. */
+  readonly nodes: readonly string[];
+  /** URL of the API server in the kubeconfig. */
+  readonly server: string;
+  /** Cluster IP of the Service `kubernetes`: the first of the Service CIDR. */
+  readonly serviceAddress: string;
+  readonly clusterDomain: string;
+  /** Path at which NATS has its folder mounted. */
+  readonly natsMount: string;
+  readonly natsPort: number;
+  /** `host:port` of NATS's monitoring endpoint. Default: disabled. */
+  readonly natsMonitor?: string;
+  /** User and group ID that own the folders of the components. Default: the current user. */
+  readonly owner?: number;
+}
+
+/** Components with a certificate for the bus under their own name. */
+const onBus = components.filter(({ actsAs }) => actsAs !== undefined);
+
+/** Contents of the files in a component's folder, by file name. */
+type Folder = Readonly<Record<string, string>>;
+
+/**
+ * Creates keys, certificates and the NATS configuration for components in separate processes. Each component gets a folder with
+ * only the files it needs; the folder `authority` has the CA's keys. When called again, replaces only certificates that are about
+ * to expire or whose names have changed.
+ * @returns the names of the new certificates
+ */
+export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promise<readonly string[]> {
+  const { directory } = options;
+  const authorityDirectory = join(directory, 'authority');
+  const certificates = certificatesOf(options);
+  const isShared = await isSharedDirectory(directory, Object.keys(certificates));
+  if (!isShared) await makePrivateDirectory(directory);
+  const pki = await ensurePki(authorityDirectory, { certificates });
+  const bus = await ensureBusAuthority(join(authorityDirectory, 'bus'));
+  const ca = pki.authority.certificatePem;
+  const of = (name: string): KeyPair => {
+    const pair = pki.certificates[name];
+    if (pair === undefined) throw new Error(`no certificate ${name}`);
+    return pair;
+  };
+  const identified = (name: string): Folder => ({ 'ca.crt': ca, ...named('tls', of(name)) });
+
+  const folders: Record<string, Folder> = {
+    nats: { ...identified('nats'), 'nats.conf': natsConfig(options, bus) },
+    ...Object.fromEntries(storesOf(options).map((name) => [name, identified(name)])),
+    gateway: {
+      ...identified('gateway'),
+      ...named('client', of('gateway-client')),
+      ...named('kubelet-client', of('kubelet-client')),
+      ...named('front-proxy-client', of('front-proxy-client')),
+      'front-proxy-ca.crt': pki.otherAuthorities[frontProxyAuthority]?.certificatePem ?? '',
+      'service-account.key': pki.serviceAccountKeyPem,
+      'bus-account.seed': bus.accountSeed,
+    },
+    admin: {
+      kubeconfig: kubeconfig({ server: options.server, authorityPem: ca, credentials: of('admin') }),
+    },
+  };
+  const clusterKeys = { 'ca.key': pki.authority.keyPem, 'service-account.key': pki.serviceAccountKeyPem };
+  for (const { name, keys = {} } of onBus) {
+    const copies = Object.values(keys).map((file) => [file, clusterKeys[file]] as const);
+    folders[name] = { ...identified(name), ...Object.fromEntries(copies) };
+  }
+  for (const node of options.nodes) folders[`node-${node}`] = identified(`node-${node}`);
+  for (const [name, files] of Object.entries(folders)) await writeFolder(join(directory, name), files, options.owner);
+  // The owner must be able to open the directory to read the kubeconfig. `authority` keeps its owner.
+  if (options.owner !== undefined && !isShared) await chown(directory, options.owner, options.owner);
+  return pki.issued;
+}
+
+/**
+ * Whether the directory has other entries than these folders. It then keeps its mode and its owner.
+ * @throws UserError if the first run would replace files in the folders
+ */
+async function isSharedDirectory(directory: string, folders: readonly string[]): Promise<boolean> {
+  const entries = existsSync(directory) ? await readdir(directory) : [];
+  if (entries.includes('authority')) return entries.some((name) => name !== 'authority' && !folders.includes(name));
+  for (const name of entries.filter((entry) => folders.includes(entry))) {
+    const folder = join(directory, name);
+    // Mount points for the folders may exist in advance.
+    if ((await readdir(folder)).length === 0) continue;
+    throw new UserError(`${folder} has files that nestor pki init did not create; choose a new or empty directory`);
+  }
+  return entries.some((name) => !folders.includes(name));
+}
+
+function storesOf({ storeMembers = [] }: DeploymentPkiOptions): readonly string[] {
+  return storeMembers.length === 0 ? ['store'] : storeMembers;
+}
+
+function certificatesOf(options: DeploymentPkiOptions): Record<string, SignedRequest> {
+  const { serviceAddress, clusterDomain, gatewayHosts } = options;
+  const server = (commonName: string, hosts: readonly string[]): CertificateRequest => ({
+    commonName,
+    usages: ['server'],
+    ...split(['localhost', '127.0.0.1', ...hosts]),
+  });
+  const client = (commonName: string): CertificateRequest => ({ commonName, usages: ['client'] });
+  return {
+    nats: server('nats', options.natsHosts),
+    // Store members also connect to each other as clients.
+    ...Object.fromEntries(
+      storesOf(options).map((name) => {
+        const request = server(processUser('store'), [name, ...options.storeHosts]);
+        return [name, { ...request, usages: ['server', 'client'] }];
+      }),
+    ),
+    gateway: apiServerRequest({ serviceAddress, clusterDomain, ...split(gatewayHosts) }),
+    'gateway-client': client(processUser('gateway')),
+    'kubelet-client': kubeletClientRequest(),
+    'front-proxy-client': frontProxyRequest(),
+    admin: adminRequest(),
+    ...Object.fromEntries(
+      onBus.map(({ name, serves = [] }) => {
+        const request = client(processUser(name));
+        return [name, serves.length === 0 ? request : { ...request, dnsNames: serves, usages: ['client', 'server'] }];
+      }),
+    ),
+    ...Object.fromEntries(
+      options.nodes.map((node) => [`node-${node}`, { ...nodeRequest(node, []), usages: ['client'] }]),
+    ),
+  };
+}
+
+function natsConfig(
+  options: DeploymentPkiOptions,
+  authority: Parameters<typeof natsServerConfig>[0]['authority'],
+): string {
+  const { natsMount, natsPort, natsMonitor } = options;
+  return natsServerConfig({
+    host: '0.0.0.0',
+    port: natsPort,
+    authority,
+    tls: {
+      certificateFile: `${natsMount}/tls.crt`,
+      keyFile: `${natsMount}/tls.key`,
+      caFile: `${natsMount}/ca.crt`,
+    },
+    ...(natsMonitor === undefined ? {} : { monitor: natsMonitor }),
+  });
+}
+
+function named(name: string, { certificatePem, keyPem }: KeyPair): Folder {
+  return { [`${name}.crt`]: certificatePem, [`${name}.key`]: keyPem };
+}
+
+function split(hosts: readonly string[]): { dnsNames: string[]; ipAddresses: string[] } {
+  return {
+    dnsNames: [...new Set(hosts.filter((host) => isIP(host) === 0))],
+    ipAddresses: [...new Set(hosts.filter((host) => isIP(host) !== 0))],
+  };
+}
+
+async function writeFolder(folder: string, files: Folder, owner: number | undefined): Promise<void> {
+  await makePrivateDirectory(folder);
+  for (const [name, contents] of Object.entries(files)) await writeFileAtomically(join(folder, name), contents);
+  if (owner === undefined) return;
+  for (const name of await readdir(folder)) await chown(join(folder, name), owner, owner);
+  await chown(folder, owner, owner);
+}

@@ -1,0 +1,82 @@
+import { rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createLogger } from '#telemetry';
+import { ClusterRun } from './cluster-run';
+import { ask, ControlSocket } from '../data-directory/control-socket';
+import { holderOf } from '../data-directory/directory-holder';
+import { lockDirectory } from '../data-directory/directory-lock';
+import { type UpOptions } from '../commands/up';
+import { type DataDirectory } from '../data-directory/data-directory';
+import { describe, nextSteps } from './report';
+import { ownNamespace } from '../rootless/rootless';
+import { RotatingLog } from './rotating-log';
+import { releaseStartupMemory } from './startup-memory';
+import { UserError } from '../user-error';
+
+/** Time limit for the answer of the process that holds the lock. */
+const ANSWER_MS = 3_000;
+const POLL_MS = 50;
+const EXIT_GRACE_MS = 2_000;
+const logLimits = { maxBytes: 10 * 2 ** 20, keep: 4 };
+
+/** Runs a cluster until a signal or `nestor down` stops it. If one already runs on the data directory, prints its status. */
+export async function runForeground(directory: DataDirectory, options: UpOptions): Promise<void> {
+  if (options.dualStack && ownNamespace() !== undefined) throw new UserError('--dual-stack needs root');
+  const lock = await lockDirectory(directory);
+  if (lock === undefined) return reportHolder(directory);
+  const stopping = new AbortController();
+  const onSignal = (): void => stopping.abort();
+  process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
+  const log = new RotatingLog(directory.logFile, {
+    ...logLimits,
+    // Keep running on a full disk: log lines are lost, and the error is printed once.
+    onError: (error) => console.error(`nestor: cannot write ${directory.logFile}: ${error.message}`),
+  });
+  const logger = createLogger('nestor', { level: options.logLevel, destination: log });
+  const run = new ClusterRun(directory, options, logger, stopping.signal);
+  process.on('unhandledRejection', (error) => run.noteInternalError(error, 'unhandled rejection'));
+  process.on('uncaughtException', (error) => run.noteInternalError(error, 'uncaught exception'));
+  let control: ControlSocket | undefined;
+  try {
+    control = await ControlSocket.listen(
+      directory.socket,
+      () => run.report(),
+      { stop: onSignal, logs: () => void run.startLogs(), dashboard: () => void run.startDashboard() },
+      () => run.snapshot(),
+    );
+    await run.start();
+    console.log(
+      `\n${describe(run.report(), Date.now())}\n${nextSteps(directory.kubeconfig, options)}\n\nCtrl-C stops the control plane; containers keep running.`,
+    );
+    releaseStartupMemory(stopping.signal).catch((error: unknown) => {
+      logger.warn({ err: error }, 'cannot return unused memory to the system');
+    });
+    await run.followAddress();
+  } catch (error) {
+    if (!stopping.signal.aborted) throw error;
+  } finally {
+    await run.stop();
+    await control?.close();
+    await rm(directory.pidFile, { force: true });
+    await lock.release();
+    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    await log.end();
+  }
+  console.log('Stopped. Containers keep running; nestor up manages them again.');
+  // A component that did not stop in time must not keep the process alive.
+  setTimeout(() => process.exit(), EXIT_GRACE_MS).unref();
+}
+
+async function reportHolder(directory: DataDirectory): Promise<void> {
+  // A process that has just taken the lock may not listen on its socket yet.
+  for (const deadline = Date.now() + ANSWER_MS; Date.now() < deadline; await sleep(POLL_MS)) {
+    const report = await ask(directory.socket, 'report');
+    if (report === undefined) continue;
+    console.log(`A cluster is already running here.\n\n${describe(report, Date.now())}`);
+    return;
+  }
+  const holder = await holderOf(directory);
+  throw new UserError(
+    `process ${holder?.pid ?? '?'} holds ${directory.root} but does not answer; stop it, or choose another --data-dir`,
+  );
+}

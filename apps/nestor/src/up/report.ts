@@ -1,0 +1,48 @@
+import { type ClusterReport } from '../data-directory/control-socket';
+import { terminalText } from '../terminal/terminal-text';
+
+const maximumListed = 10;
+
+/** Formats the status of a running cluster for `up` and `status`. */
+export function describe(report: ClusterReport, now: number): string {
+  const age = Math.max(0, Math.round((now - report.startedAt) / 1000));
+  const lines = [
+    `Cluster     ${describePhase(report)}`,
+    `API server  ${report.server}`,
+    `Kubeconfig  ${report.kubeconfig}`,
+    ...describeDashboard(report),
+    ...(report.ingress === undefined
+      ? []
+      : [`Ingress     ports ${report.ingress.httpPort} (HTTP) and ${report.ingress.httpsPort} (HTTPS)`]),
+    `Runtime     ${report.runtime}, ${report.nodes} ${report.nodes === 1 ? 'node' : 'nodes'}`,
+    `Process     ${report.pid}, up for ${age} s`,
+    ...labelled('Problem', report.problems),
+    ...labelled('Waiting', report.refusedWrites),
+  ];
+  return [...lines, ...report.notes.map((note) => `\nNote: ${note}`)].join('\n');
+}
+
+function describePhase({ phase, activity, problems = [], refusedWrites = [] }: ClusterReport): string {
+  if (phase !== 'ready') return `${phase} (${activity})`;
+  if (problems.length > 0) return 'degraded';
+  return refusedWrites.length > 0 ? 'ready, but the API refuses writes of components, which retry them' : 'ready';
+}
+
+function labelled(label: string, texts: readonly string[] = []): string[] {
+  const more = texts.length > maximumListed ? [`and ${texts.length - maximumListed} more`] : [];
+  return [...texts.slice(0, maximumListed), ...more].map((text) => `${label.padEnd(12)}${terminalText(text)}`);
+}
+
+function describeDashboard({ dashboard }: ClusterReport): readonly string[] {
+  if (dashboard === undefined) return [];
+  const { url, error } = dashboard;
+  return [`Dashboard   ${url === undefined ? (error ?? 'starting') : `${url} (nestor dashboard opens it)`}`];
+}
+
+/** The commands to try after a start. */
+export function nextSteps(kubeconfig: string, { federation }: { readonly federation: boolean }): string {
+  const steps = federation
+    ? ['nestor federation join NAME --cluster-kubeconfig FILE', 'kubectl get clusters']
+    : ['kubectl get nodes', 'kubectl apply -f examples/hello', 'kubectl rollout status deployment/hello'];
+  return ['', 'Try it:', `  export KUBECONFIG=${kubeconfig}`, ...steps.map((step) => `  ${step}`)].join('\n');
+}
