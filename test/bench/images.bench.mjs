@@ -12,7 +12,8 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 const require = createRequire(import.meta.url);
-const { connectToDocker, ImageStore } = require('../../dist/libs/runtime/index.js');
+const { ImageStore } = require('../../dist/libs/images/index.js');
+const { connectToDocker } = require('../../dist/libs/runtime/index.js');
 const { systemClock } = require('../../dist/libs/machinery/index.js');
 const { withHostMutex } = require('../../dist/libs/process/index.js');
 const { silentLogger } = require('../../dist/libs/telemetry/index.js');

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { randomBytes } from 'node:crypto';
-import { type ImageStore } from '#runtime';
+import { type ImageStore } from '#images';
 import { eventually } from '../tools/eventually';
 import { makeCertificates } from '../store/certificates';
 import { FakeRegistry } from './images/fake-registry';

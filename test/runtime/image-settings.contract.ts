@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ContainerConfig } from '#runtime';
-import { directory, file, symlink, tar } from '../../libs/runtime/src/native/images/tar/tar.fixture';
+import { directory, file, symlink, tar } from '../../libs/images/src/tar/tar.fixture';
 import { containerOf } from './container-runtime.contract';
 import { FakeRegistry } from './images/fake-registry';
 import { imageOf } from './images/made-image';

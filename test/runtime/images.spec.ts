@@ -3,7 +3,7 @@ import { createReadStream, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { ensureStoredLocalImages } from '#runtime';
+import { ensureStoredLocalImages } from '#images';
 import { describeWith } from '../tools/requirements';
 import { descriptorOf, digestOf, imageOf, makeImage, makeTar, mediaTypes } from './images/made-image';
 import { RegistryProcess } from './images/registry-process';

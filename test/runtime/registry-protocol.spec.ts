@@ -1,4 +1,4 @@
-import { type ImageStore } from '#runtime';
+import { type ImageStore } from '#images';
 import { FakeRegistry } from './images/fake-registry';
 import { descriptorOf, digestOf, makeImage, mediaTypes } from './images/made-image';
 import { StoreLab } from './images/store-lab';

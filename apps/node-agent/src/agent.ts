@@ -1,11 +1,11 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { defaultGarbagePolicy } from '#images';
 import { DelegatedAccess, kubeletLifetimes } from '#serving/access';
 import { type Node, resources } from '#api';
 import { type Informer } from '#controller';
 import { type RunningComponent } from '#telemetry';
 import { type DeepReadonly, delay, milliValue, parseQuantity, wholeValue } from '#machinery';
-import { defaultGarbagePolicy } from '#runtime';
 import { type NodeAgentConfig } from './config';
 import { ObjectReader } from './containers/object-reader';
 import { PodFilesystem } from './containers/pod-filesystem';

@@ -1,4 +1,4 @@
-import { type GarbagePolicy } from '#runtime';
+import { type GarbagePolicy } from '#images';
 import { type EvictionPolicy } from './eviction/thresholds';
 
 /** Configuration of one node agent. */

@@ -1,5 +1,5 @@
+import { type GarbagePolicy } from '#images';
 import { type Settings, SettingsError, type SettingsTable } from '#process';
-import { type GarbagePolicy } from '#runtime';
 import { type NodeAgentConfig } from './config';
 import { evictionPolicyOf, evictionSettings } from './eviction/thresholds';
 import { sysctlSettings } from './worker/sysctls';

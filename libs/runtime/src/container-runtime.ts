@@ -1,5 +1,8 @@
 import { type Readable, type Writable } from 'node:stream';
+import { type GarbagePolicy, type ImageCollection, type ImageCredentials, type ImageStatus } from '#images';
 import { type PodStats } from './stats/pod-stats';
+
+export { RuntimeError, type RuntimeErrorCode } from '#process/host';
 
 /** Identifies a pod on this node. Runtimes store it in labels, so that a restarted agent finds its containers. */
 export interface PodIdentity {
@@ -160,56 +163,6 @@ export interface ContainerStatus {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-export interface ImageStatus {
-  readonly id: string;
-  readonly tags: readonly string[];
-  readonly digests: readonly string[];
-  readonly sizeBytes: number;
-  /** The image's USER is either in `uid` or, if it is a name, in `username`. */
-  readonly uid?: number;
-  readonly username?: string;
-}
-
-/** The kubelet's settings for image garbage collection. */
-export interface GarbagePolicy {
-  /**
-   * Above `highThresholdPercent` of disk usage images are removed until usage is at `lowThresholdPercent`
-   * (`imageGCHighThresholdPercent`, `imageGCLowThresholdPercent`).
-   */
-  readonly highThresholdPercent: number;
-  readonly lowThresholdPercent: number;
-  /** Younger images are kept (`imageMinimumGCAge`). */
-  readonly minimumAgeMs: number;
-}
-
-export const defaultGarbagePolicy: GarbagePolicy = {
-  highThresholdPercent: 85,
-  lowThresholdPercent: 80,
-  minimumAgeMs: 2 * 60_000,
-};
-
-export interface DiskUsage {
-  readonly capacityBytes: number;
-  readonly availableBytes: number;
-}
-
-/** The result of an image garbage collection. */
-export interface ImageCollection {
-  /** The usage of the images' file system before the collection. */
-  readonly disk: DiskUsage;
-  /** The bytes above the low threshold. 0: usage was below the high threshold. */
-  readonly wantedBytes: number;
-  readonly freedBytes: number;
-  /** The ids of removed images. */
-  readonly images: readonly string[];
-}
-
-export interface ImageCredentials {
-  readonly username: string;
-  readonly password: string;
-  readonly serverAddress?: string;
-}
-
 export interface LogOptions {
   readonly follow: boolean;
   readonly timestamps: boolean;
@@ -296,31 +249,6 @@ export interface RuntimeLimit {
   readonly isTrue: boolean;
   readonly reason: string;
   readonly message: string;
-}
-
-export type RuntimeErrorCode =
-  | 'not-found'
-  | 'image-not-found'
-  | 'image-unauthorized'
-  | 'registry-unavailable'
-  | 'pull-failed'
-  | 'invalid-image-name'
-  | 'create-failed'
-  | 'start-failed'
-  | 'invalid-argument'
-  | 'already-exists'
-  | 'unavailable';
-
-/** `message` is the runtime's own, and may be shown in a pod's status. */
-export class RuntimeError extends Error {
-  override readonly name = 'RuntimeError';
-
-  constructor(
-    readonly code: RuntimeErrorCode,
-    message: string,
-  ) {
-    super(message);
-  }
 }
 
 /** A container that an earlier process has simulated. */

@@ -2,9 +2,9 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { type ImageStore } from '#images';
 import { errorMessage } from '#machinery';
 import { RuntimeError } from './container-runtime';
-import { type ImageStore } from './native/images/image-store';
 
 const run = promisify(execFile);
 

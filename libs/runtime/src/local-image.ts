@@ -1,12 +1,9 @@
+import { dockerArchive, type LocalImage, pauseImage, planNodeImage, thisArchitecture } from '#images';
 import { errorMessage } from '#machinery';
 import { type DockerApi } from './docker/docker-api';
 import { type Engine } from './docker/engine';
 import { statusOf } from './docker/errors';
 import { checkProgress } from './docker/progress';
-import { dockerArchive, type LocalImage } from './images/docker-archive';
-import { planNodeImage } from './images/node-image';
-import { type Architecture } from './images/pause-program';
-import { pauseImage } from './images/pause-image';
 
 /** Called when the creation of an image begins; not called for existing images. */
 export type LocalImageProgress = (activity: string) => void;
@@ -103,7 +100,3 @@ async function load(docker: DockerApi, image: LocalImage): Promise<void> {
 }
 
 /** Throws on architectures that local images do not support. */
-export function thisArchitecture(): Architecture {
-  if (process.arch === 'x64' || process.arch === 'arm64') return process.arch;
-  throw new Error(`local images support x64 and arm64, not ${process.arch}`);
-}

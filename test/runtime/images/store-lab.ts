@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ImageStore, type ImageStoreOptions } from '#images';
 import { type Clock, systemClock } from '#machinery';
 import { withHostMutex } from '#process';
-import { ImageStore, type ImageStoreOptions } from '#runtime';
 import { silentLogger } from '#telemetry';
 
 /** A pull fails after this time without progress. `HurriedClock` recognizes this timer by its duration. */

@@ -3,16 +3,10 @@ import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Readable } from 'node:stream';
+import { type ImageCredentials, type ImageProgress, ImageStore, type Pruned, type RegistryConfig } from '#images';
 import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
-import {
-  type ImageCredentials,
-  type ImageProgress,
-  ImageStore,
-  type Pruned,
-  type RegistryConfig,
-  RuntimeError,
-} from '#runtime';
+import { RuntimeError } from '#runtime';
 import { createLogger } from '#telemetry';
 import { alignColumns } from '../terminal/columns';
 import { createDataDirectory, dataDirectory } from '../data-directory/data-directory';

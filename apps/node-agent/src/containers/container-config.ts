@@ -1,7 +1,7 @@
+import { type ImageStatus } from '#images';
 import { type HostPort, hostPortsOf } from '#pods';
 import {
   type ContainerConfig,
-  type ImageStatus,
   type Mount,
   type PodIdentity,
   type PortMapping,

@@ -1,7 +1,8 @@
 import path from 'node:path';
 import { type SeccompProfile, type SecurityContext } from '#api';
+import { type ImageStatus } from '#images';
 import { type DeepReadonly, goQuote } from '#machinery';
-import { type ContainerSecurity, type ImageStatus } from '#runtime';
+import { type ContainerSecurity } from '#runtime';
 import { type ContainerSpec, type PodObject, podText } from '../pods/pod-containers';
 import { configError } from './errors';
 

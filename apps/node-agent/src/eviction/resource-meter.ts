@@ -1,7 +1,8 @@
 import { stat } from 'node:fs/promises';
 import os from 'node:os';
 import { Turns } from '#machinery';
-import { type ContainerRuntime, type DirectorySize, type GroupStats, measureDirectory } from '#runtime';
+import { type DirectorySize, measureDirectory } from '#process/host';
+import { type ContainerRuntime, type GroupStats } from '#runtime';
 import { type ContainerFiles, containerFiles } from '../metrics/container-files';
 import { type FileSystems, type FileSystemUsage } from '../metrics/file-systems';
 import { processCounts } from '../metrics/machine-details';

@@ -1,4 +1,4 @@
-import { defaultGarbagePolicy, type ImageCollection } from '#runtime';
+import { defaultGarbagePolicy, type ImageCollection } from '#images';
 import { FakeClock, settle } from '#testing';
 import { silentLogger } from '#telemetry';
 import { ImageCollector } from './image-collector';

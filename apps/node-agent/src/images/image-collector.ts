@@ -1,5 +1,6 @@
-import { type Clock, type Timer, errorMessage } from '#machinery';
-import { type ContainerRuntime, type GarbagePolicy, type ImageCollection } from '#runtime';
+import { type GarbagePolicy, type ImageCollection } from '#images';
+import { type Clock, errorMessage, type Timer } from '#machinery';
+import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 
 /** As the kubelet: `ImageGCPeriod`. */

@@ -1,4 +1,5 @@
-import { type ContainerRuntime, type ImageCredentials, type ImageStatus } from '#runtime';
+import { type ImageCredentials, type ImageStatus } from '#images';
+import { type ContainerRuntime } from '#runtime';
 import { FakeClock } from '#testing';
 import { BackOff } from '../pods/back-off';
 import { ImageManager } from './image-manager';

@@ -1,5 +1,6 @@
+import { type ImageCredentials, type ImageStatus } from '#images';
 import { type Clock, errorMessage, formatDuration, goQuote } from '#machinery';
-import { type ContainerRuntime, type ImageCredentials, type ImageStatus, RuntimeError } from '#runtime';
+import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { ContainerError } from '../containers/errors';
 import { type BackOff } from '../pods/back-off';
 import { defaultPullPolicy, normalizeImage } from './image-name';

@@ -1,6 +1,6 @@
 import { type Secret } from '#api';
+import { type ImageCredentials } from '#images';
 import { type DeepReadonly } from '#machinery';
-import { type ImageCredentials } from '#runtime';
 import { repositoryOf } from './image-name';
 import { isRegistryMatch } from './registry-pattern';
 

@@ -1,5 +1,6 @@
 import { lstat } from 'node:fs/promises';
-import { type DirectorySize, type PodStats, rotatedLogs } from '#runtime';
+import { type DirectorySize } from '#process/host';
+import { type PodStats, rotatedLogs } from '#runtime';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';
 

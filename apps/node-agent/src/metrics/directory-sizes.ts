@@ -1,5 +1,5 @@
 import { type Clock, Turns } from '#machinery';
-import { type DirectorySize, measureDirectory } from '#runtime';
+import { type DirectorySize, measureDirectory } from '#process/host';
 
 /** As the kubelet, which measures volumes once a minute. */
 const lifetimeMs = 60_000;

@@ -1,7 +1,8 @@
 import { type Node, type NodeStatus, resources } from '#api';
 import { deepEqualSemantic } from '#controller';
+import { type ImageStatus } from '#images';
 import { type DeepReadonly, errorMessage, hasReason, jsonEquals, type Timer } from '#machinery';
-import { type ImageStatus, type RuntimeInfo } from '#runtime';
+import { type RuntimeInfo } from '#runtime';
 import { localPath } from '#volumes';
 import { type NodeAgentConfig } from '../config';
 import { type NodeAgentDependencies } from '../dependencies';

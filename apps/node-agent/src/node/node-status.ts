@@ -1,6 +1,7 @@
 import { type ContainerImage, type Node, type NodeCondition, type NodeStatus } from '#api';
+import { type ImageStatus } from '#images';
 import { type DeepReadonly, formatTime, parseQuantity, subtractQuantities, formatQuantity } from '#machinery';
-import { type ImageStatus, type RuntimeInfo } from '#runtime';
+import { type RuntimeInfo } from '#runtime';
 import { type NodeAgentConfig } from '../config';
 import { type PressureCondition } from '../eviction/thresholds';
 import { isUsablePodCidr } from '../worker/pod-addresses';

@@ -1,3 +1,4 @@
+import { type ImageCollection, type ImageStatus } from '#images';
 import { type Clock } from '#machinery';
 import {
   type ContainerConfig,
@@ -5,8 +6,6 @@ import {
   type ContainerRuntime,
   type ContainerStats,
   type ContainerStatus,
-  type ImageCollection,
-  type ImageStatus,
   type PodCgroups,
   type RuntimeEvent,
   RuntimeError,

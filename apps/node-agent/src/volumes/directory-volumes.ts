@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { parseQuantity, wholeValue } from '#machinery';
 import { podLimits } from '#pods';
-import { exists } from '#runtime';
+import { exists } from '#process/host';
 import { containersOf, type PodObject } from '../pods/pod-containers';
 import { volumeDirectory } from './content-volumes';
 import { applyFsGroup, openToAll } from './fs-group';

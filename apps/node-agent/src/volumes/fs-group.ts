@@ -1,6 +1,6 @@
 import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
-import { ignoreMissing } from '#runtime';
+import { ignoreMissing } from '#process/host';
 import { type PodObject } from '../pods/pod-containers';
 import { giveTo } from './owner';
 

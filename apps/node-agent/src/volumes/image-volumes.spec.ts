@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type ImageStatus } from '#runtime';
+import { type ImageStatus } from '#images';
 import { type PodObject } from '../pods/pod-containers';
 import { setUpImageVolumes, tearDownImageVolumes } from './image-volumes';
 

@@ -1,8 +1,9 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { type ImageStatus } from '#images';
 import { type DeepReadonly } from '#machinery';
 import { type ImageVolumeSource } from '#api';
-import { type ContainerRuntime, type ImageStatus } from '#runtime';
+import { type ContainerRuntime } from '#runtime';
 import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
 import { type MountedVolume } from './volume';
 

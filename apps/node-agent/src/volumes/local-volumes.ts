@@ -4,7 +4,7 @@ import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, hasReason, type Timer } from '#machinery';
 import { readPrivateFile, writeFileAtomically } from '#pki';
-import { exists } from '#runtime';
+import { exists } from '#process/host';
 import { type Logger } from '#telemetry';
 import { localPath, type RemovalState } from '#volumes';
 import { openToAll } from './fs-group';

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { removeDirectory } from '#runtime';
+import { removeDirectory } from '#process/host';
 
 const run = promisify(execFile);
 

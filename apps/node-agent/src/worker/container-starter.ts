@@ -1,6 +1,7 @@
 import { type Secret } from '#api';
+import { type ImageCredentials } from '#images';
 import { type DeepReadonly, delay, errorMessage, goQuote } from '#machinery';
-import { type ContainerConfig, type ImageCredentials, type Mount, RuntimeError, type SandboxConfig } from '#runtime';
+import { type ContainerConfig, type Mount, RuntimeError, type SandboxConfig } from '#runtime';
 import { containerConfigOf } from '../containers/container-config';
 import { valueFromFile } from '../containers/env-file';
 import { environmentOf } from '../containers/environment';

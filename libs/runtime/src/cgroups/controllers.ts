@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { exists } from '#process/host';
 import { type RuntimeLimit } from '../container-runtime';
-import { exists } from '../files';
 import { type CgroupHierarchies } from './hierarchies';
 
 /** The cgroup controllers that enforce a container's resource limits. */

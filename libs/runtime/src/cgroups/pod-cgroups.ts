@@ -1,7 +1,7 @@
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { exists, ignoreMissing } from '#process/host';
 import { type ContainerResources, type PodCgroups } from '../container-runtime';
-import { exists, ignoreMissing } from '../files';
 import { usageOfGroups } from '../stats/cgroup-usage';
 import { enableControllers, type LimitingController } from './controllers';
 import { cgroupTree } from './directories';

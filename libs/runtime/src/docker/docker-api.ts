@@ -13,7 +13,7 @@ import type {
   NetworkCreateOptions,
   NetworkInspectInfo,
 } from 'dockerode';
-import { type ImageCredentials } from '../container-runtime';
+import { type ImageCredentials } from '#images';
 import { type Client } from './dockerode';
 
 interface Filtered {

@@ -1,6 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
+import { type ImageCredentials, type ImageStatus } from '#images';
 import { delay, errorMessage } from '#machinery';
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
@@ -12,8 +13,6 @@ import {
   type ContainerStats,
   type ContainerStatus,
   type ExecOptions,
-  type ImageCredentials,
-  type ImageStatus,
   type LogOptions,
   type MachineStats,
   RuntimeError,

@@ -1,7 +1,7 @@
 import { type ImageInfo, type ImageInspectInfo } from 'dockerode';
+import { type ImageCredentials, type ImageStatus, normalizeImage } from '#images';
 import { type Clock, type Timer } from '#machinery';
-import { type ImageCredentials, type ImageStatus, RuntimeError } from '../container-runtime';
-import { normalizeImage } from '../images/image-name';
+import { RuntimeError } from '../container-runtime';
 import { type Engine } from './engine';
 import { statusOf, toPullError } from './errors';
 import { checkProgress } from './progress';

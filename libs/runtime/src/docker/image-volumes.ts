@@ -1,9 +1,8 @@
+import { ImageStore, type ImageStoreOptions } from '#images';
 import { type Clock, Turns } from '#machinery';
 import { type Logger } from '#telemetry';
 import { RuntimeError } from '../container-runtime';
 import { ImageVolumes } from '../image-volumes';
-import { ImageStore } from '../native/images/image-store';
-import { type ImageStoreOptions } from '../native/images/options';
 import { type Engine } from './engine';
 
 export interface DockerImageVolumesOptions {

@@ -1,4 +1,4 @@
-import { runProgram } from '../native/run-program';
+import { runProgram } from '#process/host';
 import { readKernelFile } from '../stats/kernel-files';
 
 /** The IPv6 part of the pods' network. */

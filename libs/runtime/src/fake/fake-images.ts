@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { type ImageStatus, RuntimeError, type RuntimeErrorCode } from '../container-runtime';
-import { normalizeImage } from '../images/image-name';
+import { type ImageStatus, normalizeImage } from '#images';
+import { RuntimeError, type RuntimeErrorCode } from '../container-runtime';
 
 /** Images whose pull fails, by name. */
 const failures: readonly { readonly pattern: RegExp; readonly code: RuntimeErrorCode; readonly message: string }[] = [

@@ -1,4 +1,5 @@
 import { type Writable } from 'node:stream';
+import { type ImageStatus } from '#images';
 import { type Clock, delay } from '#machinery';
 import {
   type ContainerConfig,
@@ -8,7 +9,6 @@ import {
   type ContainerStatus,
   type ExecOptions,
   type FormerContainer,
-  type ImageStatus,
   type LogOptions,
   type MachineStats,
   RuntimeError,

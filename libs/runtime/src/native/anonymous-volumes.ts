@@ -1,12 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
+import { resolveLowerPath } from '#images';
+import { exists, removeDirectory, runProgram } from '#process/host';
 import { type Mount, RuntimeError } from '../container-runtime';
-import { removeDirectory } from '../directory-trees';
-import { exists } from '../files';
-import { resolveLowerPath } from './images/layers/lower-layers';
 import { type Layout } from './layout';
 import { type ContainerRecord } from './records';
-import { runProgram } from './run-program';
 
 /**
  * The mounts that keep the `VOLUME`s of an image writable on a read-only root. With a writable root, or in a volume of the pod, the path

@@ -1,15 +1,13 @@
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { type ImageStore, lowerFile } from '#images';
 import { delay } from '#machinery';
+import { exists, removeDirectory } from '#process/host';
 import { removeCgroup } from '../cgroups/directories';
 import { type ContainerConfig, type ContainerStatus, RuntimeError, type SandboxConfig } from '../container-runtime';
-import { removeDirectory } from '../directory-trees';
-import { exists } from '../files';
 import { anonymousVolumes, fillAnonymousVolumes } from './anonymous-volumes';
 import { containerStatusOf } from './container-state';
 import { devicesOf } from './devices';
-import { type ImageStore } from './images/image-store';
-import { lowerFile } from './images/layers/lower-layers';
 import { mountRoot, unmount } from './mounts';
 import { type Supervisor } from './oci-runtime/supervisor';
 import { capabilitiesOf } from './oci/capabilities';

@@ -4,11 +4,11 @@ import { randomUUID } from 'node:crypto';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
+import { tryProgram } from '#process/host';
 import { killTree } from '../docker/process-tree';
 import { type ExecOptions } from '../container-runtime';
 import { type OciProcess } from './oci/spec-types';
 import { type OciRuntime, readSpec } from './oci-runtime/oci-runtime';
-import { tryProgram } from './run-program';
 
 type Size = { readonly width: number; readonly height: number };
 

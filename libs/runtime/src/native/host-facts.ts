@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
+import { exists } from '#process/host';
 import { enableControllers } from '../cgroups/controllers';
 import { cgroupHierarchies } from '../cgroups/hierarchies';
-import { exists } from '../files';
 import { type HostFacts } from './oci/oci-spec';
 import { ownUserNamespace } from './rootless/user-namespace';
 

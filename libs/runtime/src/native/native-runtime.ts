@@ -1,4 +1,13 @@
 import { type Writable } from 'node:stream';
+import {
+  ensureStoredLocalImages,
+  type GarbagePolicy,
+  type ImageCollection,
+  type ImageCredentials,
+  type ImageStatus,
+  type ImageStore,
+  type ImageStoreOptions,
+} from '#images';
 import { type Clock, type Timer, Turns } from '#machinery';
 import { type Logger } from '#telemetry';
 import { execBounded } from '../bounded-exec';
@@ -11,10 +20,6 @@ import {
   type ContainerStats,
   type ContainerStatus,
   type ExecOptions,
-  type GarbagePolicy,
-  type ImageCollection,
-  type ImageCredentials,
-  type ImageStatus,
   type LogOptions,
   type MachineStats,
   RuntimeError,
@@ -35,9 +40,6 @@ import { copyLog } from './container-log';
 import { sandboxStatusOf } from './container-state';
 import { EventHub } from './event-hub';
 import { execInContainer } from './exec';
-import { type ImageStore } from './images/image-store';
-import { ensureStoredLocalImages } from './images/local-images';
-import { type ImageStoreOptions } from './images/options';
 import { Layout } from './layout';
 import { rotate } from './log-rotation';
 import { type CniDirectories } from './network/cni/cni-network';

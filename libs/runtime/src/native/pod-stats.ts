@@ -1,6 +1,5 @@
+import { pauseImage, thisArchitecture } from '#images';
 import { type Clock } from '#machinery';
-import { pauseImage } from '../images/pause-image';
-import { thisArchitecture } from '../local-image';
 import { detailsOf } from '../stats/group-details';
 import { interfacesOf } from '../stats/interface-stats';
 import { type GroupStats, type PodStats } from '../stats/pod-stats';

@@ -1,11 +1,10 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
+import { exists, removeDirectory } from '#process/host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
-import { removeDirectory } from '../directory-trees';
 import { type PodNetworkConfig } from '../docker/network';
-import { exists } from '../files';
 import { Layout } from './layout';
 import { unmount } from './mounts';
 import { CniNetwork, standardCniDirectories } from './network/cni/cni-network';

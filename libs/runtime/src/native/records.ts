@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { type ImageConfig } from '#images';
+import { removeDirectory } from '#process/host';
 import { type ContainerConfig, type ContainerUser, type PodIdentity, type SandboxConfig } from '../container-runtime';
-import { removeDirectory } from '../directory-trees';
-import { type ImageConfig } from './images/image-config';
 import { type Layout } from './layout';
 import { type CniAttachment } from './network/cni/cni-network';
 import { type ProcessRef } from './processes';

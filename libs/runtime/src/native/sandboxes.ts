@@ -1,12 +1,10 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { pauseCode, staticElf, thisArchitecture } from '#images';
 import { type Clock, delay, errorMessage } from '#machinery';
+import { exists } from '#process/host';
 import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
-import { exists } from '../files';
-import { pauseCode } from '../images/pause-program';
-import { staticElf } from '../images/static-elf';
-import { thisArchitecture } from '../local-image';
 import { type Layout } from './layout';
 import { mountShm, unmount } from './mounts';
 import { addressesOf, type CniNetwork, mapsPorts } from './network/cni/cni-network';

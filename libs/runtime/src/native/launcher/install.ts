@@ -1,6 +1,6 @@
 import { copyFile, chmod, mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
-import { exists } from '../../files';
+import { exists } from '#process/host';
 
 const source = path.join(__dirname, 'perl');
 

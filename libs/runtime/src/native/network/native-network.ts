@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import { readdir, writeFile } from 'node:fs/promises';
 import { errorMessage } from '#machinery';
+import { hasProgram, runProgram, tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
-import { hasProgram, runProgram, tryProgram } from '../run-program';
 import { isErrno, kernelErrors, type Steward } from '../steward';
 import { acceptForwarding, removeForwarding } from './forwarding';
 import { sendToKernel } from './links';

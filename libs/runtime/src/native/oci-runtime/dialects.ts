@@ -1,8 +1,8 @@
+import { thisArchitecture } from '#images';
 import { errorMessage } from '#machinery';
 import { type CgroupHierarchies } from '../../cgroups/hierarchies';
 import { limitWrites } from '../../cgroups/limits';
 import { RuntimeError } from '../../container-runtime';
-import { thisArchitecture } from '../../local-image';
 import { encodeSteps } from '../launcher/encode-steps';
 import { restrictDevices, containerSteps, processSteps } from '../launcher/launcher-steps';
 import { startLaunched, startSocket } from '../launcher/start';

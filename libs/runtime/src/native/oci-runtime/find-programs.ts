@@ -1,8 +1,8 @@
 import { access, constants, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { exists } from '#process/host';
 import { cgroupHierarchies } from '../../cgroups/hierarchies';
 import { RuntimeError } from '../../container-runtime';
-import { exists } from '../../files';
 import { installLauncher } from '../launcher/install';
 import { type Layout } from '../layout';
 import { maxBytes, maxFiles } from '../log-rotation';

@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { exists, type ProgramResult, tryProgram } from '#process/host';
 import { RuntimeError } from '../../container-runtime';
-import { exists } from '../../files';
 import { commandOf, type SealedPerl } from '../launcher/sealed-perl';
 import { type OciProcess, type OciResources, type OciSpec } from '../oci/spec-types';
-import { type ProgramResult, tryProgram } from '../run-program';
 import { type Dialect } from './dialects';
 
 /** An OCI runtime with runc's command line. Only the program that created a container can manage it. */

@@ -1,5 +1,5 @@
+import { hasId, type IdRange } from '#process/host';
 import { RuntimeError } from '../../container-runtime';
-import { hasId, type IdRange } from '../rootless/id-maps';
 import { type UserNamespace } from '../rootless/user-namespace';
 import { type OciMount, type OciProcess, type OciSpec } from './spec-types';
 

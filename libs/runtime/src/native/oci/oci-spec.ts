@@ -1,10 +1,10 @@
 import os from 'node:os';
 import path from 'node:path';
+import { type ImageConfig } from '#images';
 import { type LimitingController } from '../../cgroups/controllers';
 import { limitsOf } from '../../cgroups/limits';
 import { type ContainerConfig, RuntimeError, type SandboxConfig } from '../../container-runtime';
 import { type ContainerDevice } from '../devices';
-import { type ImageConfig } from '../images/image-config';
 import { type UserNamespace } from '../rootless/user-namespace';
 import { type SeccompProfile } from '../seccomp/seccomp-types';
 import { capabilitiesOf } from './capabilities';

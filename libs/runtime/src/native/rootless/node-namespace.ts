@@ -4,9 +4,9 @@ import { mkdir, open, readdir, readFile, readlink, rename, rm, writeFile } from 
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
+import { idMapArguments, type IdMaps, ownIds, type User, withSubordinateIds } from '#process/host';
 import { isAlive, processRef, type ProcessRef, signalProcess } from '../processes';
 import { outwardsAddress, resolverAddress, socketAddress } from './addresses';
-import { type IdMaps, idMapArguments, ownIds, type User, withSubordinateIds } from './id-maps';
 import { userNamespaceObstacles } from './user-namespace';
 
 const pollMs = 5;

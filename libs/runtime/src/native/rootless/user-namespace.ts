@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { type IdMaps, parseIdMap } from './id-maps';
+import { type IdMaps, parseIdMap } from '#process/host';
 
 /** The user namespace of an unprivileged user in which this process is root. */
 export interface UserNamespace extends IdMaps {

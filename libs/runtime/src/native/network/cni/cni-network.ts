@@ -1,8 +1,8 @@
 import { access, constants } from 'node:fs/promises';
 import path from 'node:path';
 import { errorMessage } from '#machinery';
+import { tryProgram } from '#process/host';
 import { type RuntimeLimit, type SandboxConfig } from '../../../container-runtime';
-import { tryProgram } from '../../run-program';
 import { engineOf, type NetworkList, passesResultToDelete, type PluginConfig, readNetworkLists } from './network-list';
 import { capabilityArguments, podArguments } from './plugin-arguments';
 

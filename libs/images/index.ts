@@ -1,0 +1,22 @@
+/** Container images without an engine: registry client, layers and store. See README.md. */
+export { type ImageProgress } from './src/image-adder';
+export { type ImageConfig } from './src/image-config';
+export {
+  type ImageStatus,
+  type GarbagePolicy,
+  defaultGarbagePolicy,
+  type ImageCollection,
+  type ImageCredentials,
+} from './src/image-service';
+export { ImageStore } from './src/image-store';
+export { lowerFile, resolveLowerPath } from './src/layers/lower-layers';
+export { type LocalImage, dockerArchive } from './src/local/docker-archive';
+export { planNodeImage } from './src/local/node-image';
+export { pauseImage } from './src/local/pause-image';
+export { pauseCode, thisArchitecture } from './src/local/pause-program';
+export { staticElf } from './src/local/static-elf';
+export { ensureStoredLocalImages } from './src/local/stored-images';
+export { normalizeImage } from './src/normalize-image';
+export { type ImageStoreOptions } from './src/options';
+export { type Pruned } from './src/reclaimer';
+export { type RegistryConfig } from './src/registry/endpoints';

@@ -1,0 +1,34 @@
+import { type DiskUsage, type GarbagePolicy } from './image-service';
+import { type ImageRecord } from './catalog';
+
+/** How many bytes must be freed to reach the low threshold; 0 while disk usage is below the high threshold. */
+export function bytesToFree({ capacityBytes, availableBytes }: DiskUsage, policy: GarbagePolicy): number {
+  if (capacityBytes <= 0) return 0;
+  const usedPercent = 100 - Math.floor((availableBytes * 100) / capacityBytes);
+  if (usedPercent < policy.highThresholdPercent) return 0;
+  return Math.max(0, Math.floor((capacityBytes * (100 - policy.lowThresholdPercent)) / 100) - availableBytes);
+}
+
+/**
+ * The images that garbage collection may remove, in the kubelet's order: least recently used first, then oldest first. Excludes
+ * images that are pinned, in use, or younger than the minimum age, and named images that were loaded, which no pull brings back.
+ */
+export function collectable(images: readonly ImageRecord[], minimumAgeMs: number, now: number): ImageRecord[] {
+  return images
+    .filter(({ isPinned, users, createdAt }) => !isPinned && users.length === 0 && now - createdAt >= minimumAgeMs)
+    .filter(({ tags, digests }) => digests.length > 0 || tags.length === 0)
+    .sort((one, other) => one.lastUsedAt - other.lastUsedAt || one.createdAt - other.createdAt);
+}
+
+/** The layers and blobs that the removed images do not share with the kept ones. */
+export function onlyIn(
+  removed: readonly ImageRecord[],
+  kept: readonly ImageRecord[],
+): { readonly layers: string[]; readonly blobs: string[] } {
+  const layers = new Set(kept.flatMap((image) => image.layers));
+  const blobs = new Set(kept.flatMap((image) => image.blobs));
+  return {
+    layers: [...new Set(removed.flatMap((image) => image.layers))].filter((layer) => !layers.has(layer)),
+    blobs: [...new Set(removed.flatMap((image) => image.blobs))].filter((blob) => !blobs.has(blob)),
+  };
+}

@@ -1,0 +1,51 @@
+/** The terms of CRI's image service, which all runtimes share. */
+
+export interface ImageStatus {
+  readonly id: string;
+  readonly tags: readonly string[];
+  readonly digests: readonly string[];
+  readonly sizeBytes: number;
+  /** The image's USER is either in `uid` or, if it is a name, in `username`. */
+  readonly uid?: number;
+  readonly username?: string;
+}
+
+/** The kubelet's settings for image garbage collection. */
+export interface GarbagePolicy {
+  /**
+   * Above `highThresholdPercent` of disk usage images are removed until usage is at `lowThresholdPercent`
+   * (`imageGCHighThresholdPercent`, `imageGCLowThresholdPercent`).
+   */
+  readonly highThresholdPercent: number;
+  readonly lowThresholdPercent: number;
+  /** Younger images are kept (`imageMinimumGCAge`). */
+  readonly minimumAgeMs: number;
+}
+
+export const defaultGarbagePolicy: GarbagePolicy = {
+  highThresholdPercent: 85,
+  lowThresholdPercent: 80,
+  minimumAgeMs: 2 * 60_000,
+};
+
+export interface DiskUsage {
+  readonly capacityBytes: number;
+  readonly availableBytes: number;
+}
+
+/** The result of an image garbage collection. */
+export interface ImageCollection {
+  /** The usage of the images' file system before the collection. */
+  readonly disk: DiskUsage;
+  /** The bytes above the low threshold. 0: usage was below the high threshold. */
+  readonly wantedBytes: number;
+  readonly freedBytes: number;
+  /** The ids of removed images. */
+  readonly images: readonly string[];
+}
+
+export interface ImageCredentials {
+  readonly username: string;
+  readonly password: string;
+  readonly serverAddress?: string;
+}

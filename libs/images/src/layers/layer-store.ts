@@ -1,0 +1,257 @@
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs/promises';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import { Turns } from '#machinery';
+import { ignoreMissing, removeDirectory } from '#process/host';
+import { type Logger } from '#telemetry';
+import { isOwned, ownerSuffix } from '../content/owner';
+import { type ImageLimits } from '../options';
+import { ContentError } from '../registry/registry-error';
+import { type Caller, SharedTasks } from '../shared-tasks';
+import { TarError } from '../tar/header';
+import { type DevicePolicy, LayerWriter } from './layer-writer';
+import { SpecialFiles } from './special-files';
+import { unpack } from './unpack';
+import { ZstdError } from './zstd-frames';
+
+const run = promisify(execFile);
+/** The number of layers to unpack concurrently. Each needs a CPU core and one or two threads of Node's pool. */
+const maxConcurrentUnpacks = 2;
+
+/** The progress of a layer. */
+export interface LayerProgress {
+  /** The diff ID of the layer; empty while an archive is being read. */
+  readonly layer: string;
+  readonly phase: 'reading' | 'downloading' | 'unpacking' | 'done';
+  readonly current: number;
+  readonly total: number;
+}
+
+/** A layer of an image. */
+export interface ChainLayer {
+  readonly chainId: string;
+  readonly diffId: string;
+  /** Fetches the layer's archive. Called only if the unpacked layer is missing. */
+  archive(signal: AbortSignal, progress: (progress: LayerProgress) => void): Promise<{ path: string; size: number }>;
+  /** Removes the archive. Called if it is damaged, so that the next attempt fetches it again. */
+  reject?(): Promise<void>;
+}
+
+/** Another process removed a lower layer meanwhile. The caller should start again. */
+export class LayersChangedError extends Error {
+  override readonly name = 'LayersChangedError';
+
+  constructor() {
+    super('layers of the image were removed while it was being added');
+  }
+}
+
+interface LayerRecord {
+  readonly chainId: string;
+  readonly diffId: string;
+  readonly bytes: number;
+}
+
+export interface LayerStoreOptions {
+  readonly directory: string;
+  readonly limits: ImageLimits;
+  readonly devices: DevicePolicy;
+  readonly isDurable: boolean;
+  readonly logger: Logger;
+}
+
+/**
+ * Stores unpacked layers by chain ID. Their content depends on the layers below: directories without an entry inherit attributes,
+ * and opaque directories need whiteouts. Layers are unpacked in a temporary directory and renamed, so that they appear
+ * atomically.
+ */
+export class LayerStore {
+  private readonly layers: string;
+  /** For temporary files on the same file system. Each belongs to one process, and is removed if that has ended. */
+  readonly temporary: string;
+  private readonly tasks = new SharedTasks<void, LayerProgress>();
+  private readonly slots = new Turns(maxConcurrentUnpacks);
+
+  constructor(private readonly options: LayerStoreOptions) {
+    this.layers = path.join(options.directory, 'layers');
+    this.temporary = path.join(options.directory, 'tmp');
+  }
+
+  async open(): Promise<void> {
+    for (const directory of [this.layers, this.temporary]) await fs.mkdir(directory, { recursive: true, mode: 0o700 });
+    for (const name of await fs.readdir(this.temporary)) {
+      if (!isOwned(name)) await removeDirectory(path.join(this.temporary, name));
+    }
+  }
+
+  /** The path of an unpacked layer, which need not exist. Short, because overlayfs's mount options are limited to one page. */
+  directory(chainId: string): string {
+    return path.join(this.home(chainId), 'fs');
+  }
+
+  async size(chainId: string): Promise<number | undefined> {
+    return (await this.record(chainId))?.bytes;
+  }
+
+  /**
+   * Creates the missing layers of an image, given lowest first. Fetches and unpacks them concurrently, and completes them from
+   * the lowest up.
+   */
+  async ensure(chain: readonly ChainLayer[], caller: Caller<LayerProgress>): Promise<void> {
+    const layer = chain.at(-1);
+    if (layer === undefined) return;
+    if ((await this.record(layer.chainId)) !== undefined) {
+      // The lower layers usually exist as well. Check them anyway, in case they were removed.
+      return this.ensure(chain.slice(0, -1), caller);
+    }
+    await this.tasks.run(layer.chainId, caller, (signal, progress) => this.make(chain, layer, signal, progress));
+  }
+
+  /** Removes a layer by a fast rename. `emptyTrash` frees its space, which takes longer. */
+  async trash(chainId: string): Promise<void> {
+    await fs.rename(this.home(chainId), this.newTemporary('trash')).catch(ignoreMissing);
+  }
+
+  async emptyTrash(): Promise<void> {
+    for (const name of await fs.readdir(this.temporary)) {
+      if (name.startsWith('trash-')) await removeDirectory(path.join(this.temporary, name));
+    }
+  }
+
+  async list(): Promise<(LayerRecord & { readonly modifiedAt: number })[]> {
+    const found: (LayerRecord & { modifiedAt: number })[] = [];
+    for (const name of await fs.readdir(this.layers)) {
+      const file = path.join(this.layers, name, 'layer.json');
+      const record = await readRecord(file);
+      const stats = await fs.stat(file).catch(ignoreMissing);
+      if (record !== undefined && stats !== undefined) found.push({ ...record, modifiedAt: stats.mtimeMs });
+    }
+    return found;
+  }
+
+  /** A path for a new temporary file or directory of this process. */
+  newTemporary(what: string): string {
+    return path.join(this.temporary, `${what}-${randomBytes(8).toString('hex')}.${ownerSuffix}`);
+  }
+
+  private async make(
+    chain: readonly ChainLayer[],
+    layer: ChainLayer,
+    signal: AbortSignal,
+    progress: (progress: LayerProgress) => void,
+  ): Promise<void> {
+    const failing = new AbortController();
+    const either = AbortSignal.any([signal, failing.signal]);
+    const home = this.newTemporary('layer');
+    const failures: unknown[] = [];
+    const orAbort = async <T>(work: Promise<T>): Promise<T | undefined> => {
+      try {
+        return await work;
+      } catch (error) {
+        failures.push(error);
+        failing.abort(error);
+        return undefined;
+      }
+    };
+    try {
+      // Started first, so that lower layers are ahead in every queue.
+      const below = orAbort(this.ensure(chain.slice(0, -1), { signal: either, progress }));
+      const unpacked = await orAbort(this.unpackAside(home, layer, either, progress));
+      await below;
+      if (failures.length > 0 || unpacked === undefined) throw failures[0];
+      const problem = await this.finish(unpacked.writer, chain.slice(0, -1));
+      if (problem !== undefined) {
+        this.options.logger.warn({ layer: layer.diffId, problem }, 'cannot set the extended attributes of a layer');
+      }
+      const { bytes } = unpacked;
+      await this.putInPlace(home, { chainId: layer.chainId, diffId: layer.diffId, bytes });
+      progress({ layer: layer.diffId, phase: 'done', current: bytes, total: bytes });
+    } finally {
+      await removeDirectory(home);
+    }
+  }
+
+  /**
+   * Completes a layer based on those below. Rejects if one of them was removed or replaced meanwhile, because the result may then
+   * be wrong.
+   */
+  private async finish(writer: LayerWriter, below: readonly ChainLayer[]): Promise<string | undefined> {
+    const lowers = below.map(({ chainId }) => this.directory(chainId)).reverse();
+    const before = await inodesOf(lowers);
+    const problem = await writer.finish(lowers);
+    const after = await inodesOf(lowers);
+    if (before.some((inode, at) => inode === undefined || inode !== after[at])) throw new LayersChangedError();
+    return problem;
+  }
+
+  private async unpackAside(
+    home: string,
+    layer: ChainLayer,
+    signal: AbortSignal,
+    progress: (progress: LayerProgress) => void,
+  ): Promise<{ writer: LayerWriter; bytes: number }> {
+    const archive = await layer.archive(signal, progress);
+    return this.slots.run(async () => {
+      signal.throwIfAborted();
+      const [root, special] = [path.join(home, 'fs'), path.join(home, 'special')];
+      for (const directory of [home, root, special]) await fs.mkdir(directory, { mode: 0o700 });
+      const writer = new LayerWriter(root, new SpecialFiles(special), this.options.devices);
+      try {
+        const { diffId, bytes } = await unpack(archive.path, writer, {
+          limits: this.options.limits,
+          signal,
+          progress: (current) => progress({ layer: layer.diffId, phase: 'unpacking', current, total: archive.size }),
+        });
+        if (diffId !== layer.diffId)
+          throw new ContentError(`wrong diff id calculated on extraction "${diffId}", expected "${layer.diffId}"`);
+        return { writer, bytes };
+      } catch (error) {
+        await writer.abandon();
+        if (isDamage(error)) await layer.reject?.();
+        throw error;
+      }
+    });
+  }
+
+  private async putInPlace(home: string, record: LayerRecord): Promise<void> {
+    await removeDirectory(path.join(home, 'special'));
+    await fs.writeFile(path.join(home, 'layer.json'), JSON.stringify(record), { mode: 0o600 });
+    // One syncfs(2) instead of thousands of fsync(2). Node has no API for it.
+    if (this.options.isDurable) await run('sync', ['--file-system', home]);
+    try {
+      await fs.rename(home, this.home(record.chainId));
+    } catch (error) {
+      // Another process has created the same layer.
+      if (!['ENOTEMPTY', 'EEXIST'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+    }
+  }
+
+  private home(chainId: string): string {
+    return path.join(this.layers, chainId.slice('sha256:'.length, 'sha256:'.length + 32));
+  }
+
+  private async record(chainId: string): Promise<LayerRecord | undefined> {
+    const record = await readRecord(path.join(this.home(chainId), 'layer.json'));
+    return record?.chainId === chainId ? record : undefined;
+  }
+}
+
+function inodesOf(directories: readonly string[]): Promise<(bigint | undefined)[]> {
+  return Promise.all(
+    directories.map(async (directory) => (await fs.stat(directory, { bigint: true }).catch(ignoreMissing))?.ino),
+  );
+}
+
+/** Whether the archive is damaged, as opposed to an error of this machine. zlib's error codes begin with `Z_` or `ZSTD_`. */
+function isDamage(error: unknown): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException;
+  const isDamagedTar = error instanceof ContentError || error instanceof TarError;
+  return isDamagedTar || error instanceof ZstdError || /^(Z|ZSTD)_/.test(code);
+}
+
+async function readRecord(file: string): Promise<LayerRecord | undefined> {
+  const text = await fs.readFile(file, 'utf8').catch(ignoreMissing);
+  return text === undefined ? undefined : (JSON.parse(text) as LayerRecord);
+}

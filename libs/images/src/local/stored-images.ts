@@ -1,0 +1,31 @@
+import { dockerArchive, type LocalImage } from './docker-archive';
+import { planNodeImage } from './node-image';
+import { pauseImage } from './pause-image';
+import { thisArchitecture } from './pause-program';
+import { type ImageStore } from '../image-store';
+
+/**
+ * Builds `nestor.local/pause:<hash>` and `nestor.local/node:{latest,<major>}` from files of this machine unless they exist, and
+ * pins them, because no registry has them.
+ * @returns the name of the pause image
+ */
+export async function ensureStoredLocalImages(
+  store: ImageStore,
+  progress: (activity: string) => void = () => undefined,
+): Promise<string> {
+  const pause = pauseImage(thisArchitecture());
+  const plan = await planNodeImage(thisArchitecture());
+  await Promise.all([
+    ensure(store, pause.key, async () => pause),
+    ensure(store, plan.key, () => {
+      progress('building the image nestor.local/node');
+      return plan.build();
+    }),
+  ]);
+  return pause.key;
+}
+
+async function ensure(store: ImageStore, key: string, build: () => Promise<LocalImage>): Promise<void> {
+  if ((await store.status(key)) === undefined) await store.load(dockerArchive(await build()));
+  await store.pin(key);
+}

@@ -1,0 +1,45 @@
+import { type Clock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type DiskUsage } from './image-service';
+import { type DevicePolicy } from './layers/layer-writer';
+import { type Platform } from './registry/platform';
+import { type RegistryConfig } from './registry/endpoints';
+
+/** Limits that protect the node against malicious images. */
+export interface ImageLimits {
+  /** The size of an unpacked layer, in which sparse files count with their apparent size. */
+  readonly layerBytes: number;
+  readonly layerEntries: number;
+  readonly layers: number;
+}
+
+export const defaultLimits: ImageLimits = {
+  layerBytes: 64 * 2 ** 30,
+  layerEntries: 1_000_000,
+  // overlayfs supports 500 layers, and an image volume adds two.
+  layers: 498,
+};
+
+/** Runs `work` under a machine-wide mutex, like `withHostMutex`. */
+export type Mutex = <T>(name: string, work: () => Promise<T>) => Promise<T>;
+
+export interface ImageStoreOptions {
+  /** Contains the whole store. Created with mode 0700. Must be on one file system, because files are renamed within it. */
+  readonly directory: string;
+  readonly clock: Clock;
+  /** Returns a number in [0, 1), for jitter. */
+  readonly random: () => number;
+  readonly logger: Logger;
+  readonly mutex: Mutex;
+  /** The platform of images to pull. Default: that of this machine. */
+  readonly platform?: Platform;
+  /** By the registry's name in image references, like `docker.io` or `registry.example:5000`. */
+  readonly registries?: Readonly<Record<string, RegistryConfig>>;
+  readonly limits?: Partial<ImageLimits>;
+  /** Default: `ignore`. */
+  readonly devices?: DevicePolicy;
+  /** Disk usage, which tests may replace. Default: statfs(2) of the directory. */
+  readonly disk?: () => Promise<DiskUsage>;
+  /** Default: true. If false, for tests, layers may be lost or contain empty files after a power failure. */
+  readonly isDurable?: boolean;
+}

@@ -1,0 +1,183 @@
+import { type Clock } from '#machinery';
+import { type ImageCredentials } from '../image-service';
+import { digestOf, parseDigest } from '../content/digest';
+import { type Access, Authorizer } from './authorizer';
+import { type Endpoint, endpointsOf, type RegistryConfigs } from './endpoints';
+import { acceptedManifests, maxManifestBytes } from './manifest';
+import { type Reference } from './reference';
+import { type Answer, discard, type GetOptions, readAtMost, RegistryHttp } from './registry-http';
+import { ContentError, RegistryError } from './registry-error';
+import { isRetryable, type RetryContext, withRetries } from './retry';
+
+export interface RegistryClientOptions {
+  readonly registries: RegistryConfigs;
+  readonly clock: Clock;
+  readonly random: () => number;
+}
+
+/** An image, and the credentials to pull it with. */
+export interface Source {
+  readonly reference: Reference;
+  readonly credentials?: ImageCredentials;
+}
+
+export interface Fetched {
+  readonly digest: string;
+  readonly body: Buffer;
+}
+
+/** The content of a blob from an offset on. */
+export interface BlobStream {
+  /** The requested offset, or 0 if the registry does not support ranges. */
+  readonly offset: number;
+  readonly body: Answer['body'];
+}
+
+/**
+ * A client for pulling images (OCI distribution specification). Tries mirrors first, and retries temporary errors. Rejects with
+ * `RegistryError`, or with `ContentError` if the content is invalid.
+ */
+export class RegistryClient {
+  private readonly http: RegistryHttp;
+  private readonly authorizer: Authorizer;
+
+  constructor(private readonly options: RegistryClientOptions) {
+    this.http = new RegistryHttp(options.clock);
+    this.authorizer = new Authorizer(this.http, options.clock);
+  }
+
+  /** The digest of a tag's manifest, without fetching it. Undefined if the registry does not tell; `manifest` then has the cause. */
+  async currentDigest(source: Source, which: string, signal: AbortSignal): Promise<string | undefined> {
+    const path = `/v2/${source.reference.repository}/manifests/${which}`;
+    const request = { method: 'HEAD', headers: { accept: acceptedManifests } } as const;
+    try {
+      const answer = await this.fromAnyEndpoint(source, signal, (endpoint, context) =>
+        withRetries(context, () => this.get(endpoint, source, path, request, context)),
+      );
+      await answer.body.dump();
+      const digest = String(answer.headers['docker-content-digest']);
+      if (parseDigest(which) !== undefined) return which;
+      return parseDigest(digest) === undefined ? undefined : digest;
+    } catch (error) {
+      // Some registries refuse HEAD, and an error in response to it has no body.
+      if (error instanceof RegistryError && !isRetryable(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Fetches the manifest of a tag or digest, and checks its digest. */
+  async manifest(source: Source, which: string, signal: AbortSignal): Promise<Fetched> {
+    const { repository } = source.reference;
+    const answer = await this.fromAnyEndpoint(source, signal, async (endpoint, context) =>
+      withRetries(context, async () => {
+        const headers = { accept: acceptedManifests };
+        const found = await this.get(endpoint, source, `/v2/${repository}/manifests/${which}`, { headers }, context);
+        return { found, body: await readAtMost(found, maxManifestBytes) };
+      }),
+    );
+    const told = [parseDigest(which) === undefined ? undefined : which, answer.found.headers['docker-content-digest']];
+    const expected = told.find((digest): digest is string => typeof digest === 'string');
+    const digest = digestOf(answer.body, parseDigest(expected ?? '')?.algorithm);
+    for (const one of told) {
+      if (one !== undefined && one !== digest) {
+        throw new ContentError(`unexpected digest of the manifest ${which}: ${digest}, expected ${String(one)}`);
+      }
+    }
+    return { digest, body: answer.body };
+  }
+
+  /**
+   * Fetches a blob from `offset` on, without checking the digest. The caller retries, because only it knows how much it has read.
+   */
+  blob(source: Source, digest: string, offset: number, signal: AbortSignal): Promise<BlobStream> {
+    const path = `/v2/${source.reference.repository}/blobs/${digest}`;
+    const headers: Record<string, string> = offset === 0 ? {} : { range: `bytes=${offset}-` };
+    return this.fromAnyEndpoint(source, signal, async (endpoint, context) => {
+      const answer = await this.get(endpoint, source, path, { headers }, context);
+      return { offset: startOf(answer, offset), body: answer.body };
+    });
+  }
+
+  retries(signal: AbortSignal): RetryContext {
+    return { clock: this.options.clock, random: this.options.random, signal };
+  }
+
+  close(): Promise<void> {
+    return this.http.close();
+  }
+
+  /** Tries the mirrors, and then the registry, whose result is final. */
+  private async fromAnyEndpoint<T>(
+    source: Source,
+    signal: AbortSignal,
+    ask: (endpoint: Endpoint, context: RetryContext) => Promise<T>,
+  ): Promise<T> {
+    const endpoints = endpointsOf(source.reference.registry, this.options.registries);
+    for (const endpoint of endpoints.slice(0, -1)) {
+      try {
+        return await ask(endpoint, this.retries(signal));
+      } catch (error) {
+        signal.throwIfAborted();
+        if (!(error instanceof RegistryError || error instanceof ContentError)) throw error;
+      }
+    }
+    const [registry] = endpoints.slice(-1);
+    if (registry === undefined) throw new Error('not reached: the registry itself is an endpoint');
+    return ask(registry, this.retries(signal));
+  }
+
+  private async get(
+    endpoint: Endpoint,
+    source: Source,
+    path: string,
+    request: Pick<GetOptions, 'method' | 'headers'>,
+    context: RetryContext,
+  ): Promise<Answer> {
+    const { reference } = source;
+    const credentials = endpoint.isMirror ? undefined : credentialsFor(source);
+    const scope = `repository:${reference.repository}:pull`;
+    // A host that the endpoint redirects to may be a registry with tokens of its own. It gets no credentials.
+    const accessAt = (origin: string): Access =>
+      origin === new URL(endpoint.base).origin
+        ? { endpoint, scope, credentials }
+        : {
+            endpoint: { base: origin, isMirror: false, allowsPlain: endpoint.allowsPlain, skipTlsVerify: false },
+            scope,
+          };
+    // Like containerd, tell a mirror of several registries which one is meant.
+    const url = `${endpoint.base}${path}${endpoint.isMirror ? `?ns=${encodeURIComponent(reference.registry)}` : ''}`;
+    const renewals = new Map<string, string>();
+    const authorization = (origin: string) => renewals.get(origin) ?? this.authorizer.known(accessAt(origin));
+    for (let attempt = 0; ; attempt++) {
+      const answer = await this.http.get(endpoint, url, { ...request, authorization, signal: context.signal });
+      if (answer.status === 200 || answer.status === 206) return answer;
+      // The first 401 may be due to a missing or expired token, the second to one that was revoked. A third is final.
+      const isRefused = answer.status === 401 && attempt < 2;
+      if (!isRefused) throw await this.http.errorOf(answer);
+      const challenge = answer.headers['www-authenticate'] ?? '';
+      const { origin } = new URL(answer.url);
+      discard(answer);
+      const renewed = await this.authorizer.answer(accessAt(origin), String(challenge), context);
+      if (renewed === renewals.get(origin))
+        throw new RegistryError(`authorization failed: ${origin} rejects the credentials`, 401);
+      renewals.set(origin, renewed);
+    }
+  }
+}
+
+/** The credentials for a registry. Those with a `serverAddress` are only for that registry. */
+function credentialsFor({ reference, credentials }: Source): ImageCredentials | undefined {
+  if (credentials?.serverAddress === undefined || credentials.serverAddress === '') return credentials;
+  const bare = credentials.serverAddress.replace(/^https?:\/\//, '').split('/')[0] ?? '';
+  const host = ['index.docker.io', 'registry-1.docker.io'].includes(bare) ? 'docker.io' : bare;
+  return host === reference.registry ? credentials : undefined;
+}
+
+/** The offset at which the body of a response begins (RFC 9110, 14.4). */
+function startOf(answer: Answer, asked: number): number {
+  if (answer.status !== 206) return 0;
+  const [, start] = /^bytes (\d+)-/.exec(String(answer.headers['content-range'] ?? '')) ?? [];
+  if (Number(start) === asked) return asked;
+  discard(answer);
+  throw new ContentError(`the registry sent another range of the blob than requested`);
+}

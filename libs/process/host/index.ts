@@ -1,0 +1,15 @@
+/** Files, programs and user IDs of the machine that this process runs on. */
+export { type DirectorySize, removeDirectory, measureDirectory } from './src/directory-trees';
+export { exists, ignoreMissing } from './src/files';
+export {
+  type IdRange,
+  type IdMaps,
+  type User,
+  ownIds,
+  withSubordinateIds,
+  idMapArguments,
+  parseIdMap,
+  hasId,
+} from './src/id-maps';
+export { type ProgramResult, tryProgram, runProgram, hasProgram } from './src/run-program';
+export { RuntimeError, type RuntimeErrorCode } from './src/runtime-error';
