@@ -20,7 +20,7 @@ const mirror = process.env.DEBIAN_MIRROR ? [process.env.DEBIAN_MIRROR] : debianM
 /** Installed in the minimal Debian: libraries for Node, programs that node agents call, and the NATS server. */
 const packages = ['ca-certificates', 'iproute2', 'iptables', 'libstdc++6', 'mount', 'nats-server', 'nftables'];
 /** Certificate authorities of this machine, which the images trust too. */
-const authorities = '/etc/ssl/certs/ca-certificates.crt';
+const caBundle = '/etc/ssl/certs/ca-certificates.crt';
 
 const cache = process.env.NESTOR_CACHE_DIR ?? '/var/cache/nestor-ci';
 const revision = createHash('sha256')
@@ -66,7 +66,7 @@ function debian() {
       }
       mkdirSync(join(root, 'var/cache/apt/archives/partial'), { recursive: true });
       mkdirSync(join(root, 'var/lib/apt/lists/partial'), { recursive: true });
-      if (existsSync(authorities)) cpSync(authorities, join(root, authorities), { dereference: true });
+      if (existsSync(caBundle)) cpSync(caBundle, join(root, caBundle), { dereference: true });
       const tar = join(draft, 'root.tar');
       run('tar', ['--numeric-owner', '--exclude=./dev/*', '-C', root, '-cf', tar, '.']);
       renameSync(tar, archive);
@@ -120,7 +120,7 @@ try {
       writeFileSync(join(context, '.dockerignore'), '*\n!tree\n');
       build(images.NODE_IMAGE, context, [
         `FROM ${base}`,
-        `ENV NODE_EXTRA_CA_CERTS=${authorities}`,
+        `ENV NODE_EXTRA_CA_CERTS=${caBundle}`,
         'COPY tree /usr/local',
         'RUN ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm && npm --version',
       ]);

@@ -21,6 +21,6 @@ export function createAutoscaler(
     module: AutoscalerModule,
     config,
     dependencies,
-    ...(server === undefined ? {} : { httpAdapter: createHttpAdapter(server.keyPair, server.authorityPem) }),
+    ...(server === undefined ? {} : { httpAdapter: createHttpAdapter(server.keyPair, server.caPem) }),
   });
 }

@@ -53,6 +53,6 @@ export function createLogs(config: LogsConfig, dependencies: ControllerDependenc
     module: LogsModule,
     config,
     dependencies,
-    ...(server === undefined ? {} : { httpAdapter: createHttpAdapter(server.keyPair, server.authorityPem) }),
+    ...(server === undefined ? {} : { httpAdapter: createHttpAdapter(server.keyPair, server.caPem) }),
   });
 }

@@ -40,7 +40,7 @@ export const component = electedComponent({
       clusterCidrs: settings.CLUSTER_CIDR,
       nodeCidrMaskSizes: [settings.NODE_CIDR_MASK_SIZE, settings.NODE_CIDR_MASK_SIZE_IPV6],
       gracePeriodMs: settings.NODE_MONITOR_GRACE_PERIOD,
-      ...(canSign ? { signingAuthority: { keyPem, certificatePem } } : {}),
+      ...(canSign ? { signingCa: { keyPem, certificatePem } } : {}),
     };
     return createNodeController(config, dependencies.forController('node-controller'));
   },

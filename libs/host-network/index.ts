@@ -9,7 +9,7 @@ export {
   type OverlayHostOptions,
   removeOverlay,
 } from './src/overlay/overlay-host';
-export { podNetworkOptions, type PodNetworkFacts } from './src/overlay/pod-network';
+export { podNetworkOptions, type PodNetworkInput } from './src/overlay/pod-network';
 export { type HostFiles } from './src/host/host-files';
 export {
   createHostNetwork,

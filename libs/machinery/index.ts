@@ -167,6 +167,6 @@ export {
 export { applyStrategicMergePatch } from './src/strategic-merge';
 export { nodesOf, strictErrorsOf } from './src/strict-errors';
 export { parseYaml, parseYamlDocuments, YamlSyntaxError } from './src/yaml-text';
-export { KeyedTurns, Turns } from './src/turns';
+export { KeyedMutex, Semaphore } from './src/semaphore';
 export { type BackoffLimits, backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';

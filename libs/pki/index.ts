@@ -14,20 +14,20 @@
  */
 export { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './src/atomic-file';
 export {
-  type BusAuthority,
+  type BusOperator,
   type BusKey,
   type BusPermissions,
   type BusTokenRequest,
   createBusKey,
   issueBusToken,
-} from './src/bus-authority';
-export { ensureBusAuthority } from './src/ensure-bus-authority';
+} from './src/bus-operator';
+export { ensureBusOperator } from './src/ensure-bus-operator';
 export { type NatsServerConfig, natsServerConfig } from './src/nats-server-config';
 export {
   type CertificateRequest,
   type CertificateUsage,
   type KeyPair,
-  createAuthority,
+  createCa,
   issueCertificate,
 } from './src/certificates';
 export {
@@ -72,7 +72,7 @@ export {
   adminRequest,
   apiServerRequest,
   componentRequest,
-  frontProxyAuthority,
+  frontProxyCa,
   frontProxyRequest,
   kubeletClientRequest,
   nodeRequest,

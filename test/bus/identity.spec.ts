@@ -1,6 +1,6 @@
 import { connect } from 'nats';
 import { type Bus, type Message, apiSubject, base32, eventSubject, inboxPrefix, requestSubjects } from '#bus';
-import { createAuthority, createBusKey, ensureBusAuthority, issueBusToken, issueCertificate } from '#pki';
+import { createCa, createBusKey, ensureBusOperator, issueBusToken, issueCertificate } from '#pki';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -153,7 +153,7 @@ suite('identities on the bus', () => {
     const tlsAlert = /bad certificate|certificate required|unknown ca|EPIPE|ECONNRESET/;
     it('without a client certificate', () => refused({ tls: { ca: nats.ca.certificatePem } }, tlsAlert));
     it('with a certificate of another authority', async () => {
-      const other = await createAuthority('other', Date.now());
+      const other = await createCa('other', Date.now());
       const { certificatePem: cert, keyPem: key } = await issueCertificate(
         other,
         { commonName: 'one', usages: ['client'] },
@@ -166,7 +166,7 @@ suite('identities on the bus', () => {
         'with credentials of another account',
         async () => {
           const directory = mkdtempSync(join(tmpdir(), 'nestor-bus-'));
-          const { accountSeed } = await ensureBusAuthority(directory);
+          const { accountSeed } = await ensureBusOperator(directory);
           rmSync(directory, { recursive: true });
           return (await nats.identity('one', everything, { accountSeed })).credentials();
         },
@@ -197,7 +197,7 @@ suite('identities on the bus', () => {
   it('are replaced when they are renewed, and the bus reconnects after they have expired', async () => {
     const key = await createBusKey();
     const issue = (seconds: number): Promise<string> =>
-      issueBusToken(nats.authority.accountSeed, {
+      issueBusToken(nats.operator.accountSeed, {
         user: 'one',
         publicKey: key.publicKey,
         permissions: component('one'),
@@ -240,11 +240,11 @@ suite('identities on the bus', () => {
   it('are kept in private files and loaded again', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'nestor-bus-'));
     try {
-      const first = await ensureBusAuthority(directory);
-      expect(await ensureBusAuthority(directory)).toEqual(first);
+      const first = await ensureBusOperator(directory);
+      expect(await ensureBusOperator(directory)).toEqual(first);
       expect(statSync(join(directory, 'account.seed')).mode & 0o777).toBe(0o600);
       rmSync(join(directory, 'account.jwt'));
-      await expect(ensureBusAuthority(directory)).rejects.toThrow('account.jwt is missing');
+      await expect(ensureBusOperator(directory)).rejects.toThrow('account.jwt is missing');
     } finally {
       rmSync(directory, { recursive: true });
     }
@@ -252,9 +252,9 @@ suite('identities on the bus', () => {
 
   it('are issued only for user keys', async () => {
     await expect(
-      issueBusToken(nats.authority.accountSeed, {
+      issueBusToken(nats.operator.accountSeed, {
         user: 'x',
-        publicKey: nats.authority.account,
+        publicKey: nats.operator.account,
         permissions: everything,
         expiresAt: 0,
       }),

@@ -3,7 +3,7 @@ import { type Bus, createNatsBus } from '#bus';
 import { type ListOptions, type ObjectClient, createBusClient, createHttpClient } from '#client';
 import { type BusInformerFactory, type Informer, createInformerFactory } from '#controller';
 import { type KubernetesObject, keyOf, systemClock } from '#machinery';
-import { apiServerRequest, createAuthority, createSigningKey, issueCertificate } from '#pki';
+import { apiServerRequest, createCa, createSigningKey, issueCertificate } from '#pki';
 import { groupsOf, users } from '#process';
 import { createMemoryStore } from '#store';
 import { silentLogger } from '#telemetry';
@@ -110,16 +110,16 @@ describeWith(['nats'], 'informers on a bus that loses messages', () => {
     const shares = { dropped: 0.05, doubled: 0.05, delayed: 0.05, maxDelayMs: 300 };
     proxy = await LossyProxy.start({ target: server.port, seed, ...shares });
     stops.push(() => proxy.stop());
-    const authority = await createAuthority('test', Date.now());
+    const ca = await createCa('test', Date.now());
     const names = apiServerRequest({ serviceAddress: '10.96.0.1', clusterDomain: 'cluster.local' });
-    const serving = await issueCertificate(authority, names, Date.now());
+    const serving = await issueCertificate(ca, names, Date.now());
     store = forgetful(createMemoryStore({ clock: systemClock }));
     stops.push(() => store.close());
     const gateway = await createGateway(
       {
         host: '127.0.0.1',
         port: 0,
-        tls: { ...serving, clientCaPem: authority.certificatePem },
+        tls: { ...serving, clientCaPem: ca.certificatePem },
         serviceCidrs: ['10.96.0.0/16'],
         nodePortRange: [30_000, 32_767],
         serviceAccounts: { issuer: 'https://x', keyPem: createSigningKey(), audiences: ['https://x'] },
@@ -129,11 +129,11 @@ describeWith(['nats'], 'informers on a bus that loses messages', () => {
     );
     stops.push(() => gateway.stop());
     const admin = { commonName: 'admin', organizations: ['system:masters'], usages: ['client'] as const };
-    const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, admin, Date.now());
+    const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, admin, Date.now());
     const http = createHttpClient({
       ...common,
       server: gateway.url,
-      ca: authority.certificatePem,
+      ca: ca.certificatePem,
       cert,
       key,
       userAgent: 'test/1',

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Bus, type BusIdentity, type BusTls, createNatsBus } from '#bus';
 import {
-  type BusAuthority,
+  type BusOperator,
   type BusPermissions,
   type CertificateRequest,
   type KeyPair,
-  createAuthority,
+  createCa,
   createBusKey,
-  ensureBusAuthority,
+  ensureBusOperator,
   issueBusToken,
   issueCertificate,
   natsServerConfig,
@@ -25,14 +25,14 @@ export class SecureNats {
   private constructor(
     private readonly directory: string,
     readonly server: NatsServer,
-    readonly authority: BusAuthority,
+    readonly operator: BusOperator,
     readonly ca: KeyPair,
   ) {}
 
   static async start(): Promise<SecureNats> {
     const directory = mkdtempSync(join(tmpdir(), 'nestor-nats-'));
-    const ca = await createAuthority('test', Date.now());
-    const authority = await ensureBusAuthority(join(directory, 'bus'));
+    const ca = await createCa('test', Date.now());
+    const operator = await ensureBusOperator(join(directory, 'bus'));
     const serving = await issueCertificate(
       ca,
       { commonName: 'nats', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'], usages: ['server'] },
@@ -49,9 +49,9 @@ export class SecureNats {
       caFile: write('ca.crt', ca.certificatePem),
     };
     const server = await NatsServer.start((port) =>
-      write('nats.conf', natsServerConfig({ host: '127.0.0.1', port, authority, tls })),
+      write('nats.conf', natsServerConfig({ host: '127.0.0.1', port, operator, tls })),
     );
-    return new SecureNats(directory, server, authority, ca);
+    return new SecureNats(directory, server, operator, ca);
   }
 
   get url(): string {
@@ -88,7 +88,7 @@ export class SecureNats {
   private async issue(
     user: string,
     permissions: BusPermissions,
-    { expiresAt = Date.now() + 3600_000, accountSeed = this.authority.accountSeed },
+    { expiresAt = Date.now() + 3600_000, accountSeed = this.operator.accountSeed },
   ): Promise<BusIdentity> {
     const { publicKey, seed } = await createBusKey();
     const token = await issueBusToken(accountSeed, { user, publicKey, permissions, expiresAt });

@@ -6,7 +6,7 @@ import { finalDifferences, differencesAt } from './agreement';
 import { ChaosCluster } from './chaos-cluster';
 import { Compactor } from './compactor';
 import { Follower } from './follower';
-import { LeaseKeeper } from './lease-keeper';
+import { LeaseChecker } from './lease-checker';
 import { Ledger, LEDGER } from './ledger';
 import { type MemberKind } from './member-kind';
 import { type Fault } from './nemesis';
@@ -73,9 +73,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
       if (client % 2 === 0) workload.add(stores, random.fork());
       else ledger.add(stores, random.fork());
     }
-    const keepers = ['a/', 'b/'].map((name) => new LeaseKeeper(stores, random.fork(), now, `lease/${name}`));
+    const leaseCheckers = ['a/', 'b/'].map((name) => new LeaseChecker(stores, random.fork(), now, `lease/${name}`));
     const follower = new Follower(() => cluster.members, random.fork(), compactor);
-    parts.push(workload, ledger, follower, ...keepers, compactor);
+    parts.push(workload, ledger, follower, ...leaseCheckers, compactor);
 
     await injectFaults(cluster, faults, random, durationMs, log);
     cluster.network.heal();
@@ -100,7 +100,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
         ...compactor.violations,
         ...lostWrites(workload.acknowledged, history.batches),
         ...repeatedWrites(history.batches),
-        ...keepers.flatMap(({ violations }) => violations),
+        ...leaseCheckers.flatMap(({ violations }) => violations),
         ...ledger.violations,
         ...ledgerViolations,
         ...revisionOrderViolations([...workload.answers, ...answers]),
@@ -109,7 +109,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
       operations: workload.counts,
       acknowledged: workload.acknowledged.length,
       changes: history.batches.length,
-      leases: keepers.reduce((sum, { ended }) => sum + ended, 0),
+      leases: leaseCheckers.reduce((sum, { ended }) => sum + ended, 0),
       moves: ledger.operations.filter(({ input, output }) => input.type === 'move' && output?.succeeded === true)
         .length,
       followed: follower.segments.length,

@@ -86,12 +86,12 @@ class NestorMembers implements MemberKind {
   }
 
   async prepare({ name, address, configDirectory }: MemberPlace): Promise<void> {
-    const { authority } = this.certificates;
+    const { ca } = this.certificates;
     const subject = { commonName: name, dnsNames: [], ipAddresses: [address] };
     const usages = ['server', 'client'] as const;
     const request = { ...subject, usages, days: LIFETIME_DAYS };
-    const pair = await issueCertificate(authority, request, Date.now() - DAY_MS);
-    fs.writeFileSync(path.join(configDirectory, 'ca.crt'), authority.certificatePem, { mode: 0o600 });
+    const pair = await issueCertificate(ca, request, Date.now() - DAY_MS);
+    fs.writeFileSync(path.join(configDirectory, 'ca.crt'), ca.certificatePem, { mode: 0o600 });
     fs.writeFileSync(path.join(configDirectory, 'tls.crt'), pair.certificatePem, { mode: 0o600 });
     fs.writeFileSync(path.join(configDirectory, 'tls.key'), pair.keyPem, { mode: 0o600 });
   }

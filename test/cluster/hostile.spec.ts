@@ -11,7 +11,7 @@ import { type ConfigMap, resources } from '#api';
 import { apiSubject, eventSubject, inboxPrefix } from '#bus';
 import { type ObjectClient, createHttpClient, obtainBusIdentity } from '#client';
 import { ApiError, systemClock } from '#machinery';
-import { createAuthority, createBusKey, issueBusToken, issueCertificate, type KeyPair } from '#pki';
+import { createCa, createBusKey, issueBusToken, issueCertificate, type KeyPair } from '#pki';
 import { processUser } from '#process';
 import { silentLogger } from '#telemetry';
 import { DnsFlood } from '../tools/dns-flood';
@@ -193,7 +193,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
     beforeAll(async () => {
       const admin = { commonName: 'system:admin', organizations: ['system:masters'], usages: ['client'] as const };
       const now = Date.now();
-      const foreign = await createAuthority('nestor', now);
+      const foreign = await createCa('nestor', now);
       identities = [
         ['no certificate', undefined],
         ['a certificate of another authority', await issueCertificate(foreign, admin, now)],

@@ -330,7 +330,7 @@ export class ProcessCluster {
   }
 
   private async addStore(ports: readonly number[]): Promise<void> {
-    const [certificate, key, authority] = ['tls.crt', 'tls.key', 'ca.crt'].map((file) => this.pki('store', file));
+    const [certificate, key, ca] = ['tls.crt', 'tls.key', 'ca.crt'].map((file) => this.pki('store', file));
     const peerPorts = ports.length === 1 ? [] : await freePorts(ports.length);
     const names = ports.length === 1 ? ['store'] : ports.map((_, index) => `store-${index}`);
     const members = peerPorts.map((port, index) => `${names[index]}=https://127.0.0.1:${port}`);
@@ -342,14 +342,14 @@ export class ProcessCluster {
         STORE_INITIAL_CLUSTER: members.join(','),
         PEER_CERT_FILE: certificate ?? '',
         PEER_KEY_FILE: key ?? '',
-        PEER_CA_FILE: authority ?? '',
+        PEER_CA_FILE: ca ?? '',
       };
       await this.addApp('store', name, {
         STORE_DATA_DIR: join(this.directory, name),
         LISTEN_ADDRESS: `127.0.0.1:${ports[index]}`,
         SERVING_CERT_FILE: certificate ?? '',
         SERVING_KEY_FILE: key ?? '',
-        CLIENT_CA_FILE: authority ?? '',
+        CLIENT_CA_FILE: ca ?? '',
         ...(members.length === 0 ? {} : peers),
       });
     }

@@ -5,7 +5,7 @@ import { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { type CryptoKey, exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose';
-import { createAuthority, issueCertificate } from '#pki';
+import { createCa, issueCertificate } from '#pki';
 
 /** Shorter than what the dashboard accepts without a renewal. */
 const FIRST_LIFETIME_S = 20;
@@ -28,10 +28,10 @@ export class TestOidcIssuer {
 
   /** @param caFile gets the authority of its certificate */
   static async start(caFile: string): Promise<TestOidcIssuer> {
-    const authority = await createAuthority('test', Date.now());
-    writeFileSync(caFile, authority.certificatePem);
+    const ca = await createCa('test', Date.now());
+    writeFileSync(caFile, ca.certificatePem);
     const request = { commonName: 'issuer', dnsNames: ['localhost'], usages: ['server'] } as const;
-    const pair = await issueCertificate(authority, request, Date.now());
+    const pair = await issueCertificate(ca, request, Date.now());
     const { publicKey, privateKey } = await generateKeyPair('RS256');
     const server = createServer({ cert: pair.certificatePem, key: pair.keyPem });
     const issuer = new TestOidcIssuer(server, privateKey, await exportJWK(publicKey), caFile);

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createAuthority, issueCertificate, type KeyPair } from '#pki';
+import { createCa, issueCertificate, type KeyPair } from '#pki';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
 
 /** The extension API server, in a namespace where it can read whose certificates identify the API server. */
-function manifests(authority: KeyPair, serving: KeyPair): object {
+function manifests(ca: KeyPair, serving: KeyPair): object {
   const metadata = { name: 'widgets', namespace: 'kube-system' };
   const labels = { app: 'widgets' };
   const group = 'widgets.example.com';
@@ -62,7 +62,7 @@ function manifests(authority: KeyPair, serving: KeyPair): object {
         version: 'v1',
         groupPriorityMinimum: 1000,
         versionPriority: 15,
-        caBundle: Buffer.from(authority.certificatePem).toString('base64'),
+        caBundle: Buffer.from(ca.certificatePem).toString('base64'),
         service: metadata,
       },
     },
@@ -77,10 +77,10 @@ describeWith(['root', 'ip', 'nft'], 'an extension API server in a pod', () => {
   beforeAll(async () => {
     await cluster.up();
     const now = Date.now();
-    const authority = await createAuthority('widgets', now);
+    const ca = await createCa('widgets', now);
     const request = { commonName: 'widgets', dnsNames: ['widgets.kube-system.svc'], usages: ['server'] } as const;
-    const serving = await issueCertificate(authority, request, now);
-    await cluster.kubectlWith(JSON.stringify(manifests(authority, serving)), 'apply', '-f', '-');
+    const serving = await issueCertificate(ca, request, now);
+    await cluster.kubectlWith(JSON.stringify(manifests(ca, serving)), 'apply', '-f', '-');
   });
   afterAll(() => cluster.purge());
 

@@ -3,7 +3,7 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import { request } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { type TLSSocket } from 'node:tls';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { hostAddresses } from '#process';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
@@ -97,7 +97,7 @@ describe('nestor up --ingress', () => {
   }
 
   const secret = async (name: string): Promise<string> => {
-    const { certificatePem, keyPem } = await createAuthority(name, Date.now());
+    const { certificatePem, keyPem } = await createCa(name, Date.now());
     const encode = (text: string): string => Buffer.from(text).toString('base64');
     const data = { 'tls.crt': encode(certificatePem), 'tls.key': encode(keyPem) };
     const object = { apiVersion: 'v1', kind: 'Secret', type: 'kubernetes.io/tls', metadata: { name: 'shop' }, data };

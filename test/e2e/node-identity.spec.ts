@@ -33,7 +33,7 @@ describe('a node that joins', () => {
   const credentialsOf = (name: string): ReturnType<typeof readKubeconfig> =>
     readKubeconfig(readFileSync(join(home, name, 'identity/kubelet.conf'), 'utf8'));
   const clientOf = (credentials: KeyPair | { token: string } | undefined): ClosableObjectClient => {
-    const { server, authorityPem } = readKubeconfig(readFileSync(cluster.kubeconfig, 'utf8'));
+    const { server, caPem } = readKubeconfig(readFileSync(cluster.kubeconfig, 'utf8'));
     const who =
       credentials === undefined
         ? {}
@@ -42,7 +42,7 @@ describe('a node that joins', () => {
           : { cert: credentials.certificatePem, key: credentials.keyPem };
     const client = createHttpClient({
       server,
-      ca: authorityPem,
+      ca: caPem,
       clock: systemClock,
       random: Math.random,
       userAgent: 'test/1',

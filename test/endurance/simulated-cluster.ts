@@ -169,8 +169,8 @@ export class SimulatedCluster {
     const known = {
       API_SERVERS: [`https://${host}`],
       CLUSTER_CIDR: [plan.clusterCidr],
-      TLS_CA_FILE: pki.authority.certificatePem,
-      SIGNING_KEY_FILE: pki.authority.keyPem,
+      TLS_CA_FILE: pki.ca.certificatePem,
+      SIGNING_KEY_FILE: pki.ca.keyPem,
       SERVICE_ACCOUNT_KEY_FILE: pki.serviceAccountKeyPem,
     };
     const { informers, dependencies } = this.dependenciesOf(connection);
@@ -193,7 +193,7 @@ export class SimulatedCluster {
         server: {
           port: 0,
           ...pki.certificates.node,
-          clientCaPem: pki.authority.certificatePem,
+          clientCaPem: pki.ca.certificatePem,
           allowedClients: [],
         },
       },
@@ -213,7 +213,7 @@ export class SimulatedCluster {
     const clients = new ClientFactory({ bus, clock, random });
     const client = clients.as(users.informers, 'kube-controller-manager');
     const informers = createInformerFactory({ bus, client, clock, random, logger });
-    const serving = { keyPair: pki.certificates.components, authorityPem: pki.authority.certificatePem };
+    const serving = { keyPair: pki.certificates.components, caPem: pki.ca.certificatePem };
     const common = { bus, clients, informers, clock, random, logger, serving };
     const dependencies = new ComponentDependencies({
       ...common,

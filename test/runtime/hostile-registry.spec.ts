@@ -332,7 +332,7 @@ describe('registry configuration', () => {
   });
 
   test('requires a trusted certificate, unless verification is disabled', async () => {
-    const { authority, server } = await makeCertificates();
+    const { ca, server } = await makeCertificates();
     const secure = await FakeRegistry.start(server);
     secure.put('app', 'v1', image);
     const image1 = `${secure.host}/app:v1`;
@@ -341,7 +341,7 @@ describe('registry configuration', () => {
       code: 'pull-failed',
       message: expect.stringContaining('certificate'),
     });
-    await (await with1({ ca: authority.certificatePem })).pull(image1);
+    await (await with1({ ca: ca.certificatePem })).pull(image1);
     await (await with1({ skipTlsVerify: true })).pull(image1);
     await secure.stop();
   });

@@ -354,7 +354,9 @@ describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
     });
 
     test("recovers when the agent's mount helper is killed", async () => {
-      const agents = execFileSync('pgrep', ['-f', `steward.pl ${lab.home}.* ${process.pid}$`], { encoding: 'utf8' });
+      const agents = execFileSync('pgrep', ['-f', `syscall-helper.pl ${lab.home}.* ${process.pid}$`], {
+        encoding: 'utf8',
+      });
       for (const pid of agents.trim().split('\n')) process.kill(Number(pid), 'SIGKILL');
       const { id } = await until(() => pods.run(['true']).catch(() => undefined));
       await runtime.startContainer(id);

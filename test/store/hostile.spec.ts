@@ -73,12 +73,12 @@ it('accepts only client certificates of the CA', async () => {
   expect(await isAccepted({ ...clientTls(foreign), caPem: good.caPem })).toBe(false);
   expect(await isAccepted({ ...clientTls(expired), caPem: good.caPem })).toBe(false);
   // The client rejects a server of another CA.
-  expect(await isAccepted({ ...good, caPem: foreign.authority.certificatePem })).toBe(false);
+  expect(await isAccepted({ ...good, caPem: foreign.ca.certificatePem })).toBe(false);
 });
 
 it('accepts only clients with an allowed common name', async () => {
-  const { authority } = certificates;
-  const other = await issueCertificate(authority, { commonName: 'node', usages: ['client'], days: 1 }, Date.now());
+  const { ca } = certificates;
+  const other = await issueCertificate(ca, { commonName: 'node', usages: ['client'], days: 1 }, Date.now());
   const before = server;
   server = await createStoreServer(
     { host: '127.0.0.1', port: 0, tls: { ...serverTls(certificates), allowedNames: ['gateway'] } },
@@ -86,31 +86,27 @@ it('accepts only clients with an allowed common name', async () => {
   );
   await before.stop();
   expect(await isAccepted(clientTls(certificates), 10_000)).toBe(true);
-  expect(await isAccepted({ ...other, caPem: authority.certificatePem })).toBe(false);
+  expect(await isAccepted({ ...other, caPem: ca.certificatePem })).toBe(false);
 });
 
 it('rejects servers whose certificate is expired or for another host', async () => {
-  const { authority, client } = certificates;
+  const { ca, client } = certificates;
   const tlsOf = (pair: { certificatePem: string; keyPem: string }): ReturnType<typeof serverTls> => ({
     ...pair,
-    clientCaPem: authority.certificatePem,
+    clientCaPem: ca.certificatePem,
   });
   const request = { commonName: 'store', usages: ['server'] } as const;
   const past = Date.now() - 3 * 86_400_000;
   for (const pair of [
-    await issueCertificate(authority, { ...request, ipAddresses: ['127.0.0.1'], days: 1 }, past),
-    await issueCertificate(
-      authority,
-      { ...request, ipAddresses: ['127.0.0.2'], dnsNames: ['store.invalid'] },
-      Date.now(),
-    ),
+    await issueCertificate(ca, { ...request, ipAddresses: ['127.0.0.1'], days: 1 }, past),
+    await issueCertificate(ca, { ...request, ipAddresses: ['127.0.0.2'], dnsNames: ['store.invalid'] }, Date.now()),
   ]) {
     const other = await createStoreServer(
       { host: '127.0.0.1', port: 0, tls: tlsOf(pair) },
       { store: backingStore, clock: systemClock, logger: silentLogger(), metrics: new Registry() },
     );
     const store = await connect([`https://${other.address}`], {
-      tls: { caPem: authority.certificatePem, ...client },
+      tls: { caPem: ca.certificatePem, ...client },
       requestTimeoutMs: 500,
     });
     await expect(store.range({ key: 'a' })).rejects.toMatchObject({ code: 'unavailable' });

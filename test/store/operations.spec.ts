@@ -97,11 +97,11 @@ describeWith(['etcd'], 'operation of a store with several members', () => {
   beforeAll(async () => {
     certificates = await makeCertificates();
     tls = clientTls(certificates);
-    const { authority, client } = certificates;
+    const { ca, client } = certificates;
     const subject = { commonName: 'nestor:store', dnsNames: [], ipAddresses: ['127.0.0.1'] };
-    const member = await issueCertificate(authority, { ...subject, usages: ['server', 'client'], days: 1 }, Date.now());
+    const member = await issueCertificate(ca, { ...subject, usages: ['server', 'client'], days: 1 }, Date.now());
     const files = {
-      'ca.crt': authority.certificatePem,
+      'ca.crt': ca.certificatePem,
       'client.crt': client.certificatePem,
       'client.key': client.keyPem,
       'member.crt': member.certificatePem,

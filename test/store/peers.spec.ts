@@ -64,18 +64,18 @@ afterEach(async () => {
 });
 
 async function peerPair(
-  authority: KeyPair,
+  ca: KeyPair,
   commonName = 'peer',
 ): Promise<{ certificatePem: string; keyPem: string; caPem: string; allowedNames: string[] }> {
   const subject = { commonName, dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] };
-  const pair = await issueCertificate(authority, { ...subject, usages: ['server', 'client'], days: 1 }, Date.now());
-  return { ...pair, caPem: authority.certificatePem, allowedNames: ['peer'] };
+  const pair = await issueCertificate(ca, { ...subject, usages: ['server', 'client'], days: 1 }, Date.now());
+  return { ...pair, caPem: ca.certificatePem, allowedNames: ['peer'] };
 }
 
 async function member(
   id: number,
   clusterId = CLUSTER,
-  authority = certificates.authority,
+  ca = certificates.ca,
   commonName = 'peer',
   memberId = BigInt(id),
 ): Promise<Member> {
@@ -83,7 +83,7 @@ async function member(
   const metrics = new Registry();
   const transport = await createPeerTransport({
     listen: { host: '127.0.0.1', port },
-    tls: await peerPair(authority, commonName),
+    tls: await peerPair(ca, commonName),
     clock: systemClock,
     random: Math.random,
     logger: silentLogger(),
@@ -285,7 +285,7 @@ describe('peer authentication', () => {
   });
 
   it('rejects a member with the same ID', async () => {
-    const [copy, original] = [await member(1, CLUSTER, certificates.authority, 'peer', 2n), await member(2)];
+    const [copy, original] = [await member(1, CLUSTER, certificates.ca, 'peer', 2n), await member(2)];
     copy.transport.setPeers([{ id: original.id, urls: [original.url] }]);
     const refusal = 'the caller has the ID of the member it calls';
     await expect(copy.transport.request(original.id, Buffer.from('hello'), 5_000)).rejects.toThrow(refusal);
@@ -293,8 +293,8 @@ describe('peer authentication', () => {
   });
 
   it('rejects a certificate of another CA', async () => {
-    const { authority } = await makeCertificates();
-    const [a, b] = [await member(1, CLUSTER, authority), await member(2)];
+    const { ca } = await makeCertificates();
+    const [a, b] = [await member(1, CLUSTER, ca), await member(2)];
     connectPeers(a, b);
     await expect(a.transport.request(b.id, Buffer.from('hello'), 5_000)).rejects.toThrow('self-signed certificate');
     await expect(a.transport.discover(b.url, 5_000)).rejects.toThrow('self-signed certificate');
@@ -302,7 +302,7 @@ describe('peer authentication', () => {
   });
 
   it('rejects a certificate without an allowed common name', async () => {
-    const [a, b] = [await member(1, CLUSTER, certificates.authority, 'gateway'), await member(2)];
+    const [a, b] = [await member(1, CLUSTER, certificates.ca, 'gateway'), await member(2)];
     connectPeers(a, b);
     const refusal = 'gateway is not a member of the store';
     await expect(a.transport.request(b.id, Buffer.from('hello'), 5_000)).rejects.toThrow(refusal);

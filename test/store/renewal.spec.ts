@@ -17,7 +17,7 @@ describe('certificate renewal of clients and server', () => {
   let serving: KeyPairHolder;
 
   const clientPair = (commonName: string): Promise<KeyPair> =>
-    issueCertificate(certificates.authority, { commonName, usages: ['client'] }, Date.now());
+    issueCertificate(certificates.ca, { commonName, usages: ['client'] }, Date.now());
 
   beforeAll(async () => {
     certificates = await makeCertificates();
@@ -36,7 +36,7 @@ describe('certificate renewal of clients and server', () => {
 
   it('reconnects the client with its new certificate', async () => {
     const holder = new KeyPairHolder(await clientPair('old'));
-    const caPem = certificates.authority.certificatePem;
+    const caPem = certificates.ca.certificatePem;
     const options = { tls: { caPem, ...holder.pair }, requestTimeoutMs: 10_000 };
     client = await connect([`https://${server.address}`], options);
     const answer = client.range({ key: 'x' });
@@ -46,7 +46,7 @@ describe('certificate renewal of clients and server', () => {
 
   it('keeps watches open', async () => {
     const holder = new KeyPairHolder(await clientPair('new'));
-    const caPem = certificates.authority.certificatePem;
+    const caPem = certificates.ca.certificatePem;
     const watching = await connect([`https://${server.address}`], { tls: { caPem, ...holder.pair } });
     const changed = new Promise<readonly StoreEvent[]>((resolve, reject) => {
       const onBatch = ({ events }: WatchBatch): void => {
@@ -63,7 +63,7 @@ describe('certificate renewal of clients and server', () => {
 
   it('serves the new server certificate', async () => {
     const names = { commonName: 'store', ipAddresses: ['127.0.0.1'], usages: ['server'] } as const;
-    const next = await issueCertificate(certificates.authority, names, Date.now());
+    const next = await issueCertificate(certificates.ca, names, Date.now());
     serving.replace(next);
     const [host, port] = server.address.split(':');
     const socket = connectTls({ host, port: Number(port), rejectUnauthorized: false });

@@ -97,7 +97,7 @@ test('a wait that times out reports conditions and events', async () => {
 test('serves HTTPS clients with the kubeconfig, and removes the kubeconfig file on stop', async () => {
   const path = await cluster.writeKubeconfig();
   expect(await readFile(path, 'utf8')).toBe(cluster.kubeconfig);
-  const { server, authorityPem: ca, credentials } = readKubeconfig(cluster.kubeconfig);
+  const { server, caPem: ca, credentials } = readKubeconfig(cluster.kubeconfig);
   if ('token' in credentials) throw new Error('certificates are expected');
   const { certificatePem: cert, keyPem: key } = credentials;
   const client = createHttpClient({

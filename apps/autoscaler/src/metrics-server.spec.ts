@@ -28,7 +28,7 @@ describe('the metrics server', () => {
     server = new TestServer(keys, ['other-proxy']);
     await server.start();
     const request = { commonName: 'other-proxy', organizations: ['system:masters'], usages: ['client'] } as const;
-    const other = await issueCertificate(keys.authority, request, Date.now());
+    const other = await issueCertificate(keys.ca, request, Date.now());
     for (const pair of [keys.gateway, other, null]) {
       const body = { kind: 'Status', reason: 'Unauthorized', code: 401 };
       expect(await server.get('/apis', { pair })).toMatchObject({ status: 401, body });

@@ -24,7 +24,7 @@ export interface DashboardConfig {
   /** URLs of gateways. */
   readonly apiServers: readonly string[];
   /** Authority of the gateways' certificates. */
-  readonly authorityPem: string;
+  readonly caPem: string;
   readonly database: PostgresServer;
   /** Node agents publish their usage there. */
   readonly bus: Pick<Bus, 'subscribe'>;
@@ -66,7 +66,7 @@ export function dashboardConfig(values: Values, dependencies: ComponentDependenc
     ...(PUBLIC_URL === undefined ? {} : { publicUrl: PUBLIC_URL }),
     clusterName: CLUSTER_NAME,
     apiServers: API_SERVERS,
-    authorityPem: serving.authorityPem,
+    caPem: serving.caPem,
     database,
     bus: dependencies.bus,
     ...(values.OIDC_ISSUER_URL === undefined || values.OIDC_CLIENT_ID === undefined

@@ -134,7 +134,7 @@ export interface GatewayConfig {
    * Contents of `kube-public/cluster-info`: a URL that all joining nodes can reach (with several gateways that of their
    * load balancer), and the authority of its certificate. Default: the advertised address and `tls.clientCaPem`.
    */
-  readonly clusterInfo?: { readonly server?: string; readonly authorityPem?: string };
+  readonly clusterInfo?: { readonly server?: string; readonly caPem?: string };
   /**
    * Address range of Services, for example `10.96.0.0/16`, or one of each IP family. The first one is the default. Its
    * first address belongs to `default/kubernetes`.

@@ -40,11 +40,11 @@ export function gatewayConfig(
   const { host, port } = settings.LISTEN_ADDRESS;
   const kubeletClient = keyPair('KUBELET_CLIENT_CERT_FILE', 'KUBELET_CLIENT_KEY_FILE');
   const proxyClient = keyPair('PROXY_CLIENT_CERT_FILE', 'PROXY_CLIENT_KEY_FILE');
-  const { REQUESTHEADER_CLIENT_CA_FILE: proxyAuthority } = settings;
-  const agentAuthority = settings.KUBELET_CA_FILE ?? settings.CLIENT_CA_FILE;
+  const { REQUESTHEADER_CLIENT_CA_FILE: proxyCa } = settings;
+  const agentCa = settings.KUBELET_CA_FILE ?? settings.CLIENT_CA_FILE;
   const { SERVICE_ACCOUNT_ISSUER: issuer } = settings;
   const accountSeed = settings.NATS_ACCOUNT_SEED_FILE?.trim();
-  const agents = kubeletClient === undefined ? undefined : () => ({ ...kubeletClient, caPem: agentAuthority });
+  const agents = kubeletClient === undefined ? undefined : () => ({ ...kubeletClient, caPem: agentCa });
   return {
     host,
     port,
@@ -73,9 +73,9 @@ export function gatewayConfig(
       : { bus: { accountSeed, actsAs, servers: settings.NATS_ADVERTISE_URL ?? settings.NATS_URL } }),
     shutdownDelayMs: settings.SHUTDOWN_DELAY,
     ...(agents === undefined ? {} : { agents }),
-    ...(proxyClient === undefined || proxyAuthority === undefined
+    ...(proxyClient === undefined || proxyCa === undefined
       ? {}
-      : { frontProxy: { caPem: proxyAuthority, keyPair: () => proxyClient } }),
+      : { frontProxy: { caPem: proxyCa, keyPair: () => proxyClient } }),
   };
 }
 

@@ -19,7 +19,7 @@ import { LoopbackModule } from './core/request/loopback.module';
 import { CompactionModule } from './storage/compaction.module';
 import { SubresourcesModule } from './api/subresources/subresources.module';
 
-export interface GatewayParts {
+export interface GatewayDependencies {
   readonly core: Core;
   readonly auditor: RunningAuditor | undefined;
   readonly encryption: EncryptionAtRest | undefined;
@@ -42,7 +42,7 @@ export interface GatewayParts {
  */
 @Module({})
 export class GatewayModule {
-  static forRoot({ core, auditor, encryption, publisherElector }: GatewayParts): DynamicModule {
+  static forRoot({ core, auditor, encryption, publisherElector }: GatewayDependencies): DynamicModule {
     return {
       module: GatewayModule,
       imports: [

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { systemClock } from '#machinery';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { type Address } from '#process';
 import { FakeClock } from '#testing';
 import { checkReady } from './check';
@@ -26,7 +26,7 @@ describe('checkReady', () => {
     [500, 'draining'],
     [401, 'draining'],
   ])('maps status %i to %s, without verifying the certificate', async (status, state) => {
-    const { certificatePem: cert, keyPem: key } = await createAuthority('test', Date.now());
+    const { certificatePem: cert, keyPem: key } = await createCa('test', Date.now());
     const paths: (string | undefined)[] = [];
     const address = await listening(
       createHttpsServer({ cert, key }, (request, response) => {

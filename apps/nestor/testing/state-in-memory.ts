@@ -1,11 +1,4 @@
-import {
-  createAuthority,
-  createSigningKey,
-  frontProxyAuthority,
-  issueCertificate,
-  KeyPairHolder,
-  type RenewedKeyPair,
-} from '#pki';
+import { createCa, createSigningKey, frontProxyCa, issueCertificate, KeyPairHolder, type RenewedKeyPair } from '#pki';
 import { createMemoryStore, type KeyValueStore } from '#store';
 import { certificateRequests, type ClusterPki, type ClusterState } from '../src/cluster/cluster-state';
 import { type NetworkPlan, podPrefixFor } from '../src/cluster/network-plan';
@@ -43,21 +36,18 @@ export function stateInMemory(
 async function makeKeys(plan: NetworkPlan, nodeName: string): Promise<ClusterPki> {
   // TLS compares certificates with real time.
   const now = Date.now();
-  const [authority, frontProxy] = await Promise.all([
-    createAuthority('kubernetes', now),
-    createAuthority(frontProxyAuthority, now),
-  ]);
+  const [ca, frontProxy] = await Promise.all([createCa('kubernetes', now), createCa(frontProxyCa, now)]);
   const requests = certificateRequests(plan, nodeName);
   const names = Object.keys(requests) as (keyof typeof requests)[];
   const pairs = await Promise.all(
     names.map(async (name): Promise<[string, RenewedKeyPair]> => {
-      const signer = requests[name].authority === frontProxyAuthority ? frontProxy : authority;
+      const signer = requests[name].ca === frontProxyCa ? frontProxy : ca;
       return [name, new KeyPairHolder(await issueCertificate(signer, requests[name], now)).pair];
     }),
   );
   return {
-    authority,
-    otherAuthorities: { [frontProxyAuthority]: frontProxy },
+    ca,
+    otherCas: { [frontProxyCa]: frontProxy },
     serviceAccountKeyPem: createSigningKey(),
     certificates: Object.fromEntries(pairs) as ClusterPki['certificates'],
     stop: () => Promise.resolve(),

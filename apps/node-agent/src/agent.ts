@@ -185,7 +185,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
     ...(usesHost ? { traffic: () => measureTraffic(runtime, clock) } : {}),
   });
   let servingCertificate = config.server?.certificatePem;
-  const endRenewal = config.server?.onRenewed?.((pair) => (servingCertificate = pair.certificatePem));
+  const unsubscribeRenewal = config.server?.onRenewed?.((pair) => (servingCertificate = pair.certificatePem));
   const metrics = new NodeMetrics({
     nodeName: config.nodeName,
     runtime,
@@ -293,7 +293,7 @@ export async function startNodeAgent(given: NodeAgentConfig, deps: NodeAgentDepe
   let stopped: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
     removeHandler();
-    endRenewal?.();
+    unsubscribeRenewal?.();
     await deletedVolumes.stop();
     await server?.stop();
     statuses.endRetries();

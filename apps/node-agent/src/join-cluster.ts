@@ -65,7 +65,7 @@ export async function joinCluster(process: Process): Promise<JoinedCluster> {
   const user = users.node(nodeName);
   const bus = await obtainBusIdentity({
     servers,
-    tls: () => ({ caPem: node.authorityPem, ...node.current() }),
+    tls: () => ({ caPem: node.caPem, ...node.current() }),
     user,
     userAgent: 'kubelet/v1.36.2',
     clock,
@@ -74,12 +74,12 @@ export async function joinCluster(process: Process): Promise<JoinedCluster> {
     signal,
   });
   process.add({ name: 'bus identity', stop: () => Promise.resolve(bus.stop()) });
-  const clientCaPem = settings.CLIENT_CA_FILE ?? node.authorityPem;
+  const clientCaPem = settings.CLIENT_CA_FILE ?? node.caPem;
   const identity = {
     bus,
     servers: bus.servers,
     readsAs: user,
-    tls: () => ({ caPem: node.authorityPem, ...node.current() }),
+    tls: () => ({ caPem: node.caPem, ...node.current() }),
   };
   const clientCertificate = { current: () => node.current(), renewalErrors: () => node.renewalErrors };
   if (serving !== undefined)

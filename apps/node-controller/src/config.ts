@@ -14,7 +14,7 @@ export interface NodeControllerConfig {
   /** How long a node may send no heartbeats before it counts as unreachable. Default 50 s (`--node-monitor-grace-period`). */
   readonly gracePeriodMs?: number;
   /** Signs approved certificate requests. Absent: this app signs none. */
-  readonly signingAuthority?: KeyPair;
+  readonly signingCa?: KeyPair;
   /** Maximum lifetime of certificates. Default one year (`--cluster-signing-duration`). */
   readonly signingDurationMs?: number;
   /** Whether serving certificates of node agents, for their own name and addresses, are approved automatically. Default true. */

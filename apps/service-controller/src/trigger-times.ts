@@ -2,7 +2,7 @@ import { type Pod, type Service } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { podCondition } from '#pods';
 
-interface Known {
+interface LastTriggers {
   service: string;
   pods: Map<string, string>;
 }
@@ -12,7 +12,7 @@ interface Known {
  * previous pass.
  */
 export class TriggerTimes {
-  private readonly byKey = new Map<string, Known>();
+  private readonly byKey = new Map<string, LastTriggers>();
 
   /** The time in RFC 3339, or undefined if there is no new change. Must be called in every pass. */
   next(key: string, service: DeepReadonly<Service>, pods: readonly DeepReadonly<Pod>[]): string | undefined {

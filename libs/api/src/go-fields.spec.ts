@@ -4,7 +4,7 @@ import { allSchemas } from './schemas';
 /** Types without a Protobuf message upstream. */
 const jsonOnly = new Set(['io.k8s.apimachinery.pkg.version.Info']);
 
-describe('facts about fields in Go', () => {
+describe('markers about fields in Go', () => {
   it('exist for every field of every schema', () => {
     const missing = [...allSchemas().values()].flatMap(({ name, fields }) => {
       const known = new Set(['apiVersion', 'kind', ...jsonFieldsOf(name).keys()]);

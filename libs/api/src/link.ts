@@ -1,14 +1,14 @@
 import { type FieldSchema, type ScalarSchema, type Schema, type StructSchema } from '#machinery';
-import { accessFacts } from './facts/access';
-import { coreFacts } from './facts/core';
-import { type FieldFacts, noFacts, parseFacts } from './facts/facts';
-import { infrastructureFacts } from './facts/infrastructure';
-import { metaFacts } from './facts/meta';
-import { workloadsFacts } from './facts/workloads';
+import { accessMarkers } from './markers/access';
+import { coreMarkers } from './markers/core';
+import { type FieldMarkers, noMarkers, parseMarkers } from './markers/markers';
+import { infrastructureMarkers } from './markers/infrastructure';
+import { metaMarkers } from './markers/meta';
+import { workloadsMarkers } from './markers/workloads';
 import { definitions as text } from './generated/definitions';
 import { type GoField, jsonFieldsOf } from './go-fields';
 
-const facts = { ...accessFacts, ...coreFacts, ...infrastructureFacts, ...metaFacts, ...workloadsFacts };
+const markers = { ...accessMarkers, ...coreMarkers, ...infrastructureMarkers, ...metaMarkers, ...workloadsMarkers };
 
 /** `[description, [[field, type, required, description], …]]`. tools/generate-api writes this format. */
 type Definition = readonly [string, readonly (readonly [string, string, 0 | 1, string])[]];
@@ -19,7 +19,7 @@ const schemaUnions = new Set(['items', 'additionalItems', 'additionalProperties'
 type Growing<T> = { -readonly [K in keyof T]: T[K] };
 
 /**
- * Creates the schemas from the generated definitions and the facts. There is one object per definition, which all references
+ * Creates the schemas from the generated definitions and the markers. There is one object per definition, which all references
  * share, so recursive types such as `JSONSchemaProps` are cycles.
  */
 export function linkSchemas(): ReadonlyMap<string, StructSchema> {
@@ -28,24 +28,24 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
   for (const [name, [description]] of Object.entries(definitions)) {
     structs.set(name, { type: 'struct', name, description, fields: {} });
   }
-  checkFacts(definitions);
+  checkMarkers(definitions);
 
   for (const [name, struct] of structs) {
-    const ownFacts = factsOf(name);
-    if (ownFacts['*'] !== undefined) struct.atomic = true;
+    const ownMarkers = factsOf(name);
+    if (ownMarkers['*'] !== undefined) struct.atomic = true;
     const fields: Record<string, FieldSchema> = {};
     const goFields = jsonFieldsOf(name);
     for (const [field, type, required, description] of definitions[name]?.[1] ?? []) {
-      const fact = ownFacts[field] === undefined ? noFacts : parseFacts(ownFacts[field]);
+      const marker = ownMarkers[field] === undefined ? noMarkers : parseMarkers(ownMarkers[field]);
       const isUnion = name.endsWith('.JSONSchemaProps') && schemaUnions.has(field);
-      const schema: Schema = isUnion ? { type: 'any', objects: struct } : schemaOf(type, fact, structs);
+      const schema: Schema = isUnion ? { type: 'any', objects: struct } : schemaOf(type, marker, structs);
       fields[field] = {
         schema,
         description,
         ...(required === 1 ? { required: true } : {}),
-        ...(fact.default === undefined ? {} : { default: fact.default }),
-        ...(fact.patchStrategy === undefined ? {} : { patchStrategy: fact.patchStrategy }),
-        ...(fact.patchMergeKey === undefined ? {} : { patchMergeKey: fact.patchMergeKey }),
+        ...(marker.default === undefined ? {} : { default: marker.default }),
+        ...(marker.patchStrategy === undefined ? {} : { patchStrategy: marker.patchStrategy }),
+        ...(marker.patchMergeKey === undefined ? {} : { patchMergeKey: marker.patchMergeKey }),
         ...layoutOf(schema, required === 1, goFields.get(field)),
       };
     }
@@ -56,7 +56,7 @@ export function linkSchemas(): ReadonlyMap<string, StructSchema> {
 
 function factsOf(definition: string): Readonly<Record<string, string>> {
   const dot = definition.lastIndexOf('.');
-  return facts[definition.slice(0, dot)]?.[definition.slice(dot + 1)] ?? {};
+  return markers[definition.slice(0, dot)]?.[definition.slice(dot + 1)] ?? {};
 }
 
 /**
@@ -100,29 +100,29 @@ const quantity: Schema = { type: 'quantity' };
 const intOrString: Schema = { type: 'int-or-string' };
 const any: Schema = { type: 'any' };
 
-function schemaOf(type: string, fact: FieldFacts, structs: ReadonlyMap<string, StructSchema>): Schema {
+function schemaOf(type: string, marker: FieldMarkers, structs: ReadonlyMap<string, StructSchema>): Schema {
   if (type.startsWith('[]')) {
-    const items = schemaOf(type.slice(2), fact.quantity === true ? { quantity: true } : noFacts, structs);
-    if (fact.listType === undefined) return { type: 'list', items };
+    const items = schemaOf(type.slice(2), marker.quantity === true ? { quantity: true } : noMarkers, structs);
+    if (marker.listType === undefined) return { type: 'list', items };
     return {
       type: 'list',
       items,
-      listType: fact.listType,
-      ...(fact.mapKeys === undefined ? {} : { mapKeys: fact.mapKeys }),
+      listType: marker.listType,
+      ...(marker.mapKeys === undefined ? {} : { mapKeys: marker.mapKeys }),
     };
   }
   if (type.startsWith('{}')) {
-    const values = schemaOf(type.slice(2), fact.quantity === true ? { quantity: true } : noFacts, structs);
-    return fact.listType === 'atomic' ? { type: 'map', values, atomic: true } : { type: 'map', values };
+    const values = schemaOf(type.slice(2), marker.quantity === true ? { quantity: true } : noMarkers, structs);
+    return marker.listType === 'atomic' ? { type: 'map', values, atomic: true } : { type: 'map', values };
   }
   if (type.startsWith('#')) {
     const struct = structs.get(type.slice(1));
     if (struct === undefined) throw new TypeError(`unknown definition ${type}`);
-    return fact.granular === true ? granularView(struct) : struct;
+    return marker.granular === true ? granularView(struct) : struct;
   }
   if (type === 'int-or-string') return intOrString;
   if (type === 'any') return any;
-  return fact.quantity === true ? quantity : scalar(type);
+  return marker.quantity === true ? quantity : scalar(type);
 }
 
 /** A copy of an atomic type whose fields have separate owners. `fields` is a getter, because the type may not be linked yet. */
@@ -137,15 +137,15 @@ function granularView(struct: StructSchema): StructSchema {
   };
 }
 
-/** Rejects facts about definitions and fields that do not exist. They may have been renamed, and would be ignored. */
-function checkFacts(definitions: Readonly<Record<string, Definition>>): void {
-  for (const [goPackage, kinds] of Object.entries(facts)) {
+/** Rejects markers about definitions and fields that do not exist. They may have been renamed, and would be ignored. */
+function checkMarkers(definitions: Readonly<Record<string, Definition>>): void {
+  for (const [goPackage, kinds] of Object.entries(markers)) {
     for (const [kind, fields] of Object.entries(kinds)) {
       const definition = definitions[`${goPackage}.${kind}`];
-      if (definition === undefined) throw new TypeError(`facts name an unknown definition ${goPackage}.${kind}`);
+      if (definition === undefined) throw new TypeError(`markers name an unknown definition ${goPackage}.${kind}`);
       for (const field of Object.keys(fields)) {
         if (field !== '*' && !definition[1].some(([name]) => name === field)) {
-          throw new TypeError(`facts name an unknown field ${kind}.${field}`);
+          throw new TypeError(`markers name an unknown field ${kind}.${field}`);
         }
       }
     }

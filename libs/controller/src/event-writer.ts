@@ -1,5 +1,5 @@
 import { type ObjectClient } from '#client';
-import { type Clock, delay, hasReason, Turns } from '#machinery';
+import { type Clock, delay, hasReason, Semaphore } from '#machinery';
 import { type Logger } from '#telemetry';
 
 export interface EventWriterOptions {
@@ -12,7 +12,7 @@ export interface EventWriterOptions {
   /** How many events may wait to be written. Further ones are dropped. Default 30,000. */
   readonly queueLimit?: number;
   /** Limits concurrent writes across the recorders that share it. Default: this recorder has its own. */
-  readonly turns?: Turns;
+  readonly semaphore?: Semaphore;
 }
 
 /** Writes one event. */
@@ -33,12 +33,12 @@ const defaultQueueLimit = 30_000;
 export class EventWriter {
   private readonly queue: EventWrite[] = [];
   private readonly controller = new AbortController();
-  private readonly turns: Turns;
+  private readonly semaphore: Semaphore;
   private writing: Promise<void> | undefined;
   private dropped = 0;
 
   constructor(private readonly options: EventWriterOptions) {
-    this.turns = options.turns ?? new Turns(1);
+    this.semaphore = options.semaphore ?? new Semaphore(1);
   }
 
   get isStopped(): boolean {
@@ -68,7 +68,7 @@ export class EventWriter {
     await Promise.resolve();
     for (let next = this.queue.shift(); next !== undefined && !this.isStopped; next = this.queue.shift()) {
       const write = next;
-      await this.turns.run(async () => {
+      await this.semaphore.run(async () => {
         if (!this.isStopped) await this.write(write);
       });
     }

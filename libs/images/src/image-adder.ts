@@ -9,7 +9,7 @@ export type ImageProgress = (progress: LayerProgress) => void;
 /** How often to try if another process removes layers while the image is added. */
 const maxAttempts = 3;
 
-interface Parts {
+interface Dependencies {
   readonly layers: LayerStore;
   readonly catalog: Catalog;
   readonly clock: Clock;
@@ -17,7 +17,7 @@ interface Parts {
 
 /** Adds an image to the store: first its layers, then the catalog entry, so that listed images are complete. */
 export class ImageAdder {
-  constructor(private readonly parts: Parts) {}
+  constructor(private readonly dependencies: Dependencies) {}
 
   async add(
     chain: readonly ChainLayer[],
@@ -25,7 +25,7 @@ export class ImageAdder {
     signal: AbortSignal,
     { parsed, ...names }: Pick<ImageRecord, 'id' | 'tags' | 'digests' | 'blobs'> & { readonly parsed: ParsedConfig },
   ): Promise<void> {
-    const { layers: store, catalog, clock } = this.parts;
+    const { layers: store, catalog, clock } = this.dependencies;
     const layers = chain.map(({ chainId }) => chainId);
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       try {

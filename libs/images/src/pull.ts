@@ -1,4 +1,4 @@
-import { type Clock, Turns } from '#machinery';
+import { type Clock, Semaphore } from '#machinery';
 import { ignoreMissing, RuntimeError } from '#process/host';
 import { type ImageCredentials } from './image-service';
 import { type BlobStore } from './content/blob-store';
@@ -104,7 +104,7 @@ export class Puller {
   private chainOf(source: Source, { layers }: ImageManifest, { diffIds }: ParsedConfig): ChainLayer[] {
     if (layers.length !== diffIds.length) throw new ContentError('mismatched image rootfs and manifest layers');
     const chain = chainIds(diffIds);
-    const slots = new Turns(maxDownloads);
+    const slots = new Semaphore(maxDownloads);
     return layers.map((descriptor, index) => {
       const diffId = diffIds[index] ?? '';
       return {

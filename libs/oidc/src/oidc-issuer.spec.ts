@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import https from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { systemClock } from '#machinery';
-import { createAuthority, issueCertificate } from '#pki';
+import { createCa, issueCertificate } from '#pki';
 import { OidcClient } from './oidc-client';
 import { OidcIssuer } from './oidc-issuer';
 
@@ -30,7 +30,7 @@ describe('OidcIssuer', () => {
 
   beforeEach(async () => {
     [keys, isDown, aheadMs] = [[], false, 0];
-    const ca = await createAuthority('issuer', Date.now());
+    const ca = await createCa('issuer', Date.now());
     const request = { commonName: 'issuer', ipAddresses: ['127.0.0.1'], usages: ['server'] } as const;
     const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, request, Date.now());
     server = https.createServer({ cert, key }, (incoming, response) => {

@@ -7,7 +7,7 @@ import {
   readCertificates,
   signCertificateRequest,
 } from './certificate-requests';
-import { createAuthority } from './certificates';
+import { createCa } from './certificates';
 import { identityOf } from './client-identity';
 import { keyUsageNames } from './key-usages';
 
@@ -69,15 +69,15 @@ describe('certificate requests', () => {
       emailAddresses: ['jane@example.com'],
       uris: ['https://example.com/jane'],
     });
-    const authority = await createAuthority('test', now);
-    const signed = await signCertificateRequest(authority, pem, {
+    const ca = await createCa('test', now);
+    const signed = await signCertificateRequest(ca, pem, {
       usages: keyUsageNames,
       notBefore: now,
       notAfter: now + 3_600_000,
     });
     const certificate = new X509Certificate(signed);
     expect(identityOf(signed)).toEqual({ commonName: 'jane', organizations: ['devs', 'ops'] });
-    expect(certificate.verify(new X509Certificate(authority.certificatePem).publicKey)).toBe(true);
+    expect(certificate.verify(new X509Certificate(ca.certificatePem).publicKey)).toBe(true);
     expect(certificate.subjectAltName).toContain('DNS:jane.example.com');
     expect(certificate.ca).toBe(false);
     expect(readCertificates(signed)).toHaveLength(1);
@@ -86,18 +86,18 @@ describe('certificate requests', () => {
   it('are rejected if another key has signed them', async () => {
     const { requestPem, keyPem } = await createCertificateRequest({ commonName: 'a', dnsNames: ['a'] });
     expect(readCertificateRequest(requestPem)).toMatchObject({ commonName: 'a', dnsNames: ['a'], organizations: [] });
-    const authority = await createAuthority('test', now);
+    const ca = await createCa('test', now);
     const options = { usages: ['client auth'], notBefore: now, notAfter: now + 1000 };
-    const certificate = new X509Certificate(await signCertificateRequest(authority, requestPem, options));
+    const certificate = new X509Certificate(await signCertificateRequest(ca, requestPem, options));
     expect(certificate.checkPrivateKey(crypto.createPrivateKey(keyPem))).toBe(true);
-    await expect(signCertificateRequest(authority, requestPem, { ...options, usages: ['fly'] })).rejects.toThrow(
+    await expect(signCertificateRequest(ca, requestPem, { ...options, usages: ['fly'] })).rejects.toThrow(
       'unrecognized usage values: ["fly"]',
     );
   });
 
   it('give a certificate that OpenSSL accepts if they only name an extended usage', async () => {
     const { requestPem } = await createCertificateRequest({ commonName: 'ann' });
-    const ca = await createAuthority('test', now);
+    const ca = await createCa('test', now);
     const options = { usages: ['client auth'], notBefore: now, notAfter: now + 1000 };
     const certificate = new X509Certificate(await signCertificateRequest(ca, requestPem, options));
     expect(certificate.checkIssued(new X509Certificate(ca.certificatePem))).toBe(true);

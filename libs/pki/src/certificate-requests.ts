@@ -54,11 +54,11 @@ export function readCertificateRequest(pem: string): RequestedSubject {
  * request are ignored.
  */
 export async function signCertificateRequest(
-  authority: KeyPair,
+  ca: KeyPair,
   requestPem: string,
   options: SigningOptions,
 ): Promise<string> {
-  return loadPkcs10().signRequest(authority, derOf(requestPem), options);
+  return loadPkcs10().signRequest(ca, derOf(requestPem), options);
 }
 
 /** The first PEM block, as Go's `pem.Decode` finds it. */

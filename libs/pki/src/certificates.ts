@@ -32,11 +32,11 @@ function loadX509(): typeof x509 {
  * @param now milliseconds since the epoch
  * @param keyPem an existing key (PKCS #8, EC P-256) to reuse. Default: a new key
  */
-export async function createAuthority(commonName: string, now: number, keyPem?: string): Promise<KeyPair> {
-  return loadX509().createAuthority(commonName, now, keyPem);
+export async function createCa(commonName: string, now: number, keyPem?: string): Promise<KeyPair> {
+  return loadX509().createCa(commonName, now, keyPem);
 }
 
 /** Creates a key and a certificate for it, signed by the authority. Takes about 6 ms. */
-export async function issueCertificate(authority: KeyPair, request: CertificateRequest, now: number): Promise<KeyPair> {
-  return loadX509().issueCertificate(authority, request, now);
+export async function issueCertificate(ca: KeyPair, request: CertificateRequest, now: number): Promise<KeyPair> {
+  return loadX509().issueCertificate(ca, request, now);
 }

@@ -59,20 +59,20 @@ describe('ensurePki', () => {
     const requests = { ...certificates, 'front-proxy-client': frontProxyRequest() };
     const first = await ensurePki(directory, { certificates: requests });
     const second = await ensurePki(directory, { certificates: requests });
-    expect([second.issued, second.otherAuthorities]).toEqual([[], first.otherAuthorities]);
+    expect([second.issued, second.otherCas]).toEqual([[], first.otherCas]);
     const certificate = new X509Certificate(first.certificates['front-proxy-client'].certificatePem);
     const isFrom = (pair: KeyPair | undefined): boolean =>
       pair !== undefined && certificate.verify(new X509Certificate(pair.certificatePem).publicKey);
-    expect([isFrom(first.otherAuthorities['front-proxy-ca']), isFrom(first.authority)]).toEqual([true, false]);
+    expect([isFrom(first.otherCas['front-proxy-ca']), isFrom(first.ca)]).toEqual([true, false]);
   });
 
   it('creates certificates for mutual TLS', async () => {
-    const { authority, certificates: pairs } = await ensurePki(directory, { certificates });
+    const { ca, certificates: pairs } = await ensurePki(directory, { certificates });
     const server = https.createServer(
       {
         cert: pairs.apiserver.certificatePem,
         key: pairs.apiserver.keyPem,
-        ca: authority.certificatePem,
+        ca: ca.certificatePem,
         requestCert: true,
         rejectUnauthorized: true,
       },
@@ -84,7 +84,7 @@ describe('ensurePki', () => {
       const body = await new Promise<string>((resolve, reject) => {
         const { port } = server.address() as AddressInfo;
         const options = {
-          ca: authority.certificatePem,
+          ca: ca.certificatePem,
           cert: pairs.admin.certificatePem,
           key: pairs.admin.keyPem,
           agent: false,
@@ -125,15 +125,13 @@ describe('ensurePki', () => {
     await clock.advance(60 * day);
     const renewed = await ensurePki(directory, { certificates, clock });
     expect(renewed.issued).toEqual(['apiserver', 'admin']);
-    expect(renewed.authority).toEqual(first.authority);
+    expect(renewed.ca).toEqual(first.ca);
   });
 
   it('accepts clocks that are a few minutes behind', async () => {
     const clock = new FakeClock(Date.UTC(2026, 0, 1));
-    const { authority } = await ensurePki(directory, { certificates, clock });
-    expect(Date.parse(new X509Certificate(authority.certificatePem).validFrom)).toBeLessThanOrEqual(
-      clock.now() - 60_000,
-    );
+    const { ca } = await ensurePki(directory, { certificates, clock });
+    expect(Date.parse(new X509Certificate(ca.certificatePem).validFrom)).toBeLessThanOrEqual(clock.now() - 60_000);
   });
 
   it('creates missing files after a crash, and keeps the authority’s key', async () => {
@@ -141,10 +139,10 @@ describe('ensurePki', () => {
     await fs.rm(path.join(directory, 'ca.crt'));
     await fs.rm(path.join(directory, 'admin.crt'));
     const second = await ensurePki(directory, { certificates });
-    expect(second.authority.keyPem).toBe(first.authority.keyPem);
+    expect(second.ca.keyPem).toBe(first.ca.keyPem);
     // Existing certificates are still valid, because the key is the same.
     expect(second.issued).toEqual(['admin']);
-    const root = new X509Certificate(second.authority.certificatePem);
+    const root = new X509Certificate(second.ca.certificatePem);
     expect(new X509Certificate(first.certificates.apiserver.certificatePem).verify(root.publicKey)).toBe(true);
   });
 

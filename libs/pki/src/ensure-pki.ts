@@ -2,28 +2,28 @@ import crypto, { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { type Clock, errorMessage, systemClock } from '#machinery';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './atomic-file';
-import { type CertificateRequest, type KeyPair, createAuthority, issueCertificate } from './certificates';
+import { type CertificateRequest, type KeyPair, createCa, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';
 import { createSigningKey } from './tokens';
 
 /** A certificate request with the authority that signs it. */
 export interface SignedRequest extends CertificateRequest {
   /** File name and common name of the authority, which is created on first use. Absent: the cluster's. */
-  readonly authority?: string;
+  readonly ca?: string;
 }
 
 export interface PkiOptions<Name extends string> {
   /** Common name of the authority. */
-  readonly authorityName?: string;
+  readonly caName?: string;
   /** The certificates to create, by file name. */
   readonly certificates: Readonly<Record<Name, SignedRequest>>;
   readonly clock?: Clock;
 }
 
 export interface Pki<Name extends string> {
-  readonly authority: KeyPair;
+  readonly ca: KeyPair;
   /** The other authorities that the requests name, by that name. */
-  readonly otherAuthorities: Readonly<Record<string, KeyPair>>;
+  readonly otherCas: Readonly<Record<string, KeyPair>>;
   /** Private key (PKCS #8 PEM) that signs ServiceAccount tokens. */
   readonly serviceAccountKeyPem: string;
   readonly certificates: Readonly<Record<Name, KeyPair>>;
@@ -46,13 +46,13 @@ export async function ensurePki<Name extends string>(directory: string, options:
   const now = (options.clock ?? systemClock).now();
   await makePrivateDirectory(directory);
   const names = Object.keys(options.certificates) as Name[];
-  const others = new Set(names.flatMap((name) => options.certificates[name].authority ?? []));
-  const [authority, serviceAccountKeyPem, ...otherPairs] = await Promise.all([
-    ensureAuthority(directory, 'ca', options.authorityName ?? 'kubernetes', now),
+  const others = new Set(names.flatMap((name) => options.certificates[name].ca ?? []));
+  const [ca, serviceAccountKeyPem, ...otherPairs] = await Promise.all([
+    ensureCa(directory, 'ca', options.caName ?? 'kubernetes', now),
     ensureSigningKey(path.join(directory, 'service-account.key')),
-    ...[...others].map(async (name) => [name, await ensureAuthority(directory, name, name, now)] as const),
+    ...[...others].map(async (name) => [name, await ensureCa(directory, name, name, now)] as const),
   ]);
-  const otherAuthorities = Object.fromEntries(otherPairs);
+  const otherCas = Object.fromEntries(otherPairs);
 
   const certificates: Partial<Record<Name, KeyPair>> = {};
   const issued = new Set<Name>();
@@ -60,7 +60,7 @@ export async function ensurePki<Name extends string>(directory: string, options:
   await Promise.all(
     names.map(async (name) => {
       const request = options.certificates[name];
-      const signer = otherAuthorities[request.authority ?? ''] ?? authority;
+      const signer = otherCas[request.ca ?? ''] ?? ca;
       let pair = await readPair(directory, name);
       if (pair === undefined || !isUsable(pair, request, signer, now)) {
         pair = await issueCertificate(signer, request, now);
@@ -71,15 +71,15 @@ export async function ensurePki<Name extends string>(directory: string, options:
     }),
   );
   return {
-    authority,
-    otherAuthorities,
+    ca,
+    otherCas,
     serviceAccountKeyPem,
     certificates: certificates as Record<Name, KeyPair>,
     issued: names.filter((name) => issued.has(name)),
   };
 }
 
-async function ensureAuthority(directory: string, name: string, commonName: string, now: number): Promise<KeyPair> {
+async function ensureCa(directory: string, name: string, commonName: string, now: number): Promise<KeyPair> {
   const keyFile = path.join(directory, `${name}.key`);
   const certificateFile = path.join(directory, `${name}.crt`);
   const keyPem = await readPrivateFile(keyFile);
@@ -95,9 +95,9 @@ async function ensureAuthority(directory: string, name: string, commonName: stri
   if (keyPem !== undefined) parse(keyFile, () => crypto.createPrivateKey(keyPem));
 
   // The key is written first: after a crash between the two writes, a new certificate can be created for it.
-  const authority = await createAuthority(commonName, now, keyPem);
-  await writePair(directory, name, authority);
-  return authority;
+  const ca = await createCa(commonName, now, keyPem);
+  await writePair(directory, name, ca);
+  return ca;
 }
 
 async function ensureSigningKey(file: string): Promise<string> {
@@ -131,7 +131,7 @@ function parse<T>(file: string, read: () => T): T {
 }
 
 /** Whether a certificate matches the request and does not expire soon. */
-function isUsable(pair: KeyPair, request: CertificateRequest, authority: KeyPair, now: number): boolean {
+function isUsable(pair: KeyPair, request: CertificateRequest, ca: KeyPair, now: number): boolean {
   let certificate: X509Certificate;
   try {
     certificate = new X509Certificate(pair.certificatePem);
@@ -143,7 +143,7 @@ function isUsable(pair: KeyPair, request: CertificateRequest, authority: KeyPair
   const validFrom = Date.parse(certificate.validFrom);
   const validTo = Date.parse(certificate.validTo);
   if (now < validFrom || now > validTo - (validTo - validFrom) * renewalPart) return false;
-  if (!certificate.verify(new X509Certificate(authority.certificatePem).publicKey)) return false;
+  if (!certificate.verify(new X509Certificate(ca.certificatePem).publicKey)) return false;
 
   const identity = identityOf(pair.certificatePem);
   return (

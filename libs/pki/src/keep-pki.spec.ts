@@ -33,7 +33,7 @@ describe('keepPki', () => {
     expect(admin.certificatePem).toBe(certificatePem);
     const certificate = new X509Certificate(certificatePem);
     expect(Date.parse(certificate.validTo)).toBeGreaterThan(clock.now() + 364 * DAY);
-    expect(certificate.verify(new X509Certificate(pki.authority.certificatePem).publicKey)).toBe(true);
+    expect(certificate.verify(new X509Certificate(pki.ca.certificatePem).publicKey)).toBe(true);
     expect(kubeletClient.certificatePem).toBe(kept);
     expect(await fs.readFile(path.join(directory, 'admin.crt'), 'utf8')).toBe(certificatePem);
   });

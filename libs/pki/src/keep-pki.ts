@@ -5,8 +5,8 @@ import { ensurePki, type PkiOptions } from './ensure-pki';
 import { KeyPairHolder, type RenewedKeyPair } from './renewed-key-pair';
 
 export interface KeptPki<Name extends string> {
-  readonly authority: KeyPair;
-  readonly otherAuthorities: Readonly<Record<string, KeyPair>>;
+  readonly ca: KeyPair;
+  readonly otherCas: Readonly<Record<string, KeyPair>>;
   /** Private key (PKCS #8 PEM) that signs ServiceAccount tokens. */
   readonly serviceAccountKeyPem: string;
   readonly certificates: Readonly<Record<Name, RenewedKeyPair>>;
@@ -33,7 +33,7 @@ export async function keepPki<Name extends string>(
   options: KeepPkiOptions<Name>,
 ): Promise<KeptPki<Name>> {
   const { clock, logger } = options;
-  const { authority, otherAuthorities, serviceAccountKeyPem, certificates } = await ensurePki(directory, options);
+  const { ca, otherCas, serviceAccountKeyPem, certificates } = await ensurePki(directory, options);
   const names = Object.keys(certificates) as Name[];
   const holders = new Map(names.map((name) => [name, new KeyPairHolder(certificates[name])]));
   let isStopped = false;
@@ -53,8 +53,8 @@ export async function keepPki<Name extends string>(
   let timer = schedule();
 
   return {
-    authority,
-    otherAuthorities,
+    ca,
+    otherCas,
     serviceAccountKeyPem,
     certificates: Object.fromEntries([...holders].map(([name, { pair }]) => [name, pair])) as Record<
       Name,

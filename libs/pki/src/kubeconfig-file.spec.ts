@@ -25,7 +25,7 @@ describe('readKubeconfigFile', () => {
     write({ 'certificate-authority-data': data, 'insecure-skip-tls-verify': false }, { tokenFile: 'token' });
     expect(await readKubeconfigFile(file)).toEqual({
       server: 'https://api.example',
-      authorityPem: 'authority',
+      caPem: 'authority',
       credentials: { token: 'secret' },
     });
   });

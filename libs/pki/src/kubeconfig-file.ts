@@ -7,7 +7,7 @@ import { type KeyPair } from './certificates';
 export interface ServerAccess {
   readonly server: string;
   /** Authority of the server's certificate. Default: public ones. */
-  readonly authorityPem?: string;
+  readonly caPem?: string;
   /** Absent: the client is anonymous. */
   readonly credentials?: KeyPair | { readonly token: string };
 }
@@ -55,7 +55,7 @@ export async function readKubeconfigFile(file: string): Promise<ServerAccess> {
     if (typeof data === 'string') return Buffer.from(data, 'base64').toString('utf8');
     return typeof path === 'string' ? read(resolve(dirname(file), path)) : undefined;
   };
-  const authorityPem = await content(cluster, 'certificate-authority');
+  const caPem = await content(cluster, 'certificate-authority');
   const token = typeof user['token'] === 'string' ? user['token'] : await content(user, 'tokenFile');
   const [certificatePem, keyPem] = [await content(user, 'client-certificate'), await content(user, 'client-key')];
   const credentials =
@@ -66,7 +66,7 @@ export async function readKubeconfigFile(file: string): Promise<ServerAccess> {
         : undefined;
   return {
     server,
-    ...(authorityPem === undefined ? {} : { authorityPem }),
+    ...(caPem === undefined ? {} : { caPem }),
     ...(credentials === undefined ? {} : { credentials }),
   };
 }

@@ -6,7 +6,7 @@ describe('kubeconfig', () => {
 
   it('has one context with embedded credentials', () => {
     const credentials = { certificatePem: 'certificate', keyPem: 'key' };
-    const config = parse(kubeconfig({ server, authorityPem: 'authority', credentials, namespace: 'web' })) as unknown;
+    const config = parse(kubeconfig({ server, caPem: 'authority', credentials, namespace: 'web' })) as unknown;
     const encoded = (text: string) => Buffer.from(text).toString('base64');
     expect(config).toEqual({
       apiVersion: 'v1',
@@ -24,7 +24,7 @@ describe('kubeconfig', () => {
   });
 
   it('never folds its long lines', () => {
-    const text = kubeconfig({ server, authorityPem: 'x'.repeat(2000), credentials: { token: 't'.repeat(900) } });
+    const text = kubeconfig({ server, caPem: 'x'.repeat(2000), credentials: { token: 't'.repeat(900) } });
     expect(text).toContain(`token: ${'t'.repeat(900)}\n`);
     expect(text).toContain(`certificate-authority-data: ${Buffer.from('x'.repeat(2000)).toString('base64')}\n`);
   });

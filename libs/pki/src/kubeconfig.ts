@@ -4,13 +4,13 @@ import { type KeyPair } from './certificates';
 /** The address of a cluster's API server, and the CA of its certificate. */
 export interface ClusterInfo {
   readonly server: string;
-  readonly authorityPem: string;
+  readonly caPem: string;
 }
 
 export interface KubeconfigOptions {
   /** `https://127.0.0.1:6443` */
   readonly server: string;
-  readonly authorityPem: string;
+  readonly caPem: string;
   readonly credentials: KeyPair | { readonly token: string };
   /** Name of cluster, user and context. Default `nestor`. */
   readonly name?: string;
@@ -19,12 +19,12 @@ export interface KubeconfigOptions {
 
 /** A kubeconfig with one cluster, one user and one context, as YAML. */
 export function kubeconfig(options: KubeconfigOptions): string {
-  const { server, authorityPem, credentials, name = 'nestor', namespace } = options;
+  const { server, caPem, credentials, name = 'nestor', namespace } = options;
   return stringify(
     {
       apiVersion: 'v1',
       kind: 'Config',
-      clusters: [{ name, cluster: { server, 'certificate-authority-data': base64(authorityPem) } }],
+      clusters: [{ name, cluster: { server, 'certificate-authority-data': base64(caPem) } }],
       users: [
         {
           name,
@@ -46,11 +46,11 @@ export function kubeconfig(options: KubeconfigOptions): string {
 }
 
 /** The kubeconfig for the ConfigMap `cluster-info`, in kubeadm's form: it has the server and the CA, but no user. */
-export function clusterInfoKubeconfig({ server, authorityPem }: ClusterInfo): string {
+export function clusterInfoKubeconfig({ server, caPem }: ClusterInfo): string {
   return stringify(
     {
       apiVersion: 'v1',
-      clusters: [{ cluster: { 'certificate-authority-data': base64(authorityPem), server }, name: '' }],
+      clusters: [{ cluster: { 'certificate-authority-data': base64(caPem), server }, name: '' }],
       contexts: null,
       'current-context': '',
       kind: 'Config',
@@ -69,9 +69,9 @@ export function readClusterInfo(text: string): ClusterInfo | undefined {
   } catch {
     return undefined;
   }
-  const { server, 'certificate-authority-data': authority } = config?.clusters?.[0]?.cluster ?? {};
-  if (typeof server !== 'string' || typeof authority !== 'string') return undefined;
-  return { server, authorityPem: fromBase64(authority) };
+  const { server, 'certificate-authority-data': ca } = config?.clusters?.[0]?.cluster ?? {};
+  if (typeof server !== 'string' || typeof ca !== 'string') return undefined;
+  return { server, caPem: fromBase64(ca) };
 }
 
 /** Reads a kubeconfig in the form that `kubeconfig` writes. @throws Error if it lacks the cluster or credentials */

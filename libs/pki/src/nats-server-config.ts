@@ -1,9 +1,9 @@
-import { type BusAuthority } from './bus-authority';
+import { type BusOperator } from './bus-operator';
 
 export interface NatsServerConfig {
   readonly host: string;
   readonly port: number;
-  readonly authority: Pick<BusAuthority, 'operatorJwt' | 'accountJwt' | 'account'>;
+  readonly operator: Pick<BusOperator, 'operatorJwt' | 'accountJwt' | 'account'>;
   /** Paths, as the broker sees them, of its certificate and key and of the CA of its clients. */
   readonly tls: { readonly certificateFile: string; readonly keyFile: string; readonly caFile: string };
   /** `host:port` for `/healthz`. */
@@ -18,15 +18,15 @@ const MAX_CONTROL_LINE = 256 << 10;
 /**
  * The configuration of `nats-server` for a cluster: it requires mutual TLS and a JWT of the account. It contains no secrets.
  */
-export function natsServerConfig({ host, port, authority, tls, monitor }: NatsServerConfig): string {
+export function natsServerConfig({ host, port, operator, tls, monitor }: NatsServerConfig): string {
   const quoted = JSON.stringify;
   return `listen: ${quoted(`${host}:${port}`)}
 ${monitor === undefined ? '' : `http: ${quoted(monitor)}\n`}max_payload: ${MAX_PAYLOAD}
 max_control_line: ${MAX_CONTROL_LINE}
-operator: ${authority.operatorJwt}
+operator: ${operator.operatorJwt}
 resolver: MEMORY
 resolver_preload: {
-  ${authority.account}: ${authority.accountJwt}
+  ${operator.account}: ${operator.accountJwt}
 }
 tls: {
   cert_file: ${quoted(tls.certificateFile)}

@@ -51,10 +51,10 @@ export function readRequest(der: Buffer): RequestedSubject {
 }
 
 /** See `signCertificateRequest` of ./certificate-requests. */
-export async function signRequest(authority: KeyPair, der: Buffer, options: SigningOptions): Promise<string> {
+export async function signRequest(ca: KeyPair, der: Buffer, options: SigningOptions): Promise<string> {
   const request = parse(der);
   verifySignature(request, der);
-  return issueForKey(authority, {
+  return issueForKey(ca, {
     subject: request.subjectName.toJSON(),
     publicKey: request.publicKey,
     names: alternativeNames(request),

@@ -56,11 +56,11 @@ export function kubeletClientRequest(): CertificateRequest {
 }
 
 /** The authority of `frontProxyRequest`. It must sign no other certificates: each allows acting as any user of extension API servers. */
-export const frontProxyAuthority = 'front-proxy-ca';
+export const frontProxyCa = 'front-proxy-ca';
 
 /** The API server's client certificate for extension API servers, which then trust the user in the headers of a request. */
 export function frontProxyRequest(): SignedRequest {
-  return { commonName: 'front-proxy-client', usages: ['client'], authority: frontProxyAuthority };
+  return { commonName: 'front-proxy-client', usages: ['client'], ca: frontProxyCa };
 }
 
 function unique(values: readonly string[]): string[] {

@@ -27,8 +27,8 @@ const dayMs = 86_400_000;
 /** Certificates are valid from a few minutes earlier, for machines whose clocks are slow. */
 const skewMs = 5 * 60_000;
 
-/** See `createAuthority` of ./certificates. */
-export async function createAuthority(commonName: string, now: number, keyPem?: string): Promise<KeyPair> {
+/** See `createCa` of ./certificates. */
+export async function createCa(commonName: string, now: number, keyPem?: string): Promise<KeyPair> {
   const keys = keyPem === undefined ? await generateKeys() : await importKeys(keyPem);
   const certificate = await X509CertificateGenerator.createSelfSigned({
     name: [{ CN: [commonName] }],
@@ -48,9 +48,9 @@ export async function createAuthority(commonName: string, now: number, keyPem?: 
 }
 
 /** See `issueCertificate` of ./certificates. */
-export async function issueCertificate(authority: KeyPair, request: CertificateRequest, now: number): Promise<KeyPair> {
+export async function issueCertificate(ca: KeyPair, request: CertificateRequest, now: number): Promise<KeyPair> {
   const keys = await generateKeys();
-  const certificatePem = await issueForKey(authority, {
+  const certificatePem = await issueForKey(ca, {
     subject: [
       ...(request.organizations ?? []).map((organization) => ({ O: [organization] })),
       { CN: [request.commonName] },
@@ -68,7 +68,7 @@ export async function issueCertificate(authority: KeyPair, request: CertificateR
 
 /** Issues a certificate for an existing public key. @param usages Kubernetes' names of key usages; throws for unknown ones */
 export async function issueForKey(
-  authority: KeyPair,
+  ca: KeyPair,
   certified: {
     readonly subject: JsonName;
     readonly publicKey: PublicKey | webcrypto.CryptoKey;
@@ -77,8 +77,8 @@ export async function issueForKey(
     readonly validity: { readonly notBefore: Date; readonly notAfter: Date };
   },
 ): Promise<string> {
-  const issuer = new crypto.X509Certificate(authority.certificatePem);
-  const issuerKeys = await importKeys(authority.keyPem);
+  const issuer = new crypto.X509Certificate(ca.certificatePem);
+  const issuerKeys = await importKeys(ca.keyPem);
   const { flags, extended } = keyUsages(certified.usages);
   const extensions: Extension[] = [
     new BasicConstraintsExtension(false, undefined, true),

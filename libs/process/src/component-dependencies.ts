@@ -10,7 +10,7 @@ import {
   type InformerFactory,
   type LeaderElector,
 } from '#controller';
-import { type Clock, Turns } from '#machinery';
+import { type Clock, Semaphore } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
 import { type PostgresServer } from '#postgres';
 import { type Logger, type Registry } from '#telemetry';
@@ -22,7 +22,7 @@ export interface ServingIdentity {
   /** For the names in `serves` of the components' declarations. */
   readonly keyPair: RenewedKeyPair;
   /** Authority of the certificate. */
-  readonly authorityPem: string;
+  readonly caPem: string;
 }
 
 export interface ComponentDependenciesOptions {
@@ -58,7 +58,7 @@ export class ComponentDependencies {
   private readonly recorders = new Map<string, EventRecorder & { stop(): Promise<void> }>();
   private readonly actionRecorders = new Map<string, ActionRecorder & { stop(): Promise<void> }>();
 
-  private readonly turns = new Map<string, Turns>();
+  private readonly semaphore = new Map<string, Semaphore>();
   private readonly registries = new Map<string, Registry>();
 
   constructor(private readonly options: ComponentDependenciesOptions) {}
@@ -154,8 +154,8 @@ export class ComponentDependencies {
 
   private writerOptions(user: string, agent: string, component: string): EventWriterOptions {
     const { clients, clock, random, logger } = this.options;
-    const turns = this.turns.get(agent) ?? new Turns(writersOfAKind);
-    this.turns.set(agent, turns);
-    return { client: clients.as(user, agent), component, clock, random, logger, turns };
+    const semaphore = this.semaphore.get(agent) ?? new Semaphore(writersOfAKind);
+    this.semaphore.set(agent, semaphore);
+    return { client: clients.as(user, agent), component, clock, random, logger, semaphore };
   }
 }

@@ -184,7 +184,7 @@ function dependencies(
 ): ComponentDependencies {
   const { clock, random, logger, settings } = process;
   const keyPair = process.keyPair('TLS_CERT_FILE', 'TLS_KEY_FILE');
-  const { TLS_CA_FILE: authorityPem } = settings;
+  const { TLS_CA_FILE: caPem } = settings;
   const informers = createInformerFactory({
     bus,
     client: clients.as(readsAs, process.name),
@@ -211,7 +211,7 @@ function dependencies(
       random,
       logger,
       elector,
-      ...(keyPair === undefined || authorityPem === undefined ? {} : { serving: { keyPair, authorityPem } }),
+      ...(keyPair === undefined || caPem === undefined ? {} : { serving: { keyPair, caPem } }),
       metrics: () => registries.pop() ?? new Registry(),
     }),
   );

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { KeyedTurns } from '#machinery';
+import { KeyedMutex } from '#machinery';
 
 /** A waiting process that does not react to its turn for this long, because it is suspended, loses its place. */
 const HANDOVER_MS = 2_000;
@@ -8,7 +8,7 @@ const HANDOVER_MS = 2_000;
 const RELEASED = new Set(['ECONNREFUSED', 'ECONNRESET']);
 
 /** The callers in this process. Only the first of each name competes with other processes. */
-const callers = new KeyedTurns();
+const callers = new KeyedMutex();
 
 /**
  * Acquires the mutex until `release` or the end of this process. Undefined if another process in this network namespace holds it. See

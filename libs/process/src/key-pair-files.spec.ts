@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createAuthority, issueCertificate, type KeyPair } from '#pki';
+import { createCa, issueCertificate, type KeyPair } from '#pki';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
 import { KeyPairFiles } from './key-pair-files';
@@ -22,9 +22,9 @@ describe('certificate files', () => {
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'nestor-key-pair-'));
-    const authority = await createAuthority('ca', clock.now());
+    const ca = await createCa('ca', clock.now());
     const request = { commonName: 'a', usages: ['client'] } as const;
-    pairs = await Promise.all([1, 2].map(() => issueCertificate(authority, request, clock.now())));
+    pairs = await Promise.all([1, 2].map(() => issueCertificate(ca, request, clock.now())));
     const options = { certificateFile: file('tls.crt'), keyFile: file('tls.key'), clock, logger: silentLogger() };
     files = new KeyPairFiles({ ...options, initial: pairs[0]! });
   });

@@ -7,7 +7,7 @@ import { type ConfState } from './entry';
 import { ProposalDroppedError } from './errors';
 import { acknowledgeLocal, flush, adoptConfiguration, handleApplied, isFlushDue, propose } from './leader';
 import { type Message, type ProposedEntry } from './message';
-import { Outlet } from './outlet';
+import { ReadyBuilder } from './ready-builder';
 import { type Ready } from './ready';
 import { type ProgressStatus, type RaftStatus } from './status';
 import { step, tick } from './step';
@@ -15,13 +15,13 @@ import { step, tick } from './step';
 /** One Raft member. Not reentrant, and owned by a single driver; see the library's `index.ts` for the driver's loop. */
 export class RaftNode {
   private readonly core: Core;
-  private readonly outlet: Outlet;
+  private readonly readyBuilder: ReadyBuilder;
 
   /** @throws RangeError if the configuration is invalid, Error if the stored state is inconsistent */
   constructor(config: RaftConfig) {
     checkConfig(config);
     this.core = new Core(config);
-    this.outlet = new Outlet(this.core);
+    this.readyBuilder = new ReadyBuilder(this.core);
   }
 
   tick(): void {
@@ -107,8 +107,8 @@ export class RaftNode {
 
   hasReady(): boolean {
     const { leadership } = this.core;
-    if (this.outlet.isOpen) return false;
-    return (leadership !== undefined && isFlushDue(leadership)) || this.outlet.hasReady();
+    if (this.readyBuilder.isOpen) return false;
+    return (leadership !== undefined && isFlushDue(leadership)) || this.readyBuilder.hasReady();
   }
 
   /**
@@ -118,7 +118,7 @@ export class RaftNode {
   ready(): Ready {
     const { core } = this;
     if (core.leadership !== undefined) flush(core, core.leadership);
-    return this.outlet.ready();
+    return this.readyBuilder.ready();
   }
 
   /**
@@ -127,7 +127,7 @@ export class RaftNode {
    */
   advance(): void {
     const { core } = this;
-    const { ready, own } = this.outlet.advance();
+    const { ready, own } = this.readyBuilder.advance();
     if (ready.snapshot !== undefined) core.configuration = configurationOf(ready.snapshot.confState);
     for (const message of own) step(core, message);
     if (core.leadership === undefined) return;

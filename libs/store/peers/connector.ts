@@ -18,7 +18,7 @@ const MAX_REASON_BYTES = 4096;
 export class Connector {
   private readonly agent: http.Agent;
   private readonly send: typeof http.request;
-  private readonly endRenewal: (() => void) | undefined;
+  private readonly unsubscribeRenewal: (() => void) | undefined;
   private readonly address: { readonly host: string; readonly port: string };
 
   /** @throws StoreError `invalid-argument` */
@@ -37,7 +37,7 @@ export class Connector {
     const agent = new https.Agent({ ...options, ca, cert, key, minVersion: 'TLSv1.2', maxCachedSessions: 0 });
     this.agent = agent;
     // Applies to new connections. The agent does not reuse idle ones, because their options differ.
-    this.endRenewal = tls.onRenewed?.((pair) =>
+    this.unsubscribeRenewal = tls.onRenewed?.((pair) =>
       Object.assign(agent.options, { cert: pair.certificatePem, key: pair.keyPem }),
     );
     this.send = https.request;
@@ -49,7 +49,7 @@ export class Connector {
 
   /** Also aborts requests in progress, but not upgraded connections. */
   close(): void {
-    this.endRenewal?.();
+    this.unsubscribeRenewal?.();
     this.agent.destroy();
   }
 }

@@ -27,7 +27,7 @@ export class PeerServer {
   private readonly server: http.Server;
   /** Connections that were upgraded to message streams. */
   private readonly upgraded = new Set<Duplex>();
-  private readonly endRenewal: (() => void) | undefined;
+  private readonly unsubscribeRenewal: (() => void) | undefined;
 
   /** @throws Error without TLS on an address that is not loopback, because callers could not be authenticated */
   constructor(
@@ -39,7 +39,7 @@ export class PeerServer {
     this.server = createServer(options);
     bufferPausedConnections(this.server);
     const { server } = this;
-    this.endRenewal = options.tls?.onRenewed?.(({ certificatePem: cert, keyPem: key }) => {
+    this.unsubscribeRenewal = options.tls?.onRenewed?.(({ certificatePem: cert, keyPem: key }) => {
       if (server instanceof https.Server)
         server.setSecureContext({ cert, key, ca: options.tls?.caPem, minVersion: 'TLSv1.2' });
     });
@@ -65,7 +65,7 @@ export class PeerServer {
   }
 
   async close(): Promise<void> {
-    this.endRenewal?.();
+    this.unsubscribeRenewal?.();
     const closed = new Promise<void>((resolve) => {
       this.server.close(() => resolve());
     });

@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { inDirectory, keyOf, startOurs } from './servers.mjs';
-import { watchTurns } from './turns.mjs';
+import { watchSlots } from './turns.mjs';
 
 const require = createRequire(import.meta.url);
 const { openStore } = require('../../../dist/libs/store/index.js');
@@ -19,7 +19,7 @@ const everything = { key: '/registry/', rangeEnd: '/registry0' };
 
 /** Runs `work`, and prints how long it blocked the event loop. */
 async function turnsOf(name, work) {
-  const end = watchTurns();
+  const end = watchSlots();
   const start = performance.now();
   await work();
   const { p99, most, over10, count } = end();

@@ -11,7 +11,7 @@ function cpuNanos(descriptor, memory) {
 }
 
 /** Starts the measurement. The returned function ends it and returns the durations in milliseconds. */
-export function watchTurns() {
+export function watchSlots() {
   const [descriptor, memory] = [fs.openSync(FILE, 'r'), Buffer.alloc(128)];
   const turns = [];
   let isOver = false;

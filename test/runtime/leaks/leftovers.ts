@@ -43,8 +43,8 @@ function processesOf({ name, dataDirectory, agentPid }: Traces): FoundProcess[] 
       read(`/proc/${pid}/cgroup`).includes(`/nestor-${name}/`) ||
       command.includes(native) ||
       link(`/proc/${pid}/cwd`).startsWith(native);
-    // The agent's steward process runs as long as the agent.
-    const isAgent = pid === agentPid || (command.includes('/steward.pl ') && command.endsWith(` ${agentPid}`));
+    // The agent's helper process runs as long as the agent.
+    const isAgent = pid === agentPid || (command.includes('/syscall-helper.pl ') && command.endsWith(` ${agentPid}`));
     return isOurs && !isAgent && pid !== process.pid ? [{ pid, command: command.slice(0, 200) }] : [];
   });
 }

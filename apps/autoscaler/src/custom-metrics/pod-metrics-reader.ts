@@ -1,5 +1,5 @@
 import { type Pod } from '#api';
-import { type Clock, type DeepReadonly, type LabelMatcher, Turns } from '#machinery';
+import { type Clock, type DeepReadonly, type LabelMatcher, Semaphore } from '#machinery';
 import { type Logger } from '#telemetry';
 import { CounterRate } from './counter-rate';
 import { readMetric } from './metric-reading';
@@ -39,7 +39,7 @@ const maximumFollowed = 20_000;
 export class PodMetricsReader {
   private readonly followed = new Map<string, Followed>();
   private cleanedAt = 0;
-  private readonly turns = new Turns(concurrentScrapes);
+  private readonly semaphore = new Semaphore(concurrentScrapes);
 
   constructor(private readonly options: PodMetricsReaderOptions) {}
 
@@ -74,7 +74,7 @@ export class PodMetricsReader {
     if (one === undefined) return undefined;
     one.askedAt = now;
     if (now - one.readAt >= Math.max(freshMs, target.intervalMs ?? 0)) {
-      one.reading ??= this.turns
+      one.reading ??= this.semaphore
         .run(() => this.update(one, target, metric, labels))
         .finally(() => {
           one.reading = undefined;

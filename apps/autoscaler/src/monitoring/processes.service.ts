@@ -23,7 +23,7 @@ export interface SeparateProcess {
   readonly instance: string;
 }
 
-interface Known extends SeparateProcess {
+interface ReportingProcess extends SeparateProcess {
   readonly user: string;
   readonly heardAt: number;
 }
@@ -31,7 +31,7 @@ interface Known extends SeparateProcess {
 /** Finds the components that are processes of their own by their reports on the bus, and reads their metrics. */
 @Injectable()
 export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
-  private readonly known = new Map<string, Known>();
+  private readonly known = new Map<string, ReportingProcess>();
   /** Waiting for metrics, by ID of the process. */
   private readonly waiting = new Map<string, Set<(metrics: string) => void>>();
   private subscription: BusSubscription | undefined;

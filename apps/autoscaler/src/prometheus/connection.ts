@@ -17,12 +17,12 @@ export class PrometheusConnection {
   private readonly protocol: typeof http | typeof https;
   private readonly agent: http.Agent;
 
-  constructor(url: string, authorityPem: string | undefined) {
+  constructor(url: string, caPem: string | undefined) {
     this.base = new URL(url);
     this.protocol = this.base.protocol === 'https:' ? https : http;
     this.agent = new this.protocol.Agent({
       maxSockets: concurrentRequests,
-      ...(authorityPem === undefined ? {} : { ca: authorityPem }),
+      ...(caPem === undefined ? {} : { ca: caPem }),
     });
   }
 

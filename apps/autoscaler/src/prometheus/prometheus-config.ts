@@ -8,11 +8,11 @@ export interface PrometheusConfig {
   /** Path of a file with a bearer token. Read for each query, since tokens are renewed. */
   readonly tokenFile?: string | undefined;
   /** Authority of the server's certificate. Default: the public ones. */
-  readonly authorityPem?: string | undefined;
+  readonly caPem?: string | undefined;
 }
 
 /** @returns undefined without a server */
 export function prometheusConfig(values: Settings<typeof settings>): PrometheusConfig | undefined {
-  const { PROMETHEUS_URL: url, PROMETHEUS_TOKEN_FILE: tokenFile, PROMETHEUS_CA_FILE: authorityPem } = values;
-  return url === undefined ? undefined : { url, tokenFile, authorityPem };
+  const { PROMETHEUS_URL: url, PROMETHEUS_TOKEN_FILE: tokenFile, PROMETHEUS_CA_FILE: caPem } = values;
+  return url === undefined ? undefined : { url, tokenFile, caPem };
 }

@@ -25,7 +25,7 @@ export class PrometheusService implements OnModuleDestroy {
     @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {
     const { prometheus } = config;
-    this.connection = prometheus && new PrometheusConnection(prometheus.url, prometheus.authorityPem);
+    this.connection = prometheus && new PrometheusConnection(prometheus.url, prometheus.caPem);
   }
 
   get isConfigured(): boolean {

@@ -6,7 +6,7 @@ import { allResources, apiGroupDocument, apiResourceListDocument, type EndpointS
 import { createInProcessBus } from '#bus';
 import { type ObjectClient } from '#client';
 import { genericServerResponse } from '#machinery';
-import { createAuthority, issueCertificate, type KeyPair, KeyPairHolder } from '#pki';
+import { createCa, issueCertificate, type KeyPair, KeyPairHolder } from '#pki';
 import { type RunningComponent } from '#telemetry';
 import { FakeCluster } from '#testing';
 import { type UsageReport, usageSubject } from '#bus/usage';
@@ -14,7 +14,7 @@ import { type AutoscalerConfig, createAutoscaler } from '../../index';
 import { metricsService } from '../metrics-service';
 
 export interface TestKeys {
-  readonly authority: KeyPair;
+  readonly ca: KeyPair;
   readonly serving: KeyPair;
   /** Authority of the gateways' certificates. */
   readonly frontProxy: KeyPair;
@@ -23,15 +23,12 @@ export interface TestKeys {
 
 export async function createTestKeys(): Promise<TestKeys> {
   const now = Date.now();
-  const [authority, frontProxy] = await Promise.all([
-    createAuthority('kubernetes', now),
-    createAuthority('proxy', now),
-  ]);
+  const [ca, frontProxy] = await Promise.all([createCa('kubernetes', now), createCa('proxy', now)]);
   const dnsNames = ['nestor-metrics.kube-system.svc'];
   return {
-    authority,
+    ca,
     frontProxy,
-    serving: await issueCertificate(authority, { commonName: 'nestor', dnsNames, usages: ['server'] }, now),
+    serving: await issueCertificate(ca, { commonName: 'nestor', dnsNames, usages: ['server'] }, now),
     gateway: await issueCertificate(frontProxy, { commonName: 'front-proxy-client', usages: ['client'] }, now),
   };
 }
@@ -82,7 +79,7 @@ export class TestServer {
       advertisedAddress: () => '192.0.2.1',
       replica: 'one',
       keyPair: new KeyPairHolder(keys.serving).pair,
-      authorityPem: keys.authority.certificatePem,
+      caPem: keys.ca.certificatePem,
       client: cluster.client,
     };
     const dependencies = cluster.dependencies();
@@ -123,7 +120,7 @@ export class TestServer {
       path,
       headers: { 'x-remote-user': 'jane', ...headers },
       agent: false,
-      ca: this.keys.authority.certificatePem,
+      ca: this.keys.ca.certificatePem,
       servername: 'nestor-metrics.kube-system.svc',
       ...(pair === null ? {} : { cert: pair.certificatePem, key: pair.keyPem }),
     });

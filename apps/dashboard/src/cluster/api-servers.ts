@@ -29,7 +29,7 @@ export class ApiServers implements BeforeApplicationShutdown {
   /** Index of the server that answered last. */
   private current = 0;
 
-  constructor(@InjectConfig() private readonly config: Pick<DashboardConfig, 'apiServers' | 'authorityPem'>) {
+  constructor(@InjectConfig() private readonly config: Pick<DashboardConfig, 'apiServers' | 'caPem'>) {
     this.servers = config.apiServers.map((server) => new URL(server));
   }
 
@@ -124,7 +124,7 @@ export class ApiServers implements BeforeApplicationShutdown {
     const identity = 'token' in credentials ? {} : { cert: credentials.certificatePem, key: credentials.keyPem };
     return {
       ...identity,
-      ca: this.config.authorityPem,
+      ca: this.config.caPem,
       agent: this.agent,
       host: server.hostname.replace(/^\[(.*)\]$/, '$1'),
       port: server.port === '' ? 443 : server.port,

@@ -14,7 +14,7 @@ import { servePage } from './page';
 /** Listens when all modules are ready. */
 @Injectable()
 export class ServerService implements OnModuleInit, OnApplicationBootstrap, BeforeApplicationShutdown {
-  private endRenewal: (() => void) | undefined;
+  private unsubscribeRenewal: (() => void) | undefined;
 
   constructor(
     private readonly adapterHost: HttpAdapterHost,
@@ -31,7 +31,7 @@ export class ServerService implements OnModuleInit, OnApplicationBootstrap, Befo
     const { httpAdapter } = this.adapterHost;
     const { host, port, keyPair } = this.config;
     const server = httpAdapter.getHttpServer() as Server;
-    this.endRenewal = keyPair.onRenewed(() => {
+    this.unsubscribeRenewal = keyPair.onRenewed(() => {
       server.setSecureContext({ cert: keyPair.certificatePem, key: keyPair.keyPem });
     });
     await httpAdapter.listen(port, host);
@@ -40,7 +40,7 @@ export class ServerService implements OnModuleInit, OnApplicationBootstrap, Befo
 
   /** Browsers keep connections open for minutes. Nest closes the server afterwards. */
   beforeApplicationShutdown(): void {
-    this.endRenewal?.();
+    this.unsubscribeRenewal?.();
     const server = this.adapterHost.httpAdapter.getHttpServer() as Server;
     setImmediate(() => server.closeAllConnections());
   }

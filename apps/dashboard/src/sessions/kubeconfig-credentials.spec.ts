@@ -1,7 +1,7 @@
 import { kubeconfig } from '#pki';
 import { credentialsOf } from './kubeconfig-credentials';
 
-const cluster = { server: 'https://elsewhere:6443', authorityPem: 'ca' };
+const cluster = { server: 'https://elsewhere:6443', caPem: 'ca' };
 
 it('reads a client certificate and a token', () => {
   const pair = { certificatePem: 'certificate', keyPem: 'key' };

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 export interface ConnectionOptions {
   /** `https://10.0.0.1:6443` */
   readonly server: string;
-  readonly authorityPem: string;
+  readonly caPem: string;
   readonly token: string;
 }
 
@@ -14,7 +14,7 @@ export class Connection {
   private readonly agent: Agent;
 
   constructor(private readonly options: ConnectionOptions) {
-    this.agent = new Agent({ ca: options.authorityPem, keepAlive: true });
+    this.agent = new Agent({ ca: options.caPem, keepAlive: true });
   }
 
   /** Resolves with the answer when its header has arrived. @param idleMs time limit for each silence, also within the body */

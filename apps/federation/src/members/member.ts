@@ -21,7 +21,7 @@ export class Member {
     options: ConnectionOptions,
     private readonly surroundings: Surroundings,
   ) {
-    const { server, authorityPem: ca, token } = options;
+    const { server, caPem: ca, token } = options;
     this.connection = new Connection(options);
     this.client = createHttpClient({ server, ca, token, deadlineMs, userAgent: 'nestor-federation', ...surroundings });
   }

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { resources } from '#api';
 import { type Cluster } from '#api/federation';
-import { createAuthority, issueCertificate } from '#pki';
+import { createCa, issueCertificate } from '#pki';
 import { FakeCluster } from '#testing';
 import { MembersService } from './members.service';
 
@@ -20,9 +20,9 @@ describe('a connection to a member cluster', () => {
   });
 
   it('continues its watches with new credentials', async () => {
-    const authority = await createAuthority('member', Date.now());
+    const ca = await createCa('member', Date.now());
     const request = { commonName: 'member', ipAddresses: [host], usages: ['server' as const] };
-    const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, request, Date.now());
+    const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, request, Date.now());
     // Reports the token of the watch as the name of a changed object.
     server = createServer({ cert, key }, ({ headers }, response) => {
       const name = headers.authorization?.replace('Bearer ', '');
@@ -32,7 +32,7 @@ describe('a connection to a member cluster', () => {
 
     const control = new FakeCluster();
     const secretRef = { namespace: 'nestor-federation', name: 'east' };
-    const data = { caBundle: encoded(authority.certificatePem), token: encoded('old') };
+    const data = { caBundle: encoded(ca.certificatePem), token: encoded('old') };
     await control.client.create(resources.secrets, { metadata: secretRef, data });
     const apiEndpoint = `https://${host}:${(server.address() as AddressInfo).port}`;
     const cluster: Cluster = { metadata: { name: 'east' }, spec: { syncMode: 'Push', apiEndpoint, secretRef } };

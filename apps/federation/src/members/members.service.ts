@@ -74,7 +74,7 @@ export class MembersService implements Members, OnApplicationShutdown {
     const value = (name: string): string => Buffer.from(data[name] ?? '', 'base64').toString('utf8');
     const server = apiEndpoint.includes('://') ? apiEndpoint : `https://${apiEndpoint}`;
     const before = await former?.catch(() => undefined);
-    const member = new Member({ server, authorityPem: value('caBundle'), token: value('token') }, this.dependencies);
+    const member = new Member({ server, caPem: value('caBundle'), token: value('token') }, this.dependencies);
     if (before !== undefined) member.continueWatches(before);
     return member;
   }

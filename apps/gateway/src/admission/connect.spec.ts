@@ -67,7 +67,7 @@ describe('admission of connections', () => {
   it('denies upgrade requests', async () => {
     const request = https.get(`${harness.gateway.url}${pods}/closed/attach?stdin=true`, {
       headers: { authorization: 'Bearer admin', connection: 'Upgrade', upgrade: 'websocket' },
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
     });
     const [response] = (await once(request, 'response')) as [NodeJS.ReadableStream & { statusCode: number }];
     let text = '';

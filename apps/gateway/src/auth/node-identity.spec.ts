@@ -31,7 +31,7 @@ const secret = (data: Record<string, string>) => ({
 const asNode = (name: string) => ({ 'impersonate-user': `system:node:${name}`, 'impersonate-group': 'system:nodes' });
 
 it('a node can request its certificate with a bootstrap token only', async () => {
-  const { call, authority } = harness;
+  const { call, ca } = harness;
   const { requestPem, keyPem } = await createCertificateRequest({
     commonName: 'system:node:worker',
     organizations: ['system:nodes'],
@@ -91,7 +91,7 @@ it('a node can request its certificate with a bootstrap token only', async () =>
   expect((await call('PATCH', approval, approve)).status).toBe(200);
 
   const now = Date.now();
-  const certificatePem = await signCertificateRequest(authority, requestPem, {
+  const certificatePem = await signCertificateRequest(ca, requestPem, {
     usages,
     notBefore: now - 60_000,
     notAfter: now + 3_600_000,
@@ -114,7 +114,7 @@ it('a node can request its certificate with a bootstrap token only', async () =>
 });
 
 async function whoAmI({ certificatePem: cert, keyPem: key }: KeyPair): Promise<unknown> {
-  const dispatcher = new Agent({ connect: { ca: harness.authority.certificatePem, cert, key } });
+  const dispatcher = new Agent({ connect: { ca: harness.ca.certificatePem, cert, key } });
   try {
     const answer = await send(`${harness.gateway.url}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
       dispatcher,
@@ -174,7 +174,7 @@ it('anonymous users can read cluster-info', async () => {
   const text = body.data.kubeconfig as string;
   expect(readClusterInfo(text)).toEqual({
     server: harness.gateway.url,
-    authorityPem: harness.authority.certificatePem,
+    caPem: harness.ca.certificatePem,
   });
   expect(isSignedBy(signDetached(text, token), text, token)).toBe(true);
   const others = await harness.call('GET', '/api/v1/namespaces/kube-public/configmaps', {

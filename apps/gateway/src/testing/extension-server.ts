@@ -4,7 +4,7 @@ import https from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { type TLSSocket } from 'node:tls';
-import { createAuthority, issueCertificate, type KeyPair } from '#pki';
+import { createCa, issueCertificate, type KeyPair } from '#pki';
 
 /** A request as the extension API server received it. */
 export interface Received {
@@ -19,7 +19,7 @@ export interface Received {
 /** An API server for `widgets.example.com/v1`, with a certificate authority of its own. */
 export interface ExtensionServerFixture {
   readonly port: number;
-  readonly authority: KeyPair;
+  readonly ca: KeyPair;
   /** All requests except for discovery. */
   readonly received: Received[];
   /** Discovery and OpenAPI by path. Tests may replace them. */
@@ -70,9 +70,9 @@ const defaultDocuments: Readonly<Record<string, object>> = {
 /** @param frontProxy the authority of clients that may name users */
 export async function startExtensionServer(frontProxy: KeyPair): Promise<ExtensionServerFixture> {
   const now = Date.now();
-  const authority = await createAuthority('extension', now);
+  const ca = await createCa('extension', now);
   const request = { commonName: 'widgets', dnsNames: ['widgets.default.svc'], usages: ['server'] } as const;
-  const pair = await issueCertificate(authority, request, now);
+  const pair = await issueCertificate(ca, request, now);
   const received: Received[] = [];
   const documents: Record<string, object | null> = { ...defaultDocuments };
   const server = https.createServer(
@@ -93,7 +93,7 @@ export async function startExtensionServer(frontProxy: KeyPair): Promise<Extensi
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
     port: (server.address() as AddressInfo).port,
-    authority,
+    ca,
     received,
     documents,
     async stop() {

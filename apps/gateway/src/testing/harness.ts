@@ -2,7 +2,7 @@ import 'reflect-metadata';
 import { Agent, request } from 'undici';
 import { type Bus, createInProcessBus } from '#bus';
 import { systemClock } from '#machinery';
-import { type KeyPair, apiServerRequest, createAuthority, createSigningKey, issueCertificate } from '#pki';
+import { type KeyPair, apiServerRequest, createCa, createSigningKey, issueCertificate } from '#pki';
 import { type KeyValueStore, createMemoryStore } from '#store';
 import { silentLogger } from '#telemetry';
 import { type GatewayConfig } from '../config';
@@ -31,7 +31,7 @@ export interface Harness {
   readonly bus: Bus;
   readonly dispatcher: Agent;
   /** Signs client certificates. */
-  readonly authority: KeyPair;
+  readonly ca: KeyPair;
   call(method: string, path: string, options?: CallOptions): Promise<Answer>;
   stop(): Promise<void>;
 }
@@ -104,16 +104,16 @@ export async function startGateways(
 interface Keys {
   readonly certificatePem: string;
   readonly keyPem: string;
-  readonly authority: KeyPair;
+  readonly ca: KeyPair;
   readonly serviceAccountKeyPem: string;
 }
 
 async function createKeys(): Promise<Keys> {
   const now = Date.now();
-  const authority = await createAuthority('test', now);
+  const ca = await createCa('test', now);
   const serving = apiServerRequest({ serviceAddress: '10.96.0.1', clusterDomain: 'cluster.local' });
-  const pair = await issueCertificate(authority, serving, now);
-  return { ...pair, authority, serviceAccountKeyPem: createSigningKey() };
+  const pair = await issueCertificate(ca, serving, now);
+  return { ...pair, ca, serviceAccountKeyPem: createSigningKey() };
 }
 
 async function startOne(
@@ -127,7 +127,7 @@ async function startOne(
     {
       host: '127.0.0.1',
       port: 0,
-      tls: { certificatePem: keys.certificatePem, keyPem: keys.keyPem, clientCaPem: keys.authority.certificatePem },
+      tls: { certificatePem: keys.certificatePem, keyPem: keys.keyPem, clientCaPem: keys.ca.certificatePem },
       serviceCidrs: ['10.96.0.0/16'],
       nodePortRange: [30000, 32767],
       serviceAccounts: { issuer, keyPem: keys.serviceAccountKeyPem, audiences: [issuer] },
@@ -137,11 +137,11 @@ async function startOne(
     },
     { store, bus, logger: silentLogger(), ...(publisherElector === undefined ? {} : { publisherElector }) },
   );
-  const dispatcher = new Agent({ connect: { ca: keys.authority.certificatePem } });
+  const dispatcher = new Agent({ connect: { ca: keys.ca.certificatePem } });
   return {
     gateway,
     dispatcher,
-    authority: keys.authority,
+    ca: keys.ca,
     async call(method, path, { body, contentType = 'application/json', accept, headers = {} } = {}) {
       const answer = await request(`${gateway.url}${path}`, {
         dispatcher,

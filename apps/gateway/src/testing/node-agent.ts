@@ -14,11 +14,11 @@ export interface NodeAgentFixture {
 
 /** @param serverAt the port on 127.0.0.1 that stands for a port of a pod; undefined if nothing listens there */
 export async function startNodeAgent(
-  authority: KeyPair,
+  ca: KeyPair,
   serverAt: (podPort: number) => number | undefined,
 ): Promise<NodeAgentFixture> {
-  const pair = await issueCertificate(authority, nodeRequest('n1', ['127.0.0.1']), Date.now());
-  const tls = { cert: pair.certificatePem, key: pair.keyPem, ca: authority.certificatePem, requestCert: true };
+  const pair = await issueCertificate(ca, nodeRequest('n1', ['127.0.0.1']), Date.now());
+  const tls = { cert: pair.certificatePem, key: pair.keyPem, ca: ca.certificatePem, requestCert: true };
   const server = https.createServer(tls, (request, response) => response.end(`agent ${request.url}`));
   const tunnels: string[] = [];
   const open = new Set<Duplex>();

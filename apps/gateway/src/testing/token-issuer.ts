@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { createAuthority, issueCertificate } from '#pki';
+import { createCa, issueCertificate } from '#pki';
 
 /** An issuer of tokens, as another cluster or a CI system is: it publishes its keys, and signs nobody in. */
 export interface TokenIssuer {
@@ -13,9 +13,9 @@ export interface TokenIssuer {
 }
 
 export async function startTokenIssuer(): Promise<TokenIssuer> {
-  const authority = await createAuthority('issuer', Date.now());
+  const ca = await createCa('issuer', Date.now());
   const request = { commonName: 'issuer', dnsNames: ['localhost'], usages: ['server'] } as const;
-  const { certificatePem, keyPem } = await issueCertificate(authority, request, Date.now());
+  const { certificatePem, keyPem } = await issueCertificate(ca, request, Date.now());
   const { publicKey, privateKey } = await generateKeyPair('ES256');
   const key = await exportJWK(publicKey);
   const server = createServer({ cert: certificatePem, key: keyPem }, (incoming, response) => {
@@ -31,7 +31,7 @@ export async function startTokenIssuer(): Promise<TokenIssuer> {
   const url = `https://localhost:${(server.address() as AddressInfo).port}`;
   return {
     url,
-    caPem: authority.certificatePem,
+    caPem: ca.certificatePem,
     sign: (claims, audience) =>
       new SignJWT(claims)
         .setProtectedHeader({ alg: 'ES256' })

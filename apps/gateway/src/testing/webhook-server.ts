@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import https from 'node:https';
 import { type AddressInfo } from 'node:net';
-import { createAuthority, issueCertificate } from '#pki';
+import { createCa, issueCertificate } from '#pki';
 
 export interface WebhookServerFixture {
   readonly port: number;
@@ -18,10 +18,10 @@ export async function startWebhookServer(
   answer: (path: string, review: unknown) => object | string,
 ): Promise<WebhookServerFixture> {
   const now = Date.now();
-  const authority = await createAuthority('webhooks', now);
+  const ca = await createCa('webhooks', now);
   const names = { ipAddresses: ['127.0.0.1'], dnsNames: ['hooks.default.svc'] };
   const request = { commonName: 'webhook', ...names, usages: ['server'] } as const;
-  const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, request, now);
+  const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, request, now);
   const server = https.createServer({ cert, key }, (incoming, response) => {
     void (async () => {
       let body = '';
@@ -35,7 +35,7 @@ export async function startWebhookServer(
   return {
     port,
     url: `https://127.0.0.1:${port}`,
-    caBundle: Buffer.from(authority.certificatePem).toString('base64'),
+    caBundle: Buffer.from(ca.certificatePem).toString('base64'),
     async stop() {
       server.close();
       server.closeAllConnections();

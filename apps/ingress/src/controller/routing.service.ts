@@ -18,7 +18,7 @@ import {
 } from '#controller';
 import { type DeepReadonly, keyOf, type KubernetesObject, type Timer } from '#machinery';
 import { serviceNameLabel } from '#network';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { type IngressConfig } from '../config';
 import { referencedObjects } from '../rules/annotations/context';
 import { type ClusterObjects, type Problem } from '../rules/cluster-objects';
@@ -147,7 +147,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
       [httpPort, http],
       [httpsPort, https],
     ]);
-    const fallbackCertificate = await createAuthority('ingress.nestor.local', dependencies.clock.now());
+    const fallbackCertificate = await createCa('ingress.nestor.local', dependencies.clock.now());
     this.plane = await createDataPlane(dataPlane, { host, ports, drainMs, fallbackCertificate }, dependencies);
     const nothing = ingressRules([], this.objects, limits).table;
     const [failed] = (await this.plane.apply(nothing)).values();

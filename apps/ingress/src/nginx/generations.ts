@@ -3,7 +3,7 @@ import { type Clock, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type ConfigurationOptions } from './configuration';
 import { Generation } from './generation';
-import { Keeper } from './keeper';
+import { SocketHolder } from './socket-holder';
 import { type Plan } from './plan';
 
 /** Worker processes of an nginx. Each needs memory for the whole configuration. */
@@ -32,7 +32,7 @@ export interface GenerationsOptions {
 
 /** Replaces nginx by one with a new configuration when the plan has changed, without interrupting a request. */
 export class Generations {
-  private readonly keeper: Keeper;
+  private readonly holder: SocketHolder;
   private readonly running = new Map<number, Generation>();
   private readonly timers = new Set<Timer>();
   private current: Generation | undefined;
@@ -48,7 +48,7 @@ export class Generations {
     private readonly options: GenerationsOptions,
   ) {
     const { directory, user, sockets, logger } = options;
-    this.keeper = new Keeper({
+    this.holder = new SocketHolder({
       directory,
       user,
       sockets,
@@ -92,7 +92,7 @@ export class Generations {
     this.isOver = true;
     this.settling?.cancel();
     await this.replacing;
-    this.keeper.release();
+    this.holder.release();
     const running = [...this.running.values()];
     const areEnding = await Promise.all(running.map((generation) => generation.quit()));
     await Promise.all(running.filter((_, index) => areEnding[index]).map(({ ended }) => ended));
@@ -103,7 +103,7 @@ export class Generations {
     this.isOver = true;
     this.settling?.cancel();
     for (const timer of this.timers) timer.cancel();
-    this.keeper.end();
+    this.holder.end();
     await this.exited;
   }
 
@@ -162,7 +162,7 @@ export class Generations {
     this.running.set(generation, launched);
     // The plan may have changed while the files were written.
     launched.follow(this.plan);
-    this.keeper.start(generation);
+    this.holder.start(generation);
     try {
       await launched.ready();
     } catch (error) {

@@ -21,7 +21,7 @@ export function backendTlsOptions({ tls }: Endpoint): ConnectionOptions {
 function contextOf(tls: BackendTls): SecureContext {
   const known = contexts.get(tls);
   if (known !== undefined) return known;
-  const { authoritiesPem: ca, clientCertificate } = tls;
+  const { caBundlePem: ca, clientCertificate } = tls;
   const context = createSecureContext({
     minVersion,
     ...(ca === undefined ? {} : { ca }),

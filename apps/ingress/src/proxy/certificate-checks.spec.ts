@@ -3,7 +3,7 @@ import { type IncomingMessage } from 'node:http';
 import { createServer, request, type Server } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { type TLSSocket } from 'node:tls';
-import { createAuthority, issueCertificate } from '#pki';
+import { createCa, issueCertificate } from '#pki';
 import { type BackendIdentity, type BackendTls, type Certificate, type Endpoint } from '../table/routing-table';
 import { selfSigned } from '../testing/certificates';
 import { loopback, ProxyLab, route } from '../testing/proxy-lab';
@@ -22,7 +22,7 @@ describe('certificates of backends', () => {
       { type: 'dns', value: 'web.example.com' },
       { type: 'url', value: uri },
     ]);
-    client = await createAuthority('gateway', Date.now());
+    client = await createCa('gateway', Date.now());
     const options = { cert: own.certificatePem, key: own.keyPem, ca: client.certificatePem };
     server = createServer({ ...options, requestCert: true, rejectUnauthorized: false }, ({ socket }, response) => {
       const { servername, authorized } = socket as TLSSocket & { servername: string };
@@ -38,7 +38,7 @@ describe('certificates of backends', () => {
 
   async function answerWith(tls: Partial<BackendTls>): Promise<string> {
     const { port } = server.address() as AddressInfo;
-    const settings = { id: JSON.stringify(tls), serverName: 'web.example.com', authoritiesPem: own.certificatePem };
+    const settings = { id: JSON.stringify(tls), serverName: 'web.example.com', caBundlePem: own.certificatePem };
     const identities: readonly BackendIdentity[] = [{ type: 'host', value: 'web.example.com' }];
     const endpoint: Endpoint = { address: loopback, port, tls: { ...settings, identities, ...tls } };
     await lab.serve([endpoint], { protocol: 'https' });
@@ -51,7 +51,7 @@ describe('certificates of backends', () => {
     expect(await answerWith({ identities: [{ type: 'uri', value: uri }] })).toBe('web.example.com false');
     expect(await answerWith({ identities: [{ type: 'uri', value: 'spiffe://example.com/web' }] })).toBe('502');
     expect(await answerWith({ identities: [{ type: 'host', value: 'x' }] })).toBe('502');
-    expect(await answerWith({ authoritiesPem: client.certificatePem })).toBe('502');
+    expect(await answerWith({ caBundlePem: client.certificatePem })).toBe('502');
   });
 
   it('are checked while the ingress presents its own', async () => {
@@ -66,16 +66,16 @@ describe('certificates of clients', () => {
   let certificate: Certificate;
 
   beforeAll(async () => {
-    known = await createAuthority('known', Date.now());
-    unknown = await createAuthority('unknown', Date.now());
-    certificate = { hosts: ['*'], ...(await createAuthority('ingress', Date.now())) };
+    known = await createCa('known', Date.now());
+    unknown = await createCa('unknown', Date.now());
+    certificate = { hosts: ['*'], ...(await createCa('ingress', Date.now())) };
   });
   beforeEach(() => {
     lab = new ProxyLab();
   });
   afterEach(() => lab.stop());
 
-  async function serve(more: { readonly authoritiesPem?: string } = {}): Promise<void> {
+  async function serve(more: { readonly caBundlePem?: string } = {}): Promise<void> {
     const { port, address } = await lab.backend((_, response) => void response.end('ok'));
     await lab.plane.apply({
       listeners: [
@@ -85,7 +85,7 @@ describe('certificates of clients', () => {
           hosts: ['own.com', 'open.com'].map((name) => ({ name, routes: [route('/')] })),
           serverNames: ['own.com', 'open.com'],
           clientAuthentication: [
-            { hosts: ['own.com'], authoritiesPem: known.certificatePem },
+            { hosts: ['own.com'], caBundlePem: known.certificatePem },
             { hosts: ['open.com'], ...more },
           ],
         },
@@ -121,9 +121,9 @@ describe('certificates of clients', () => {
   });
 
   it('are not checked where they are optional', async () => {
-    await serve({ authoritiesPem: '' });
+    await serve({ caBundlePem: '' });
     // It names the same issuer as a valid one, but has the signature of another.
-    const other = await createAuthority('known', Date.now());
+    const other = await createCa('known', Date.now());
     const forged = await issueCertificate(other, { commonName: 'x', usages: ['client'] }, Date.now());
     expect([await statusFor('open.com', forged), await statusFor('open.com')]).toEqual([200, 200]);
     expect(await statusFor('own.com', forged)).toBe(0);

@@ -3,7 +3,7 @@ import { createServer as createHttp2Server, connect as connectHttp2 } from 'node
 import { type AddressInfo } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { systemClock } from '#machinery';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { selfSigned } from '../testing/certificates';
 import { planes } from '../testing/nginx-plane';
 import { ask, type Echo, limits, loopback, ProxyLab, readAll, route } from '../testing/proxy-lab';
@@ -171,7 +171,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
 
   it('serves HTTP/1.1 and HTTP/2 with the certificate of the name', async () => {
     const now = Date.now();
-    const [shop, other] = [await createAuthority('shop', now), await createAuthority('other', now)];
+    const [shop, other] = [await createCa('shop', now), await createCa('other', now)];
     const certificates = [
       { hosts: ['shop.example.com'], ...shop },
       { hosts: ['*.example.org'], ...other },
@@ -214,7 +214,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
   it('serves certificates with another type of key than that of the default one', async () => {
     const rsa = await selfSigned([{ type: 'dns', value: 'shop.example.com' }], 'rsa');
     await lab.plane.stop();
-    lab = new ProxyLab({ fallbackCertificate: await createAuthority('own', Date.now()) }, systemClock, createPlane);
+    lab = new ProxyLab({ fallbackCertificate: await createCa('own', Date.now()) }, systemClock, createPlane);
     await lab.serve([await lab.backend()], { certificates: [{ hosts: ['shop.example.com'], ...rsa }] });
     const socket = connectTls({
       host: loopback,
@@ -236,7 +236,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
     const hosts = (name: string) => [{ name: '*', routes: [route('/', { backends: [{ name, weight: 1 }] })] }];
     await lab.plane.stop();
     lab = new ProxyLab(
-      { host: '0.0.0.0', fallbackCertificate: await createAuthority('own', Date.now()) },
+      { host: '0.0.0.0', fallbackCertificate: await createCa('own', Date.now()) },
       systemClock,
       createPlane,
     );
@@ -256,7 +256,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
   });
 
   it('refuses requests on a connection for a host of another owner', async () => {
-    const certificates = [{ hosts: ['*'], ...(await createAuthority('any', Date.now())) }];
+    const certificates = [{ hosts: ['*'], ...(await createCa('any', Date.now())) }];
     const hosts = [{ name: '*', routes: [route('/')] }];
     await lab.plane.apply({
       listeners: [{ port: 443, certificates, hosts, serverNames: ['*', '*.a.com'] }],
@@ -288,7 +288,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
     server.listen(0, loopback);
     await once(server, 'listening');
     const endpoint = { address: loopback, port: (server.address() as AddressInfo).port };
-    const certificates = [{ hosts: ['*'], ...(await createAuthority('any', Date.now())) }];
+    const certificates = [{ hosts: ['*'], ...(await createCa('any', Date.now())) }];
     await lab.serve([endpoint], { protocol: 'grpc', certificates });
     const withTls = `https://${loopback}:${lab.plane.portOf(443)}`;
     // Without TLS, nginx needs version 1.25.1 for it.
@@ -313,7 +313,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
   });
 
   it('answers gRPC with a status of gRPC if there is no route', async () => {
-    await lab.serve([], { hosts: [], certificates: [{ hosts: ['*'], ...(await createAuthority('any', Date.now())) }] });
+    await lab.serve([], { hosts: [], certificates: [{ hosts: ['*'], ...(await createCa('any', Date.now())) }] });
     const session = connectHttp2(`https://${loopback}:${lab.plane.portOf(443)}`, { rejectUnauthorized: false });
     const stream = session.request({ ':method': 'POST', ':path': '/s/M', 'content-type': 'application/grpc' });
     stream.end('message');

@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { connect, type TLSSocket } from 'node:tls';
 import { systemClock } from '#machinery';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { loopback } from '../testing/proxy-lab';
 import { Deadlines } from './deadlines';
 import { LocalListener } from './local-listener';
 import { rethrow } from '../testing/proxy-lab';
 
 it('closes TLS connections whose clients have gone without a request', async () => {
-  const certificate = { hosts: ['*'], ...(await createAuthority('a.com', Date.now())) };
+  const certificate = { hosts: ['*'], ...(await createCa('a.com', Date.now())) };
   let onSecured: ((socket: Socket | TLSSocket) => void) | undefined;
   const secured = new Promise<Socket | TLSSocket>((resolve) => (onSecured = resolve));
   const listener = new LocalListener(

@@ -33,7 +33,7 @@ interface ListenerOwner {
 }
 
 /** What clients are asked for in the handshake. */
-type Demand = Pick<TerminatorOptions, 'authoritiesPem' | 'clientCa'>;
+type Demand = Pick<TerminatorOptions, 'caBundlePem' | 'clientCa'>;
 
 /** Connections to one address and port. The socket that listens belongs to the port. */
 export class LocalListener {
@@ -106,10 +106,10 @@ export class LocalListener {
     if (route !== undefined && !route.terminatesTls) return this.owner.forwardStream(route, tunnel);
     const { socket, received } = tunnel;
     if (!this.isTls) return void socket.destroy();
-    const authoritiesPem = mostSpecific(this.authentication, name ?? '')?.authoritiesPem;
+    const caBundlePem = mostSpecific(this.authentication, name ?? '')?.caBundlePem;
     // What a Gateway demands comes first. Routes that need another CA then refuse the connection's requests.
     const demand =
-      authoritiesPem === undefined ? { clientCa: this.clientCas.find(name ?? '')?.clientCa } : { authoritiesPem };
+      caBundlePem === undefined ? { clientCa: this.clientCas.find(name ?? '')?.clientCa } : { caBundlePem };
     this.terminator(demand, route === undefined).accept(name, socket, received);
   }
 
@@ -141,6 +141,6 @@ export class LocalListener {
   }
 }
 
-function keyOf({ authoritiesPem, clientCa }: Demand, isHttp: boolean): string {
-  return `${isHttp} ${authoritiesPem} ${clientCa?.id}`;
+function keyOf({ caBundlePem, clientCa }: Demand, isHttp: boolean): string {
+  return `${isHttp} ${caBundlePem} ${clientCa?.id}`;
 }

@@ -334,7 +334,7 @@ export class Proxy {
 function hostOwners({ serverNames = [], clientAuthentication = [] }: Listener): HostOwners {
   const names = new HostNames<string>();
   for (const name of serverNames) names.set(name, name, true);
-  return { names, needsName: clientAuthentication.some(({ authoritiesPem = '' }) => authoritiesPem !== '') };
+  return { names, needsName: clientAuthentication.some(({ caBundlePem = '' }) => caBundlePem !== '') };
 }
 
 function chooseBackend(routed: RoutedRequest, count: number): WeightedBackend | undefined {

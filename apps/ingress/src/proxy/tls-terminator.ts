@@ -11,8 +11,8 @@ export interface TerminatorOptions {
   /** Those that clients can choose from (ALPN). Default: clients are not told any. */
   readonly protocols?: readonly string[];
   /** What clients have to present, as in `ClientAuthentication`. */
-  readonly authoritiesPem?: string;
-  /** In place of `authoritiesPem`: clients are asked for a certificate of this CA, and the handshake succeeds without one. */
+  readonly caBundlePem?: string;
+  /** In place of `caBundlePem`: clients are asked for a certificate of this CA, and the handshake succeeds without one. */
   readonly clientCa?: ClientCa;
   readonly onConnection: (socket: TLSSocket) => void;
 }
@@ -29,9 +29,9 @@ export class TlsTerminator {
   private default: Certificate | undefined;
 
   constructor(options: TerminatorOptions) {
-    const { authoritiesPem, clientCa, protocols } = options;
+    const { caBundlePem, clientCa, protocols } = options;
     // Without an authority OpenSSL checks nothing. A failed check would end some connections, although their certificates are optional.
-    const trust = { ca: clientCa?.pem ?? (authoritiesPem || undefined), crl: clientCa?.crlPem };
+    const trust = { ca: clientCa?.pem ?? (caBundlePem || undefined), crl: clientCa?.crlPem };
     this.certificates = new Certificates([], trust);
     // A resumed session has no certificate chain, whose length routes may limit.
     this.context = { minVersion, ...trust, secureOptions: clientCa && constants.SSL_OP_NO_TICKET };
@@ -39,8 +39,8 @@ export class TlsTerminator {
       ...this.context,
       handshakeTimeout: handshakeMs,
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
-      requestCert: authoritiesPem !== undefined || clientCa !== undefined,
-      rejectUnauthorized: Boolean(authoritiesPem),
+      requestCert: caBundlePem !== undefined || clientCa !== undefined,
+      rejectUnauthorized: Boolean(caBundlePem),
     };
     this.nameless = createServer(common);
     this.named = createServer({ ...common, SNICallback: (name, done) => done(null, this.certificates.find(name)) });

@@ -1,5 +1,5 @@
 import { type EndpointSlice, type Ingress, type IngressClass, type Secret, type Service } from '#api';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { type Limits } from '../table/routing-table';
 import { type ClusterObjects } from './cluster-objects';
 import { controllerName, defaultClassAnnotation, OwnClasses } from './ingress-classes';
@@ -121,8 +121,8 @@ describe('the rules of Ingresses', () => {
   });
 
   it('use certificates from Secrets of their namespace, and report those that cannot be read', async () => {
-    const pair = await createAuthority('a.com', Date.now());
-    const other = await createAuthority('b.com', Date.now());
+    const pair = await createCa('a.com', Date.now());
+    const other = await createCa('b.com', Date.now());
     const encode = (text: string): string => Buffer.from(text).toString('base64');
     const secret = (name: string, crt: string, key: string, namespace = 'default'): Secret => ({
       metadata: { namespace, name },

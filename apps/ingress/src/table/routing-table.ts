@@ -58,7 +58,7 @@ export interface ClientAuthentication {
    * Certificates of the authorities that clients' certificates must be from. Empty: clients are asked for a certificate, but need none. Default:
    * they are not asked.
    */
-  readonly authoritiesPem?: string;
+  readonly caBundlePem?: string;
 }
 
 /** Identifies a listener within a table. */
@@ -344,7 +344,7 @@ export interface BackendTls {
   /** The name that the backend is asked for (SNI). */
   readonly serverName?: string;
   /** Default: the authorities that Node.js trusts. */
-  readonly authoritiesPem?: string;
+  readonly caBundlePem?: string;
   /** One of them must be in the certificate. Absent: the certificate is not verified. */
   readonly identities?: readonly BackendIdentity[];
   /** Presented to the backend if it asks for a certificate. */

@@ -19,7 +19,7 @@ export interface ConnectionOptions {
   /** Path of a file with the header `Authorization`. Read for each request, since tokens are renewed. */
   readonly authorizationFile?: string;
   /** Authority of the server's certificate. Default: the public ones. */
-  readonly authorityPem?: string;
+  readonly caPem?: string;
 }
 
 export interface Answer {
@@ -36,7 +36,7 @@ export class Connection {
   constructor(private readonly options: ConnectionOptions) {
     this.base = new URL(options.url);
     this.protocol = this.base.protocol === 'https:' ? https : http;
-    const { authorityPem: ca } = options;
+    const { caPem: ca } = options;
     this.agent = new this.protocol.Agent({ keepAlive: true, maxSockets: 1, ...(ca === undefined ? {} : { ca }) });
   }
 

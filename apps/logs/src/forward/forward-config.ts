@@ -26,7 +26,7 @@ export function forwardConfig(
   const connection = new Connection({
     url,
     authorizationFile: values.LOGS_FORWARD_AUTHORIZATION_FILE,
-    authorityPem: values.LOGS_FORWARD_CA_FILE,
+    caPem: values.LOGS_FORWARD_CA_FILE,
   });
   const destination =
     type === 'loki'

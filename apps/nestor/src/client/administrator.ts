@@ -33,12 +33,12 @@ export async function asAdministrator<T>(
 
 /** Calls `use` with an API client for the cluster, and closes the client afterwards. */
 export async function withCluster<T>(
-  { server, authorityPem, credentials }: ReturnType<typeof readKubeconfig>,
+  { server, caPem, credentials }: ReturnType<typeof readKubeconfig>,
   use: (client: ClosableObjectClient) => Promise<T>,
 ): Promise<T> {
   const client = createHttpClient({
     server,
-    ca: authorityPem,
+    ca: caPem,
     clock: systemClock,
     random: Math.random,
     userAgent: 'nestor/v1.36.2',

@@ -3,14 +3,14 @@ import { UserError } from '../user-error';
 
 /** Reads the kubeconfig of a cluster that joins the federation. @throws UserError without a CA certificate or credentials */
 export async function readClusterKubeconfig(file: string): Promise<Required<ServerAccess>> {
-  const { server, authorityPem, credentials } = await readKubeconfigFile(file).catch((error: Error) => {
+  const { server, caPem, credentials } = await readKubeconfigFile(file).catch((error: Error) => {
     throw new UserError(error.message, { cause: error });
   });
-  if (authorityPem === undefined) {
+  if (caPem === undefined) {
     throw new UserError(`the kubeconfig ${file} has no certificate-authority, which the federation needs`);
   }
   if (credentials === undefined) {
     throw new UserError(`the kubeconfig ${file} has neither a token nor a client certificate`);
   }
-  return { server, authorityPem, credentials };
+  return { server, caPem, credentials };
 }

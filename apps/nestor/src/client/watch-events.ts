@@ -14,12 +14,12 @@ export interface WatchEvent {
 
 /** Yields the events of a watch until the server ends it. @throws UserError if the server refuses it */
 export async function* watchEvents(
-  { server, authorityPem, credentials }: Awaited<ReturnType<typeof readCredentials>>,
+  { server, caPem, credentials }: Awaited<ReturnType<typeof readCredentials>>,
   path: string,
 ): AsyncGenerator<WatchEvent> {
   const isToken = 'token' in credentials;
   const request = https.get(`${server}${path}`, {
-    ca: authorityPem,
+    ca: caPem,
     headers: isToken ? { authorization: `Bearer ${credentials.token}` } : {},
     ...(isToken ? {} : { cert: credentials.certificatePem, key: credentials.keyPem }),
   });

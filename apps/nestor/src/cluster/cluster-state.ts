@@ -120,6 +120,6 @@ export function certificateRequests(
   };
 }
 
-export function administratorKubeconfig({ authority, certificates }: ClusterPki, server: string): string {
-  return kubeconfig({ server, authorityPem: authority.certificatePem, credentials: certificates.admin });
+export function administratorKubeconfig({ ca, certificates }: ClusterPki, server: string): string {
+  return kubeconfig({ server, caPem: ca.certificatePem, credentials: certificates.admin });
 }

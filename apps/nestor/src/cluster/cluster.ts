@@ -4,7 +4,7 @@ import { resources } from '#api';
 import { type Bus, createInProcessBus, createNatsBus } from '#bus';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory } from '#controller';
 import { hostNetworkError, podNetworkOptions } from '#host-network';
-import { type Clock, delay, hasReason, nodeNameOf, systemClock, Turns } from '#machinery';
+import { type Clock, delay, hasReason, nodeNameOf, systemClock, Semaphore } from '#machinery';
 import { kubeletClientRequest } from '#pki';
 import { ensureNodeNetwork, nodeAddress, resolverAddress } from '#runtime';
 import {
@@ -173,7 +173,7 @@ class Composition {
         clock,
         random,
         logger,
-        serving: { keyPair: pki.certificates.components, authorityPem: pki.authority.certificatePem },
+        serving: { keyPair: pki.certificates.components, caPem: pki.ca.certificatePem },
         postgres,
         // The lock on the data directory ensures that no other instance runs.
         elector: alwaysLeader,
@@ -285,8 +285,8 @@ class Composition {
       ...this.options.settings,
       API_SERVERS: [server],
       CLUSTER_CIDR: plan.ipv6 === undefined ? [plan.clusterCidr] : [plan.clusterCidr, plan.ipv6.clusterCidr],
-      TLS_CA_FILE: pki.authority.certificatePem,
-      SIGNING_KEY_FILE: pki.authority.keyPem,
+      TLS_CA_FILE: pki.ca.certificatePem,
+      SIGNING_KEY_FILE: pki.ca.keyPem,
       SERVICE_ACCOUNT_KEY_FILE: pki.serviceAccountKeyPem,
       // In a user namespace, the first address is not the one that the gateway reaches.
       ...(this.options.relay === undefined ? {} : { ADVERTISE_ADDRESS: this.hostIp }),
@@ -435,7 +435,7 @@ class Composition {
             ...node,
             // All nodes have the same certificate, so the first one detects an invalid file.
             loadsCertificateLazily: nodeName !== this.nodeNames[0],
-            clientCaPem: pki.authority.certificatePem,
+            clientCaPem: pki.ca.certificatePem,
             // The API server may do everything.
             allowedClients: [kubeletClientRequest().commonName],
           },
@@ -449,7 +449,7 @@ class Composition {
       );
       return this.add(agent);
     };
-    const turns = new Turns(CONCURRENT_AGENTS);
+    const turns = new Semaphore(CONCURRENT_AGENTS);
     const failure = new AbortController();
     const results = await Promise.allSettled(
       this.nodeNames.map((nodeName) =>

@@ -1,4 +1,4 @@
-import { frontProxyAuthority } from '#pki';
+import { frontProxyCa } from '#pki';
 import { groupsOf, settingsWith } from '#process';
 import {
   admissionConfig,
@@ -32,12 +32,12 @@ export function gatewayConfigOf(
   { host, port, hostIp }: Addresses,
 ): GatewayConfig {
   const { apiserver, 'kubelet-client': kubeletClient, 'front-proxy-client': frontProxy } = pki.certificates;
-  const authority = pki.authority.certificatePem;
+  const ca = pki.ca.certificatePem;
   const issuer = `https://kubernetes.default.svc.${plan.clusterDomain}`;
   return {
     host,
     port,
-    tls: { ...apiserver, clientCaPem: authority },
+    tls: { ...apiserver, clientCaPem: ca },
     advertise: { address: host === '0.0.0.0' ? hostIp : host },
     serviceCidrs: [plan.serviceCidr, ...(plan.ipv6 === undefined ? [] : [plan.ipv6.serviceCidr])],
     nodePortRange: plan.nodePortRange,
@@ -50,9 +50,9 @@ export function gatewayConfigOf(
     ...issuersConfig(settingsWith(oidcUserSettings, settings)),
     audit: auditConfig(settingsWith(auditSettings, settings)),
     encryption: encryptionConfig(settingsWith(encryptionSettings, settings)),
-    agents: () => ({ ...kubeletClient, caPem: authority }),
+    agents: () => ({ ...kubeletClient, caPem: ca }),
     frontProxy: {
-      caPem: pki.otherAuthorities[frontProxyAuthority]?.certificatePem ?? '',
+      caPem: pki.otherCas[frontProxyCa]?.certificatePem ?? '',
       keyPair: () => frontProxy,
     },
   };

@@ -88,7 +88,7 @@ async function openStoreMembers(
     members.start();
     store = await connectStore({
       endpoints: members.endpoints,
-      tls: { caPem: pki.authority.certificatePem, ...pki.certificates['store-client'] },
+      tls: { caPem: pki.ca.certificatePem, ...pki.certificates['store-client'] },
       clock,
       random: Math.random,
       logger,

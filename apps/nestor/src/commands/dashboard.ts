@@ -59,8 +59,8 @@ async function readKubeconfigFile(path: string): Promise<string> {
 /** Exchanges the credentials for the code of a link. The certificate must be of the cluster's authority, or a public one. */
 async function requestCode(server: string, kubeconfig: string): Promise<string> {
   const url = new URL('/api/session/links', server);
-  const { authorityPem } = readClusterInfo(kubeconfig) ?? {};
-  const ca = [...rootCertificates, ...(authorityPem === undefined ? [] : [authorityPem])];
+  const { caPem } = readClusterInfo(kubeconfig) ?? {};
+  const ca = [...rootCertificates, ...(caPem === undefined ? [] : [caPem])];
   const answer = await new Promise<{ readonly status: number; readonly body: string }>((resolve, reject) => {
     const options = { method: 'POST', ca, timeout: ANSWER_MS, headers: { 'content-type': 'application/json' } };
     const sent = request(url, options, (response) => {

@@ -35,8 +35,8 @@ export async function joinFederation(name: string, options: JoinOptions): Promis
       throw error;
     }
     const token = await withCluster(member, (remote) => createAccount(remote, memberAccount(name)));
-    const { server, authorityPem } = member;
-    await storeCredentials(client, name, { token, caBundle: authorityPem });
+    const { server, caPem } = member;
+    await storeCredentials(client, name, { token, caBundle: caPem });
     await apply(client, clusters, {
       apiVersion: 'cluster.karmada.io/v1alpha1',
       kind: 'Cluster',

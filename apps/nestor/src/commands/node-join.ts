@@ -45,11 +45,11 @@ export async function joinNode(options: JoinOptions): Promise<void> {
       throw new UserError(errorMessage(error));
     });
     const [server = ''] = options.server;
-    const { authorityPem } = identity;
+    const { caPem } = identity;
     const credentials = identity.current();
     await writeFileAtomically(
       join(identityDirectory(dataDir), 'kubelet.conf'),
-      kubeconfig({ server, authorityPem, credentials, name: `system:node:${nodeName}` }),
+      kubeconfig({ server, caPem, credentials, name: `system:node:${nodeName}` }),
     );
     const address = options.nodeIp ?? hostAddresses()[0] ?? '127.0.0.1';
     const environment = agentEnvironment({ name: nodeName, address, dataDir, servers: options.server });

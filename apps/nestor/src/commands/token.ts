@@ -61,7 +61,7 @@ async function joinCommand(client: ObjectClient, token: BootstrapToken): Promise
   const found: DeepReadonly<ConfigMap> = await client.get(resources.configMaps, clusterInfo);
   const info = readClusterInfo(found.data?.[clusterInfo.kubeconfigKey] ?? '');
   if (info === undefined) throw new UserError('the ConfigMap kube-public/cluster-info has no valid kubeconfig');
-  const pin = publicKeyPin(info.authorityPem);
+  const pin = publicKeyPin(info.caPem);
   return `nestor node join --server ${info.server} --token ${formatBootstrapToken(token)} --ca-hash ${pin}`;
 }
 

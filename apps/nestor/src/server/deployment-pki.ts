@@ -6,9 +6,9 @@ import {
   adminRequest,
   apiServerRequest,
   type CertificateRequest,
-  ensureBusAuthority,
+  ensureBusOperator,
   ensurePki,
-  frontProxyAuthority,
+  frontProxyCa,
   frontProxyRequest,
   kubeconfig,
   kubeletClientRequest,
@@ -61,13 +61,13 @@ type Folder = Readonly<Record<string, string>>;
  */
 export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promise<readonly string[]> {
   const { directory } = options;
-  const authorityDirectory = join(directory, 'authority');
+  const caDirectory = join(directory, 'authority');
   const certificates = certificatesOf(options);
   const isShared = await isSharedDirectory(directory, Object.keys(certificates));
   if (!isShared) await makePrivateDirectory(directory);
-  const pki = await ensurePki(authorityDirectory, { certificates });
-  const bus = await ensureBusAuthority(join(authorityDirectory, 'bus'));
-  const ca = pki.authority.certificatePem;
+  const pki = await ensurePki(caDirectory, { certificates });
+  const bus = await ensureBusOperator(join(caDirectory, 'bus'));
+  const ca = pki.ca.certificatePem;
   const of = (name: string): KeyPair => {
     const pair = pki.certificates[name];
     if (pair === undefined) throw new Error(`no certificate ${name}`);
@@ -83,15 +83,15 @@ export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promis
       ...named('client', of('gateway-client')),
       ...named('kubelet-client', of('kubelet-client')),
       ...named('front-proxy-client', of('front-proxy-client')),
-      'front-proxy-ca.crt': pki.otherAuthorities[frontProxyAuthority]?.certificatePem ?? '',
+      'front-proxy-ca.crt': pki.otherCas[frontProxyCa]?.certificatePem ?? '',
       'service-account.key': pki.serviceAccountKeyPem,
       'bus-account.seed': bus.accountSeed,
     },
     admin: {
-      kubeconfig: kubeconfig({ server: options.server, authorityPem: ca, credentials: of('admin') }),
+      kubeconfig: kubeconfig({ server: options.server, caPem: ca, credentials: of('admin') }),
     },
   };
-  const clusterKeys = { 'ca.key': pki.authority.keyPem, 'service-account.key': pki.serviceAccountKeyPem };
+  const clusterKeys = { 'ca.key': pki.ca.keyPem, 'service-account.key': pki.serviceAccountKeyPem };
   for (const { name, keys = {} } of onBus) {
     const copies = Object.values(keys).map((file) => [file, clusterKeys[file]] as const);
     folders[name] = { ...identified(name), ...Object.fromEntries(copies) };
@@ -159,13 +159,13 @@ function certificatesOf(options: DeploymentPkiOptions): Record<string, SignedReq
 
 function natsConfig(
   options: DeploymentPkiOptions,
-  authority: Parameters<typeof natsServerConfig>[0]['authority'],
+  operator: Parameters<typeof natsServerConfig>[0]['operator'],
 ): string {
   const { natsMount, natsPort, natsMonitor } = options;
   return natsServerConfig({
     host: '0.0.0.0',
     port: natsPort,
-    authority,
+    operator,
     tls: {
       certificateFile: `${natsMount}/tls.crt`,
       keyFile: `${natsMount}/tls.key`,

@@ -15,7 +15,7 @@ import { containerAnnotations, containerLabels, sandboxLabels } from './labels';
 import { containerResources } from './resources';
 import { containerSecurity } from './security';
 
-export interface SandboxFacts {
+export interface SandboxInput {
   readonly attempt: number;
   readonly hostname: string;
   readonly ip?: string;
@@ -40,7 +40,7 @@ export function identityOf({ metadata }: PodObject, attempt: number): PodIdentit
 
 export function sandboxConfigOf(
   pod: PodObject,
-  { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }: SandboxFacts,
+  { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }: SandboxInput,
 ): SandboxConfig {
   const { spec } = pod;
   const isHostNetwork = spec?.hostNetwork === true;
@@ -65,7 +65,7 @@ export function sandboxConfigOf(
   };
 }
 
-export interface ContainerFacts {
+export interface ContainerInput {
   readonly attempt: number;
   /** The number of RestartAllContainers restarts so far, if the pod has such a rule. */
   readonly round?: number;
@@ -80,7 +80,7 @@ export interface ContainerFacts {
 }
 
 /** Throws `ContainerError` if the spec's security settings cannot be satisfied. */
-export function containerConfigOf(pod: PodObject, container: ContainerSpec, facts: ContainerFacts): ContainerConfig {
+export function containerConfigOf(pod: PodObject, container: ContainerSpec, facts: ContainerInput): ContainerConfig {
   const value = (name: string): string | undefined => variables.get(name);
   const variables = new Map(facts.env.map((variable) => [variable.name, variable.value]));
   const expanded = (words: readonly string[] | undefined): readonly string[] | undefined =>

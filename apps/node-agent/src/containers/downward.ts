@@ -1,11 +1,11 @@
 import { goQuote, parseQuantity } from '#machinery';
 import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
 import { withPodLimits } from '../pods/pod-resources';
-import { type NodeFacts } from '../pods/node-facts';
+import { type NodeProperties } from '../pods/node-properties';
 import { addressesOf } from '../pods/pod-status';
 
 /** Known to the agent before they are in the status of the pod. */
-export interface PodAddresses extends Pick<NodeFacts, 'hostIp' | 'ipv6Of'> {
+export interface PodAddresses extends Pick<NodeProperties, 'hostIp' | 'ipv6Of'> {
   readonly podIp?: string;
 }
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type CSIDriver, type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type SocketClient, type VolumeCapability } from '#protocols/csi';
-import { type Clock, type DeepReadonly, hasReason, KeyedTurns, Turns } from '#machinery';
+import { type Clock, type DeepReadonly, hasReason, KeyedMutex, Semaphore } from '#machinery';
 import { attachmentName, uniqueVolumeName } from '#volumes';
 import { type ObjectReader } from '../containers/object-reader';
 import { applyFsGroup } from '../volumes/fs-group';
@@ -76,8 +76,8 @@ const tokensAttribute = 'csi.storage.k8s.io/serviceAccount.tokens';
  */
 export class CsiVolumes {
   /** Operations in progress, by volume. */
-  private readonly turns = new KeyedTurns();
-  private readonly reports = new Turns(1);
+  private readonly mutex = new KeyedMutex();
+  private readonly reports = new Semaphore(1);
 
   constructor(private readonly options: CsiVolumesOptions) {}
 
@@ -314,7 +314,7 @@ export class CsiVolumes {
   }
 
   private inTurn<T>(volume: Pick<CsiVolume, 'driver' | 'volumeHandle'>, work: () => Promise<T>): Promise<T> {
-    return this.turns.run(uniqueVolumeName(volume), work);
+    return this.mutex.run(uniqueVolumeName(volume), work);
   }
 }
 

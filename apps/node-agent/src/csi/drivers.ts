@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
 import { type SocketClient } from '#protocols/csi';
-import { type Clock, type DeepReadonly, type Timer, errorMessage, Turns } from '#machinery';
+import { type Clock, type DeepReadonly, type Timer, errorMessage, Semaphore } from '#machinery';
 import { type Logger } from '#telemetry';
 import { publishDriver, withdrawDriver } from './csi-node';
 
@@ -33,7 +33,7 @@ export class CsiDrivers {
   private readonly registrations = new Map<string, Registration>();
   private readonly clients = new Set<SocketClient>();
   /** Changes of the Node and its CSINode. */
-  private readonly writes = new Turns(1);
+  private readonly writes = new Semaphore(1);
   private readonly running = new Set<Promise<void>>();
   private watcher?: FSWatcher;
   private timer?: Timer;

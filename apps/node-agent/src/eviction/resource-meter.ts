@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import os from 'node:os';
-import { Turns } from '#machinery';
+import { Semaphore } from '#machinery';
 import { type DirectorySize, measureDirectory } from '#process/host';
 import { type ContainerRuntime, type GroupStats } from '#runtime';
 import { type ContainerFiles, containerFiles } from '../metrics/container-files';
@@ -55,8 +55,8 @@ export class ResourceMeter {
     const { runtime, fileSystems, mountedFor } = this.options;
     const { resource, condition } = signals[signal];
     const stats = await runtime.podStats();
-    const turns = new Turns(1);
-    const directories = { sizeOf: (directory: string) => turns.run(() => measureDirectory(directory)) };
+    const semaphore = new Semaphore(1);
+    const directories = { sizeOf: (directory: string) => semaphore.run(() => measureDirectory(directory)) };
     const parts = condition === 'DiskPressure' ? await this.partsOn(signal) : { volumes: false, containers: false };
     const volumes = parts.volumes ? await localUsages(pods, mountedFor, fileSystems, directories) : [];
     const files = await containerFiles(parts.containers ? stats : [], fileSystems, directories);

@@ -9,7 +9,7 @@ export type Credentials = { readonly token: string } | KeyPair;
  * Creates a client with its own connection. Connections are not shared, because each is authenticated with the
  * credentials that it was opened with.
  */
-export type Connect = (server: string, authorityPem: string, credentials: Credentials) => ClosableObjectClient;
+export type Connect = (server: string, caPem: string, credentials: Credentials) => ClosableObjectClient;
 
 export interface HttpConnectOptions {
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export class ApiAccess {
 
   constructor(
     private readonly servers: readonly string[],
-    private readonly authorityPem: string,
+    private readonly caPem: string,
     private readonly connect: Connect,
   ) {
     if (servers.length === 0) throw new Error('no API server is configured');
@@ -51,13 +51,13 @@ export class ApiAccess {
     let failure: unknown;
     for (let tried = 0; tried < this.servers.length; tried++) {
       const index = (this.preferred + tried) % this.servers.length;
-      const client = this.connect(this.servers[index] ?? '', this.authorityPem, credentials);
+      const client = this.connect(this.servers[index] ?? '', this.caPem, credentials);
       try {
         const result = await use(client);
         this.preferred = index;
         return result;
       } catch (error) {
-        if (!isUnanswered(error)) throw error;
+        if (!isRetryable(error)) throw error;
         failure = error;
       } finally {
         await client.close();
@@ -70,6 +70,6 @@ export class ApiAccess {
 /**
  * Whether the server is unreachable, overloaded or failing, so that another server, or a later attempt, may succeed.
  */
-export function isUnanswered(error: unknown): boolean {
+export function isRetryable(error: unknown): boolean {
   return !(error instanceof ApiError) || error.code >= 500 || error.code === 429;
 }

@@ -6,7 +6,7 @@ import { bootstrapTokens, isSignedBy, parseBootstrapToken, publicKeyPin, readClu
  * Reads a path of a server without credentials.
  * @param authorityPem verifies the server; absent: the certificate of the server is not verified
  */
-export type FetchText = (server: string, path: string, authorityPem?: string) => Promise<string>;
+export type FetchText = (server: string, path: string, caPem?: string) => Promise<string>;
 
 export interface Discovery {
   readonly servers: readonly string[];
@@ -25,7 +25,7 @@ export class DiscoveryError extends Error {
 }
 
 /** No server answered. A later attempt may succeed. */
-export class UnansweredError extends Error {
+export class NoResponseError extends Error {
   override readonly name = 'UnansweredError';
 }
 
@@ -44,7 +44,7 @@ const maximumBytes = 1 << 20;
  * matches. The result is confirmed over a connection that is verified with this CA.
  * @returns the CA certificate, PEM. Rejects with `DiscoveryError` if a response cannot be trusted
  */
-export async function discoverAuthority({ servers, bootstrapToken, caHash, fetchText }: Discovery): Promise<string> {
+export async function discoverCa({ servers, bootstrapToken, caHash, fetchText }: Discovery): Promise<string> {
   const token = parseBootstrapToken(bootstrapToken);
   if (token === undefined)
     throw new DiscoveryError('the bootstrap token must be of the form <6 characters>.<16 characters>');
@@ -54,7 +54,7 @@ export async function discoverAuthority({ servers, bootstrapToken, caHash, fetch
     try {
       text = await fetchText(server, path);
     } catch (cause) {
-      failure = new UnansweredError(`${server} does not answer: ${errorMessage(cause)}`, { cause });
+      failure = new NoResponseError(`${server} does not answer: ${errorMessage(cause)}`, { cause });
       continue;
     }
     const data = dataOf(text);
@@ -67,27 +67,27 @@ export async function discoverAuthority({ servers, bootstrapToken, caHash, fetch
     if (!isSignedBy(signature, kubeconfig, token)) {
       throw new DiscoveryError(`the cluster-info of ${server} is not signed with the token`);
     }
-    const authority = readClusterInfo(kubeconfig)?.authorityPem;
-    if (authority === undefined) throw new DiscoveryError(`the cluster-info of ${server} has no CA certificate`);
-    if (caHash !== undefined && publicKeyPin(authority) !== caHash.toLowerCase()) {
-      throw new DiscoveryError(`the CA of ${server} has the key ${publicKeyPin(authority)}, not ${caHash}`);
+    const ca = readClusterInfo(kubeconfig)?.caPem;
+    if (ca === undefined) throw new DiscoveryError(`the cluster-info of ${server} has no CA certificate`);
+    if (caHash !== undefined && publicKeyPin(ca) !== caHash.toLowerCase()) {
+      throw new DiscoveryError(`the CA of ${server} has the key ${publicKeyPin(ca)}, not ${caHash}`);
     }
-    const confirmed = dataOf(await fetchTrusted(fetchText, server, authority));
+    const confirmed = dataOf(await fetchTrusted(fetchText, server, ca));
     if (confirmed[kubeconfigKey] !== kubeconfig) {
       throw new DiscoveryError(`${server} serves another cluster-info over a verified connection`);
     }
-    return authority;
+    return ca;
   }
   throw failure;
 }
 
-async function fetchTrusted(fetchText: FetchText, server: string, authority: string): Promise<string> {
+async function fetchTrusted(fetchText: FetchText, server: string, ca: string): Promise<string> {
   try {
-    return await fetchText(server, path, authority);
+    return await fetchText(server, path, ca);
   } catch (cause) {
     const { code = '' } = cause as NodeJS.ErrnoException;
     const isTls = /^(?:CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO|ERR_TLS)/.test(code);
-    const ErrorClass = isTls ? DiscoveryError : UnansweredError;
+    const ErrorClass = isTls ? DiscoveryError : NoResponseError;
     throw new ErrorClass(`${server} cannot be verified with the CA that it published: ${errorMessage(cause)}`, {
       cause,
     });
@@ -104,11 +104,11 @@ function dataOf(text: string): Readonly<Record<string, string>> {
 
 /** @param deadlineMs limits the whole request */
 export function httpsFetchText(deadlineMs = 10_000): FetchText {
-  return async (server, wanted, authorityPem) => {
+  return async (server, wanted, caPem) => {
     const { Agent, request } = await import('undici');
     const dispatcher = new Agent({
       maxResponseSize: maximumBytes,
-      connect: authorityPem === undefined ? { rejectUnauthorized: false } : { ca: authorityPem },
+      connect: caPem === undefined ? { rejectUnauthorized: false } : { ca: caPem },
     });
     try {
       const answer = await request(new URL(wanted, server), {

@@ -19,7 +19,7 @@ export async function readKeyPair(file: string): Promise<KeyPair | undefined> {
 
 export interface Expectation {
   readonly commonName: string;
-  readonly authorityPem: string;
+  readonly caPem: string;
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly dnsNames?: readonly string[];
@@ -34,7 +34,7 @@ export function problemOf(pair: KeyPair, expected: Expectation): string | undefi
       return 'it does not belong to its private key';
     if (identityOf(pair.certificatePem).commonName !== expected.commonName)
       return `it is not for ${expected.commonName}`;
-    if (!certificate.verify(new X509Certificate(expected.authorityPem).publicKey)) return 'it is signed by another CA';
+    if (!certificate.verify(new X509Certificate(expected.caPem).publicKey)) return 'it is signed by another CA';
     if (Date.parse(certificate.validTo) <= expected.now) return `it expired on ${certificate.validTo}`;
     const covers =
       (expected.dnsNames ?? []).every((name) => certificate.checkHost(name, { subject: 'never' }) !== undefined) &&

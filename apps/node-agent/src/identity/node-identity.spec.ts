@@ -7,7 +7,7 @@ import { type ClosableObjectClient } from '#client';
 import { ApiError, type KubernetesObject, unauthorized } from '#machinery';
 import {
   clusterInfoKubeconfig,
-  createAuthority,
+  createCa,
   identityOf,
   type KeyPair,
   publicKeyPin,
@@ -27,25 +27,23 @@ const bootstrapToken = 'abcdef.0123456789abcdef';
 class Cluster {
   readonly clock = new FakeClock();
   readonly asked: { readonly signer: string; readonly by: string }[] = [];
-  authority!: KeyPair;
+  ca!: KeyPair;
   /** Errors to answer the next requests with, in order. */
   failures: Error[] = [];
   accepts = (credentials: Credentials): boolean =>
     'token' in credentials
       ? credentials.token === bootstrapToken
-      : new X509Certificate(credentials.certificatePem).verify(
-          new X509Certificate(this.authority.certificatePem).publicKey,
-        );
+      : new X509Certificate(credentials.certificatePem).verify(new X509Certificate(this.ca.certificatePem).publicKey);
   decide: (name: string) => CertificateSigningRequest['status'] | undefined = () => undefined;
   lifetimeMs = 10 * dayMs;
   private readonly requests = new Map<string, CertificateSigningRequest>();
 
   async start(): Promise<this> {
-    this.authority = await createAuthority('kubernetes', this.clock.now());
+    this.ca = await createCa('kubernetes', this.clock.now());
     return this;
   }
 
-  readonly connect: Connect = (_server, _authority, credentials) => {
+  readonly connect: Connect = (_server, _ca, credentials) => {
     const guard = (): void => {
       const failure = this.failures.shift();
       if (failure !== undefined) throw failure;
@@ -75,13 +73,13 @@ class Cluster {
   };
 
   readonly fetchText = (_server: string, _path: string): Promise<string> => {
-    const kubeconfig = clusterInfoKubeconfig({ server, authorityPem: this.authority.certificatePem });
+    const kubeconfig = clusterInfoKubeconfig({ server, caPem: this.ca.certificatePem });
     const signature = signDetached(kubeconfig, { id: 'abcdef', secret: '0123456789abcdef' });
     return Promise.resolve(JSON.stringify({ data: { kubeconfig, 'jws-kubeconfig-abcdef': signature } }));
   };
 
   private async issue({ spec }: CertificateSigningRequest): Promise<CertificateSigningRequest['status']> {
-    const pem = await signCertificateRequest(this.authority, Buffer.from(spec.request, 'base64').toString(), {
+    const pem = await signCertificateRequest(this.ca, Buffer.from(spec.request, 'base64').toString(), {
       usages: spec.usages ?? [],
       notBefore: this.clock.now(),
       notAfter: this.clock.now() + this.lifetimeMs,
@@ -138,8 +136,8 @@ async function until(condition: () => boolean): Promise<void> {
 
 describe('a node that joins', () => {
   it('discovers the CA with the token, gets a certificate, and stores both in private files', async () => {
-    const identity = await join({ caHash: publicKeyPin(cluster.authority.certificatePem) });
-    expect(identity.authorityPem).toBe(cluster.authority.certificatePem);
+    const identity = await join({ caHash: publicKeyPin(cluster.ca.certificatePem) });
+    expect(identity.caPem).toBe(cluster.ca.certificatePem);
     expect(identityOf(identity.current().certificatePem)).toEqual({
       commonName: 'system:node:a',
       organizations: ['system:nodes'],
@@ -180,7 +178,7 @@ describe('a node that joins', () => {
   it('retries until the API answers', async () => {
     const failure = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code: 503 } as const;
     cluster.failures = [new ApiError({ ...failure, message: '1' }), new ApiError({ ...failure, message: '2' })];
-    const identity = await join({ caPem: cluster.authority.certificatePem, servers: [server, 'https://10.0.0.2'] });
+    const identity = await join({ caPem: cluster.ca.certificatePem, servers: [server, 'https://10.0.0.2'] });
     expect(cluster.failures).toEqual([]);
     await identity.stop();
   });
@@ -188,7 +186,7 @@ describe('a node that joins', () => {
   it.each<[string, () => Partial<NodeIdentityOptions>, string]>([
     [
       'with a wrong token',
-      () => ({ caPem: cluster.authority.certificatePem, bootstrapToken: 'abcdef.aaaaaaaaaaaaaaaa' }),
+      () => ({ caPem: cluster.ca.certificatePem, bootstrapToken: 'abcdef.aaaaaaaaaaaaaaaa' }),
       'the cluster does not accept the bootstrap token abcdef: it is wrong, expired or deleted',
     ],
     [
@@ -253,13 +251,13 @@ describe('a certificate', () => {
     const identity = await join();
     const serving = await identity.serving({ ipAddresses: ['10.0.0.7'] });
     const provisional = new X509Certificate(serving.current().certificatePem);
-    const authorityKey = new X509Certificate(cluster.authority.certificatePem).publicKey;
-    expect(provisional.verify(authorityKey)).toBe(false);
+    const caKey = new X509Certificate(cluster.ca.certificatePem).publicKey;
+    expect(provisional.verify(caKey)).toBe(false);
     const renewed: KeyPair[] = [];
     serving.onRenewed((pair) => renewed.push(pair));
     await until(() => renewed.length > 0);
     const certificate = new X509Certificate(serving.current().certificatePem);
-    expect(certificate.verify(authorityKey)).toBe(true);
+    expect(certificate.verify(caKey)).toBe(true);
     expect(certificate.checkIP('10.0.0.7')).toBe('10.0.0.7');
     expect(certificate.checkHost('a')).toBe('a');
     expect(cluster.asked.at(-1)).toEqual({ signer: 'kubernetes.io/kubelet-serving', by: 'system:node:a' });

@@ -1,17 +1,10 @@
 import path from 'node:path';
 import { type SelfSubjectReview, resources } from '#api';
 import { ApiError, type Clock, delay, hasReason } from '#machinery';
-import {
-  type KeyPair,
-  createAuthority,
-  makePrivateDirectory,
-  publicKeyPin,
-  readPrivateFile,
-  writeFileAtomically,
-} from '#pki';
+import { type KeyPair, createCa, makePrivateDirectory, publicKeyPin, readPrivateFile, writeFileAtomically } from '#pki';
 import { type Logger } from '#telemetry';
-import { ApiAccess, type Connect, type Credentials, httpConnect, isUnanswered } from './api-access';
-import { discoverAuthority, type FetchText, httpsFetchText, UnansweredError, UnknownTokenError } from './discover';
+import { ApiAccess, type Connect, type Credentials, httpConnect, isRetryable } from './api-access';
+import { discoverCa, type FetchText, httpsFetchText, NoResponseError, UnknownTokenError } from './discover';
 import { problemOf, readKeyPair, writeKeyPair } from './key-pair-file';
 import { ManagedCertificate } from './managed-certificate';
 import { requestCertificate, type WantedCertificate } from './request-certificate';
@@ -56,7 +49,7 @@ export interface RenewedCertificate {
 
 export interface NodeIdentity extends RenewedCertificate {
   /** The cluster's CA certificate, PEM. */
-  readonly authorityPem: string;
+  readonly caPem: string;
   /**
    * A certificate for the node's server. The cluster signs it only after the Node object has these addresses. Until
    * then it is self-signed; `onRenewed` reports the signed one.
@@ -82,9 +75,9 @@ const tokenPatienceMs = 15_000;
  */
 export async function ensureNodeIdentity(options: NodeIdentityOptions): Promise<NodeIdentity> {
   await makePrivateDirectory(options.directory);
-  const authorityPem = await ensureAuthority(options);
+  const caPem = await ensureCa(options);
   const connect = options.connect ?? httpConnect(options);
-  return new Joining(options, authorityPem, new ApiAccess(options.servers, authorityPem, connect)).join();
+  return new Joining(options, caPem, new ApiAccess(options.servers, caPem, connect)).join();
 }
 
 /** Requests the certificates of one node. */
@@ -93,7 +86,7 @@ class Joining {
 
   constructor(
     private readonly options: NodeIdentityOptions,
-    private readonly authorityPem: string,
+    private readonly caPem: string,
     private readonly access: ApiAccess,
   ) {
     this.userName = `system:node:${options.nodeName}`;
@@ -126,7 +119,7 @@ class Joining {
     );
     const serving: ManagedCertificate[] = [];
     return {
-      authorityPem: this.authorityPem,
+      caPem: this.caPem,
       current: () => client.current(),
       get renewalErrors() {
         return client.renewalErrors;
@@ -145,7 +138,7 @@ class Joining {
 
   private problem(pair: KeyPair, names: { dnsNames?: string[]; ipAddresses?: readonly string[] } = {}) {
     const { clock } = this.options;
-    return problemOf(pair, { commonName: this.userName, authorityPem: this.authorityPem, now: clock.now(), ...names });
+    return problemOf(pair, { commonName: this.userName, caPem: this.caPem, now: clock.now(), ...names });
   }
 
   private manage(
@@ -195,7 +188,7 @@ class Joining {
     const names = { dnsNames: [nodeName], ipAddresses };
     const known = await readKeyPair(file);
     const isGood = known !== undefined && this.problem(known, names) === undefined;
-    const initial = isGood ? known : await createAuthority(this.userName, clock.now());
+    const initial = isGood ? known : await createCa(this.userName, clock.now());
     return this.manage('serving', initial, !isGood, async (_current, signal) => {
       const subject = { commonName: this.userName, organizations: ['system:nodes'], ...names };
       const signerName = 'kubernetes.io/kubelet-serving';
@@ -216,7 +209,7 @@ class Joining {
 }
 
 /** The CA certificate from the configuration, from an earlier start, or discovered with the token. */
-async function ensureAuthority(options: NodeIdentityOptions): Promise<string> {
+async function ensureCa(options: NodeIdentityOptions): Promise<string> {
   const { directory, servers, bootstrapToken, caPem, caHash, logger, fetchText = httpsFetchText() } = options;
   if (caPem !== undefined) return caPem;
   const file = path.join(directory, 'ca.crt');
@@ -227,13 +220,13 @@ async function ensureAuthority(options: NodeIdentityOptions): Promise<string> {
   }
   if (caHash === undefined)
     logger.warn('the CA of the cluster is trusted because of the token alone: no hash of its key is configured');
-  const authorityPem = await untilAnswered(
-    () => discoverAuthority({ servers, bootstrapToken, fetchText, ...(caHash === undefined ? {} : { caHash }) }),
+  const discovered = await untilAnswered(
+    () => discoverCa({ servers, bootstrapToken, fetchText, ...(caHash === undefined ? {} : { caHash }) }),
     options,
     options.signal ?? new AbortController().signal,
   );
-  await writeFileAtomically(file, authorityPem);
-  return authorityPem;
+  await writeFileAtomically(file, discovered);
+  return discovered;
 }
 
 /** Retries with increasing delays while no server answers. */
@@ -261,5 +254,5 @@ async function untilAnswered<T>(
 /** Whether a later attempt may succeed: a server did not answer, or the token may be too new to be known. */
 function mayPass(error: unknown, waitedMs: number): boolean {
   if (error instanceof UnknownTokenError) return waitedMs < tokenPatienceMs;
-  return error instanceof UnansweredError || (error instanceof ApiError && isUnanswered(error));
+  return error instanceof NoResponseError || (error instanceof ApiError && isRetryable(error));
 }

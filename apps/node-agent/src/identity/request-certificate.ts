@@ -1,7 +1,7 @@
 import { type CertificateSigningRequest, resources } from '#api';
 import { type Clock, type DeepReadonly, delay } from '#machinery';
 import { type CertificateRequestOptions, type KeyPair, createCertificateRequest } from '#pki';
-import { type ApiAccess, type Credentials, isUnanswered } from './api-access';
+import { type ApiAccess, type Credentials, isRetryable } from './api-access';
 
 export interface WantedCertificate {
   readonly signerName: string;
@@ -58,7 +58,7 @@ async function untilIssued(name: string, options: RequestOptions): Promise<strin
     const request = await access
       .call(credentials, (client) => client.get(resources.certificateSigningRequests, { namespace: '', name }))
       .catch((error: unknown) => {
-        if (isUnanswered(error)) return undefined;
+        if (isRetryable(error)) return undefined;
         throw error;
       });
     const refusal = refusalOf(request);

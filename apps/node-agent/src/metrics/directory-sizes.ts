@@ -1,4 +1,4 @@
-import { type Clock, Turns } from '#machinery';
+import { type Clock, Semaphore } from '#machinery';
 import { type DirectorySize, measureDirectory } from '#process/host';
 
 /** As the kubelet, which measures volumes once a minute. */
@@ -12,7 +12,7 @@ interface Measurement {
 
 /** Measures one directory at a time, and each at most once a minute. */
 export class DirectorySizes {
-  private readonly turns = new Turns(1);
+  private readonly semaphore = new Semaphore(1);
   private readonly known = new Map<string, Measurement>();
 
   constructor(private readonly clock: Clock) {}
@@ -22,7 +22,7 @@ export class DirectorySizes {
     const now = this.clock.monotonic();
     for (const [name, { expiresAt }] of this.known) if (now >= expiresAt) this.known.delete(name);
     const measurement: Measurement = this.known.get(directory) ?? {
-      size: this.turns
+      size: this.semaphore
         .run(() => measureDirectory(directory))
         .finally(() => (measurement.expiresAt = this.clock.monotonic() + lifetimeMs)),
       expiresAt: Infinity,

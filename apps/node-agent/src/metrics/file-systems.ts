@@ -1,5 +1,5 @@
 import { statfs } from 'node:fs/promises';
-import { type Clock, delay, Turns } from '#machinery';
+import { type Clock, delay, Semaphore } from '#machinery';
 
 export interface FileSystemUsage {
   readonly capacityBytes: number;
@@ -17,7 +17,7 @@ const patienceMs = 1000;
  * other threads alone, only one is asked at a time, and callers get no answer after a second.
  */
 export class FileSystems {
-  private readonly turns = new Turns(1);
+  private readonly semaphore = new Semaphore(1);
   private readonly pending = new Map<string, Promise<FileSystemUsage | undefined>>();
 
   constructor(private readonly clock: Clock) {}
@@ -35,7 +35,7 @@ export class FileSystems {
   }
 
   private ask(directory: string): Promise<FileSystemUsage | undefined> {
-    const asked = this.turns
+    const asked = this.semaphore
       .run(() => measure(directory))
       .catch(() => undefined)
       .finally(() => this.pending.delete(directory));

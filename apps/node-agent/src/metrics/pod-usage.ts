@@ -10,7 +10,7 @@ export interface PodUsage extends ResourceStats, Counters {
   readonly threads: number;
 }
 
-interface Known {
+interface PodCounters {
   /** CPU time of containers that have ended. */
   readonly former: Counters;
   readonly groups: ReadonlyMap<string, Counters>;
@@ -23,7 +23,7 @@ const zero: Counters = { cpuNanoseconds: 0, cpuUserNanoseconds: 0, cpuSystemNano
  * Prometheus would take that for a restart of the counter, and add the time of the remaining containers once more.
  */
 export class PodUsages {
-  private known = new Map<string, Known>();
+  private known = new Map<string, PodCounters>();
 
   /** @param all the pods of the node; others are forgotten */
   measure(all: readonly PodStats[]): ReadonlyMap<PodStats, PodUsage> {

@@ -105,7 +105,7 @@ export function nodeAllocatable(
   return allocatable;
 }
 
-interface Facts {
+interface NodeStatusInput {
   readonly config: NodeAgentConfig;
   readonly host: HostInfo;
   readonly health: NodeHealth;
@@ -116,7 +116,7 @@ interface Facts {
   readonly previous: DeepReadonly<Node> | undefined;
 }
 
-export function computeNodeStatus(facts: Facts): NodeStatus {
+export function computeNodeStatus(facts: NodeStatusInput): NodeStatus {
   const { config, host, health, images, port, now, previous } = facts;
   const capacity = { ...extendedResources(previous), ...nodeCapacity(config, host) };
   return {

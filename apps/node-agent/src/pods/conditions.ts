@@ -3,7 +3,7 @@ import { type DeepReadonly, formatTime, goQuote } from '#machinery';
 import { podCondition } from '#pods';
 import { containersOf, type PodObject } from './pod-containers';
 
-interface Facts {
+interface ConditionInput {
   readonly pod: PodObject;
   readonly phase: string;
   readonly init: readonly ContainerStatus[];
@@ -25,7 +25,7 @@ const isTrue: Verdict = { status: 'True' };
  * The pod conditions that the kubelet owns, with upstream's reasons and messages. `lastTransitionTime` changes only
  * with the status.
  */
-export function conditionsOf(facts: Facts, now: number): PodCondition[] {
+export function conditionsOf(facts: ConditionInput, now: number): PodCondition[] {
   const containersReady = containersReadyVerdict(facts);
   const verdicts: Record<string, Verdict> = {
     PodReadyToStartContainers: { status: facts.hasSandbox ? 'True' : 'False' },
@@ -55,7 +55,12 @@ export function conditionsOf(facts: Facts, now: number): PodCondition[] {
  * The `Initialized` condition: all init containers have succeeded, and all sidecars have started. It stays true while a
  * sidecar restarts.
  */
-export function initializedVerdict({ pod, phase, init, main }: Omit<Facts, 'hasSandbox' | 'current'>): Verdict {
+export function initializedVerdict({
+  pod,
+  phase,
+  init,
+  main,
+}: Omit<ConditionInput, 'hasSandbox' | 'current'>): Verdict {
   const names = containersOf(pod).filter(({ kind }) => kind === 'init' || kind === 'sidecar');
   const unknown: string[] = [];
   const incomplete: string[] = [];
@@ -74,11 +79,11 @@ export function initializedVerdict({ pod, phase, init, main }: Omit<Facts, 'hasS
 }
 
 /** A restart of all containers runs the init containers again, but the pod remains initialized. */
-function staysInitialized({ pod, phase, isRestartingAll }: Facts): boolean {
+function staysInitialized({ pod, phase, isRestartingAll }: ConditionInput): boolean {
   return isRestartingAll !== undefined && phase === 'Running' && podCondition(pod, 'Initialized')?.status === 'True';
 }
 
-function restartingVerdict({ phase, isRestartingAll }: Facts): Verdict {
+function restartingVerdict({ phase, isRestartingAll }: ConditionInput): Verdict {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
   if (isRestartingAll !== true) return { status: 'False' };
@@ -89,7 +94,7 @@ function restartingVerdict({ phase, isRestartingAll }: Facts): Verdict {
   };
 }
 
-function containersReadyVerdict({ pod, phase, init, main }: Facts): Verdict {
+function containersReadyVerdict({ pod, phase, init, main }: ConditionInput): Verdict {
   const unknown: string[] = [];
   const unready: string[] = [];
   for (const { spec, kind } of containersOf(pod)) {
@@ -108,7 +113,7 @@ function containersReadyVerdict({ pod, phase, init, main }: Facts): Verdict {
 }
 
 /** Readiness gates (KEP-580) are conditions that other components set. */
-function readyVerdict({ pod, current }: Facts, containersReady: Verdict): Verdict {
+function readyVerdict({ pod, current }: ConditionInput, containersReady: Verdict): Verdict {
   if (containersReady.status !== 'True') return containersReady;
   const messages: string[] = [];
   for (const { conditionType } of pod.spec?.readinessGates ?? []) {

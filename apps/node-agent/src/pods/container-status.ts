@@ -1,7 +1,7 @@
 import { type ContainerState, type ContainerStatus as ApiContainerStatus } from '#api';
 import { type DeepReadonly, formatTime } from '#machinery';
 import { type ContainerStatus } from '#runtime';
-import { type NodeFacts } from './node-facts';
+import { type NodeProperties } from './node-properties';
 import { type PodContainer } from './pod-containers';
 import { isSuperseded, type PodView } from './pod-view';
 import { supportsRecursiveReadOnly, wantsRecursiveReadOnly } from './recursive-read-only';
@@ -15,7 +15,7 @@ export function containerStatusOf(
   view: PodView,
   { spec, kind }: PodContainer,
   previous: DeepReadonly<ApiContainerStatus> | undefined,
-  { runtimeName, runtimeInfo }: NodeFacts,
+  { runtimeName, runtimeInfo }: NodeProperties,
   isTerminal: boolean,
 ): ApiContainerStatus {
   const history = view.containers.filter(({ name }) => name === spec.name);

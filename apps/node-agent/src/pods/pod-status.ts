@@ -5,7 +5,7 @@ import { conditionsOf, initializedVerdict } from './conditions';
 import { containerStatusOf, endedStatuses } from './container-status';
 import { phaseOf } from './phase';
 import { containersOf } from './pod-containers';
-import { type NodeFacts } from './node-facts';
+import { type NodeProperties } from './node-properties';
 import { podResourceStatus } from './pod-resources';
 import { activeSandbox, type PodView, supersededRunning } from './pod-view';
 
@@ -27,7 +27,7 @@ export interface Verdict {
 export function computeStatus(
   view: PodView,
   previous: DeepReadonly<PodStatus> | undefined,
-  node: NodeFacts,
+  node: NodeProperties,
   isTerminal: boolean,
   verdict?: Verdict,
 ): PodStatus {
@@ -88,7 +88,7 @@ export function computeStatus(
 }
 
 /** The addresses of both IP families that belong to an IPv4 address. */
-export function addressesOf({ ipv6Of }: Pick<NodeFacts, 'ipv6Of'>, ip: string): string[] {
+export function addressesOf({ ipv6Of }: Pick<NodeProperties, 'ipv6Of'>, ip: string): string[] {
   const ipv6 = ipv6Of?.(ip);
   return ipv6 === undefined ? [ip] : [ip, ipv6];
 }

@@ -12,7 +12,7 @@ import WebSocket, { createWebSocketStream } from 'ws';
 import { DelegatedAccess } from '#serving/access';
 import { type SubjectAccessReviewSpec, type TokenReviewSpec } from '#api';
 import { type ObjectClient } from '#client';
-import { createAuthority, issueCertificate, kubeletClientRequest, type KeyPair, nodeRequest } from '#pki';
+import { createCa, issueCertificate, kubeletClientRequest, type KeyPair, nodeRequest } from '#pki';
 import { createFakeRuntime } from '#runtime';
 import { channel } from '#streaming';
 import { FakeClock } from '#testing';
@@ -33,7 +33,7 @@ const pod = {
 };
 
 describe("the node's HTTPS server", () => {
-  let authority: KeyPair;
+  let ca: KeyPair;
   let client: KeyPair;
   let server: AgentServer;
   let renew: ((pair: KeyPair) => void) | undefined;
@@ -53,9 +53,9 @@ describe("the node's HTTPS server", () => {
 
   beforeAll(async () => {
     const now = Date.now();
-    authority = await createAuthority('test', now);
-    const serving = await issueCertificate(authority, nodeRequest('n1', ['127.0.0.1']), now);
-    client = await issueCertificate(authority, kubeletClientRequest(), now);
+    ca = await createCa('test', now);
+    const serving = await issueCertificate(ca, nodeRequest('n1', ['127.0.0.1']), now);
+    client = await issueCertificate(ca, kubeletClientRequest(), now);
     const identity = { namespace: 'default', name: 'web', uid: 'u1', attempt: 0 };
     const sandboxConfig = {
       pod: identity,
@@ -106,7 +106,7 @@ describe("the node's HTTPS server", () => {
         port: 0,
         host: '127.0.0.1',
         ...tls(serving),
-        clientCaPem: authority.certificatePem,
+        clientCaPem: ca.certificatePem,
         loadsCertificateLazily: true,
         onRenewed: (listener) => {
           renew = listener;
@@ -148,10 +148,10 @@ describe("the node's HTTPS server", () => {
   });
 
   const tls = ({ certificatePem, keyPem }: KeyPair) => ({ certificatePem, keyPem });
-  const credentials = () => ({ ca: authority.certificatePem, cert: client.certificatePem, key: client.keyPem });
+  const credentials = () => ({ ca: ca.certificatePem, cert: client.certificatePem, key: client.keyPem });
 
   it('uses a renewed certificate without a restart', async () => {
-    const renewed = await issueCertificate(authority, nodeRequest('n2', ['127.0.0.1']), Date.now());
+    const renewed = await issueCertificate(ca, nodeRequest('n2', ['127.0.0.1']), Date.now());
     renew?.(renewed);
     const name = await new Promise((resolve, reject) => {
       const socket = tlsConnect({ host: '127.0.0.1', port: server.port, ...credentials() }, () => {
@@ -180,10 +180,10 @@ describe("the node's HTTPS server", () => {
   it('rejects clients without a certificate of the CA', async () => {
     expect(await get('/healthz')).toEqual({ code: 200, body: 'ok' });
     const unauthorized = { code: 401, body: 'Unauthorized\n' };
-    expect(await get('/healthz', { ca: authority.certificatePem })).toEqual(unauthorized);
-    const other = await createAuthority('other', Date.now());
+    expect(await get('/healthz', { ca: ca.certificatePem })).toEqual(unauthorized);
+    const other = await createCa('other', Date.now());
     const { certificatePem: cert, keyPem: key } = await issueCertificate(other, kubeletClientRequest(), Date.now());
-    expect(await get('/healthz', { ca: authority.certificatePem, cert, key })).toEqual(unauthorized);
+    expect(await get('/healthz', { ca: ca.certificatePem, cert, key })).toEqual(unauthorized);
   });
 
   it('serves the log files of the machine, and nothing outside their directory', async () => {
@@ -202,7 +202,7 @@ describe("the node's HTTPS server", () => {
 
   it('lets the API decide about bearer tokens', async () => {
     const withToken = (path: string, token: string) =>
-      get(path, { ca: authority.certificatePem, headers: { authorization: `Bearer ${token}` } });
+      get(path, { ca: ca.certificatePem, headers: { authorization: `Bearer ${token}` } });
     expect(await withToken('/metrics/resource', 'prometheus')).toMatchObject({ code: 200 });
     expect(await withToken('/metrics/resource', 'wrong')).toMatchObject({ code: 401 });
     expect(await withToken('/pods', 'prometheus')).toEqual({
@@ -213,7 +213,7 @@ describe("the node's HTTPS server", () => {
 
   it('closes connections of too many clients without a certificate', async () => {
     const open = async (): Promise<Socket> => {
-      const socket = tlsConnect({ host: '127.0.0.1', port: server.port, ca: authority.certificatePem });
+      const socket = tlsConnect({ host: '127.0.0.1', port: server.port, ca: ca.certificatePem });
       socket.on('error', () => undefined);
       await once(socket, 'secureConnect');
       return socket;

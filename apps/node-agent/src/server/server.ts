@@ -83,7 +83,7 @@ export async function startServer(config: ServerConfig, dependencies: ServerDepe
   const loadCertificate = (): void => server.setSecureContext(contextOf(config));
   if (config.loadsCertificateLazily === true) server.prependOnceListener('connection', loadCertificate);
   // Open connections keep the old certificate.
-  const endRenewal = config.onRenewed?.((pair) => {
+  const unsubscribeRenewal = config.onRenewed?.((pair) => {
     server.off('connection', loadCertificate);
     server.setSecureContext(contextOf(pair));
   });
@@ -164,7 +164,7 @@ export async function startServer(config: ServerConfig, dependencies: ServerDepe
   return {
     port,
     async stop() {
-      endRenewal?.();
+      unsubscribeRenewal?.();
       stopping.abort(new Error('the server is stopping'));
       for (const client of sockets.clients) client.terminate();
       sockets.close();

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { KeyedTurns } from '#machinery';
+import { KeyedMutex } from '#machinery';
 import { type PodAddresses } from '../containers/downward';
 import { type VolumeCount } from '../metrics/node-state';
 import { inlineCsi } from '../csi/inline-volumes';
@@ -28,7 +28,7 @@ export class VolumeManager {
   private readonly plugins: readonly VolumePlugin[];
   private readonly mounted = new Map<string, Map<string, MountedVolume>>();
   /** By pod. An update can coincide with the start of the pod, which sets up the same volumes. */
-  private readonly turns = new KeyedTurns();
+  private readonly mutex = new KeyedMutex();
 
   constructor(
     private readonly podsDirectory: string,
@@ -51,7 +51,7 @@ export class VolumeManager {
     addresses: PodAddresses,
     onStale: (error: VolumeError) => void,
   ): Promise<ReadonlyMap<string, MountedVolume>> {
-    return this.turns.run(uidOf(pod), () => this.setUpAll(pod, addresses, onStale));
+    return this.mutex.run(uidOf(pod), () => this.setUpAll(pod, addresses, onStale));
   }
 
   /** Whether the pod has volumes that are updated while it runs, or an emptyDir that a restarted agent has to find to measure it. */
@@ -92,12 +92,12 @@ export class VolumeManager {
    * logs stay. Idempotent.
    */
   release(uid: string): Promise<void> {
-    return this.turns.run(uid, () => this.releaseAll(uid));
+    return this.mutex.run(uid, () => this.releaseAll(uid));
   }
 
   /** Removes the pod's directory and mounts. Host paths stay. */
   tearDown(uid: string): Promise<void> {
-    return this.turns.run(uid, async () => {
+    return this.mutex.run(uid, async () => {
       await this.releaseAll(uid);
       await removeTree(this.podDirectory(uid));
     });

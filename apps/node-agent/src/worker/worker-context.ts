@@ -10,7 +10,7 @@ import { type PodFilesystem } from '../containers/pod-filesystem';
 import { type ImageManager } from '../images/image-manager';
 import { type BackOff } from '../pods/back-off';
 import { type KubeletMetrics } from '../metrics/kubelet-metrics';
-import { type NodeFacts } from '../pods/node-facts';
+import { type NodeProperties } from '../pods/node-properties';
 import { type PodObject } from '../pods/pod-containers';
 import { type Verdict } from '../pods/pod-status';
 import { type ProbeManager } from '../probes/probe-manager';
@@ -26,7 +26,7 @@ export interface WorkerContext {
   readonly logger: Logger;
   readonly recorder: EventRecorder;
   readonly metrics: KubeletMetrics;
-  readonly node: NodeFacts;
+  readonly node: NodeProperties;
   /** False for simulated pods: nothing is sent to their addresses. */
   readonly reachesPods: boolean;
   readonly clusterDomain: string;

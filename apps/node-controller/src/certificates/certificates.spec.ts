@@ -3,7 +3,7 @@ import { type CertificateSigningRequest, type Node, type SubjectAccessReview, re
 import { type ObjectClient } from '#client';
 import { type Reconciler } from '#controller';
 import { type KubernetesObject } from '#machinery';
-import { createAuthority, createCertificateRequest, identityOf, type KeyPair } from '#pki';
+import { createCa, createCertificateRequest, identityOf, type KeyPair } from '#pki';
 import { FakeClock, FakeCluster, node, startReconciler } from '#testing';
 import { type NodeControllerConfig } from '../config';
 import { CsrApprovingReconciler } from './csr-approving.reconciler';
@@ -15,9 +15,9 @@ const hourMs = 3_600_000;
 const clientSigner = 'kubernetes.io/kube-apiserver-client-kubelet';
 const servingSigner = 'kubernetes.io/kubelet-serving';
 const start = Date.UTC(2026, 0, 1);
-let authority: KeyPair;
+let ca: KeyPair;
 beforeAll(async () => {
-  authority = await createAuthority('kubernetes', start);
+  ca = await createCa('kubernetes', start);
 });
 
 interface Asked {
@@ -72,7 +72,7 @@ function run(
       return Promise.resolve({ ...object, status: { allowed: rights.includes(subresource) } });
     }) as ObjectClient['create'],
   };
-  const config = { clientAs: () => client, clusterCidrs: ['10.0.0.0/16'], signingAuthority: authority, ...more };
+  const config = { clientAs: () => client, clusterCidrs: ['10.0.0.0/16'], signingCa: ca, ...more };
   return startReconciler(cluster, new Class(cluster.dependencies(), config));
 }
 
@@ -179,7 +179,7 @@ describe('signing', () => {
   it('issues certificates for approved requests', async () => {
     const { pem = '' } = await sign({ status: approved });
     const certificate = new X509Certificate(pem);
-    expect(certificate.verify(new X509Certificate(authority.certificatePem).publicKey)).toBe(true);
+    expect(certificate.verify(new X509Certificate(ca.certificatePem).publicKey)).toBe(true);
     expect(identityOf(pem)).toEqual({ commonName: 'system:node:a', organizations: ['system:nodes'] });
     expect(certificate.keyUsage).toEqual(['1.3.6.1.5.5.7.3.2']);
     expect(certificate.ca).toBe(false);
@@ -199,7 +199,7 @@ describe('signing', () => {
 
   it('issues no certificate that expires after the authority', async () => {
     const { pem = '' } = await sign({ status: approved }, { signingDurationMs: 20 * 365 * 24 * hourMs });
-    expect(new X509Certificate(pem).validTo).toBe(new X509Certificate(authority.certificatePem).validTo);
+    expect(new X509Certificate(pem).validTo).toBe(new X509Certificate(ca.certificatePem).validTo);
   });
 
   it.each<[string, Asked]>([
@@ -242,7 +242,7 @@ describe('cleanup of requests', () => {
     ['issued', { ...since('Approved'), certificate: 'x' }, hourMs],
   ])('deletes %s requests after their time', async (_what, status, lifetimeMs) => {
     const cluster = new FakeCluster({ clock: new FakeClock(start) });
-    const certificate = Buffer.from(authority.certificatePem).toString('base64');
+    const certificate = Buffer.from(ca.certificatePem).toString('base64');
     const request = await csr({ status: status?.certificate === undefined ? status : { ...status, certificate } });
     cluster.add(request);
     const passes = run(cluster, CsrCleanerReconciler);

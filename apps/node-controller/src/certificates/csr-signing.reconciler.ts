@@ -39,7 +39,7 @@ export class CsrSigningReconciler implements Reconciler {
   }
 
   watch(watches: Watches): void {
-    if (this.config.signingAuthority === undefined) return;
+    if (this.config.signingCa === undefined) return;
     this.requests = watches.primary(resources.certificateSigningRequests).lister;
   }
 
@@ -62,17 +62,17 @@ export class CsrSigningReconciler implements Reconciler {
   }
 
   private async signed(request: SigningRequest): Promise<SigningRequest> {
-    const { signingAuthority: authority } = this.config;
-    if (authority === undefined) throw new TypeError('there is no authority to sign with');
+    const { signingCa: ca } = this.config;
+    if (ca === undefined) throw new TypeError('there is no authority to sign with');
     const now = this.dependencies.clock.now();
-    const authorityEnd = Date.parse(new X509Certificate(authority.certificatePem).validTo);
-    if (now >= authorityEnd) throw new Error(`the signer has expired: NotAfter=${formatTime(authorityEnd)}`);
+    const caEnd = Date.parse(new X509Certificate(ca.certificatePem).validTo);
+    if (now >= caEnd) throw new Error(`the signer has expired: NotAfter=${formatTime(caEnd)}`);
     const durationMs = this.durationMs(request.spec.expirationSeconds);
     const end = now + durationMs - (durationMs < shortMs ? 0 : backdateMs);
-    const pem = await signCertificateRequest(authority, requestPem(request), {
+    const pem = await signCertificateRequest(ca, requestPem(request), {
       usages: request.spec.usages ?? [],
       notBefore: now - backdateMs,
-      notAfter: Math.min(end, authorityEnd),
+      notAfter: Math.min(end, caEnd),
     });
     return { ...request, status: { ...request.status, certificate: Buffer.from(pem).toString('base64') } };
   }

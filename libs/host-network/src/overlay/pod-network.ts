@@ -2,7 +2,7 @@ import { type OverlayBackend, overlayMtu } from '#network';
 import { type PodNetworkConfig } from '#runtime';
 import { type HostFiles, hostFiles } from '../host/host-files';
 
-export interface PodNetworkFacts {
+export interface PodNetworkInput {
   /** Whether the service proxy masquerades traffic that leaves the cluster. If not, the container engine does it. */
   readonly proxyMasquerades: boolean;
   /** Absent: there is no overlay, and pods of other hosts are not reachable. */
@@ -18,7 +18,7 @@ export async function podNetworkOptions({
   backend,
   localIp,
   files = hostFiles,
-}: PodNetworkFacts): Promise<Pick<PodNetworkConfig, 'isMasqueraded' | 'mtu'>> {
+}: PodNetworkInput): Promise<Pick<PodNetworkConfig, 'isMasqueraded' | 'mtu'>> {
   const underlayMtu = backend === undefined ? undefined : await mtuOf(localIp, files);
   return {
     isMasqueraded: !proxyMasquerades,

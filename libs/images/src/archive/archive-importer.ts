@@ -22,7 +22,7 @@ export interface ImportOptions {
   readonly progress?: ImageProgress;
 }
 
-interface Parts {
+interface Dependencies {
   readonly blobs: BlobStore;
   readonly layers: LayerStore;
   readonly adder: ImageAdder;
@@ -35,14 +35,14 @@ interface Parts {
 
 /** Adds images from archives (`nestor image load`, `nestor image import`). */
 export class ArchiveImporter {
-  constructor(private readonly parts: Parts) {}
+  constructor(private readonly dependencies: Dependencies) {}
 
   /**
    * Adds the images of an archive of `docker save` or an OCI image layout, which may be compressed.
    * @returns their IDs
    */
   async load(archive: Readable, progress: ImageProgress = () => undefined): Promise<string[]> {
-    const { blobs, layers, adder, platform, limits, signal } = this.parts;
+    const { blobs, layers, adder, platform, limits, signal } = this.dependencies;
     return archived('load', archive, async () => {
       const directory = layers.newTemporary('load');
       try {
@@ -74,7 +74,7 @@ export class ArchiveImporter {
   ): Promise<string> {
     const reference = name === undefined ? undefined : parseReference(name);
     if (name !== undefined && (reference === undefined || reference.digest !== undefined)) throw invalidImageName(name);
-    const { blobs, layers, adder, platform, limits, clock, signal } = this.parts;
+    const { blobs, layers, adder, platform, limits, clock, signal } = this.dependencies;
     return archived('import', archive, async () => {
       const file = layers.newTemporary('import');
       try {

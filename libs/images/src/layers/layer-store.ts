@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { Turns } from '#machinery';
+import { Semaphore } from '#machinery';
 import { ignoreMissing, removeDirectory } from '#process/host';
 import { type Logger } from '#telemetry';
 import { isOwned, ownerSuffix } from '../content/owner';
@@ -72,7 +72,7 @@ export class LayerStore {
   /** For temporary files on the same file system. Each belongs to one process, and is removed if that has ended. */
   readonly temporary: string;
   private readonly tasks = new SharedTasks<void, LayerProgress>();
-  private readonly slots = new Turns(maxConcurrentUnpacks);
+  private readonly slots = new Semaphore(maxConcurrentUnpacks);
 
   constructor(private readonly options: LayerStoreOptions) {
     this.layers = path.join(options.directory, 'layers');

@@ -69,14 +69,14 @@ async function entryAt(lowers: LowerLayers, path: string): Promise<{ file: Buffe
   return undefined;
 }
 
-interface Found {
+interface LayerLookup {
   readonly root: string;
   readonly stats: Stats;
 }
 
 /** The directories that overlayfs merges at a path, highest first. Does not follow links. */
-async function directoriesAt(lowers: LowerLayers, path: string, most: number): Promise<Found[]> {
-  const found: Found[] = [];
+async function directoriesAt(lowers: LowerLayers, path: string, most: number): Promise<LayerLookup[]> {
+  const found: LayerLookup[] = [];
   const steps = stepsOf(path);
   for (const root of lowers) {
     const stats = await walk(root, steps);

@@ -94,7 +94,7 @@ class Body implements AsyncIterable<Buffer> {
   }
 }
 
-interface Found {
+interface EntryStart {
   readonly header: TarHeader;
   /** The size of the stored content. */
   readonly stored: number;
@@ -102,7 +102,7 @@ interface Found {
   readonly padding: number;
 }
 
-async function readHeader(bytes: ByteReader): Promise<Found | undefined> {
+async function readHeader(bytes: ByteReader): Promise<EntryStart | undefined> {
   let records: PaxRecord[] = [];
   let longName: string | undefined;
   let longLink: string | undefined;
@@ -133,7 +133,7 @@ async function entryOf(
   records: readonly PaxRecord[],
   longName: string | undefined,
   longLink: string | undefined,
-): Promise<Found> {
+): Promise<EntryStart> {
   const pax = new Map(records);
   const number = (key: string, fallback: number): number => {
     const text = pax.get(key);

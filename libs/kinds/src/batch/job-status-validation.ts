@@ -12,7 +12,7 @@ type StatusView = DeepReadonly<JobStatus>;
  * finished job stays finished.
  */
 export function validateJobStatus({ spec, status = {} }: JobView, { status: old = {} }: JobView): FieldError[] {
-  const facts: Facts = {
+  const facts: JobState = {
     spec: spec ?? { template: {} },
     status,
     is: (condition) => holds(status, condition),
@@ -29,7 +29,7 @@ export function validateJobStatus({ spec, status = {} }: JobView, { status: old 
   ];
 }
 
-interface Facts {
+interface JobState {
   readonly spec: NonNullable<JobView['spec']>;
   readonly status: StatusView;
   /** Whether this condition is True. */
@@ -46,8 +46,8 @@ interface Rule {
    * status update fail.
    */
   readonly about: readonly Subject[];
-  readonly isBroken: (facts: Facts) => boolean;
-  readonly error: (facts: Facts) => FieldError;
+  readonly isBroken: (facts: JobState) => boolean;
+  readonly error: (facts: JobState) => FieldError;
 }
 
 const path = FieldPath.of('status');
@@ -191,7 +191,7 @@ function formatError(completions: number | undefined, indexes = ''): string | un
   return completions === undefined ? undefined : invalidIndexes(indexes, completions);
 }
 
-function commonIndex({ spec, status: { completedIndexes = '', failedIndexes = '' } }: Facts): number | undefined {
+function commonIndex({ spec, status: { completedIndexes = '', failedIndexes = '' } }: JobState): number | undefined {
   return firstCommonIndex(completedIndexes, failedIndexes, spec.completions ?? 0);
 }
 
@@ -211,7 +211,7 @@ function validateNumbers(status: StatusView): FieldError[] {
   ];
 }
 
-function validateSuccess({ spec, is }: Facts): FieldError[] {
+function validateSuccess({ spec, is }: JobState): FieldError[] {
   const contradictions: readonly (readonly [boolean, string])[] = [
     [is('SuccessCriteriaMet') && is('Failed'), 'cannot set SuccessCriteriaMet=True and Failed=true conditions'],
     [
@@ -227,7 +227,7 @@ function validateSuccess({ spec, is }: Facts): FieldError[] {
 }
 
 /** Conditions that end a job are final, and counters only grow. */
-function validateTransition({ spec, status, is }: Facts, old: StatusView): FieldError[] {
+function validateTransition({ spec, status, is }: JobState, old: StatusView): FieldError[] {
   const errors = ['Failed', 'Complete', 'FailureTarget']
     .filter((type) => holds(old, type) && !is(type))
     .map((type) => invalidConditions(`cannot disable the terminal ${type}=True condition`));

@@ -1,6 +1,6 @@
 import { type CertificateSigningRequest, type CertificateSigningRequestCondition } from '#api';
 import { formatFieldError } from '#machinery';
-import { createAuthority, createCertificateRequest } from '#pki';
+import { createCa, createCertificateRequest } from '#pki';
 import { validateRequest, validateRequestUpdate, type UpdateRights } from './validation';
 
 const base64 = (text: string) => Buffer.from(text).toString('base64');
@@ -8,7 +8,7 @@ let pem: string;
 let certificate: string;
 beforeAll(async () => {
   pem = (await createCertificateRequest({ commonName: 'jane' })).requestPem;
-  certificate = base64((await createAuthority('x', Date.now())).certificatePem);
+  certificate = base64((await createCa('x', Date.now())).certificatePem);
 });
 
 type Spec = Partial<CertificateSigningRequest['spec']>;

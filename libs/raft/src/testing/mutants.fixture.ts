@@ -53,8 +53,13 @@ export const MUTANTS: readonly Mutant[] = [
     `core.respondToVote('vote-response', core.id, false)`,
     `countVote(core, core.id, true)`,
   ),
-  mutant('outlet', 'does not save a vote', `term === known.term && vote === known.vote &&`, `term === known.term &&`),
-  mutant('outlet', 'does not sync a vote', `hardState.vote !== this.hardState.vote`, `false`),
+  mutant(
+    'ready-builder',
+    'does not save a vote',
+    `term === known.term && vote === known.vote &&`,
+    `term === known.term &&`,
+  ),
+  mutant('ready-builder', 'does not sync a vote', `hardState.vote !== this.hardState.vote`, `false`),
   mutant('step', 'raises its term for a pre-vote', `if (message.type === 'vote') core`, `core`),
   mutant('core', 'campaigns without being a voter', `return isVoter(this.configuration, this.id) &&`, `return`),
   mutant(
@@ -215,5 +220,5 @@ export const MUTANTS: readonly Mutant[] = [
     `if (ready.snapshot !== undefined) core.configuration`,
     `if (false) core.configuration`,
   ),
-  mutant('outlet', 'applies entries that the snapshot already contains', `log.applied = snapshot.index;`, ``),
+  mutant('ready-builder', 'applies entries that the snapshot already contains', `log.applied = snapshot.index;`, ``),
 ];

@@ -1,5 +1,5 @@
 import { ImageStore, type ImageStoreOptions } from '#images';
-import { type Clock, Turns } from '#machinery';
+import { type Clock, Semaphore } from '#machinery';
 import { type Logger } from '#telemetry';
 import { RuntimeError } from '../container-runtime';
 import { ImageVolumes } from '../image-volumes';
@@ -26,7 +26,7 @@ interface Opened {
 export class DockerImageVolumes {
   private opening: Promise<Opened> | undefined;
   /** One at a time: an image that is unpacked has no user yet, and must not be pruned. */
-  private readonly turns = new Turns(1);
+  private readonly semaphore = new Semaphore(1);
   /** Ids in the store, by the engine's: with containerd's image store they differ. */
   private readonly storeIds = new Map<string, string>();
 
@@ -36,7 +36,7 @@ export class DockerImageVolumes {
   ) {}
 
   mount(image: string, directory: string): Promise<void> {
-    return this.turns.run(async () => {
+    return this.semaphore.run(async () => {
       const { store, volumes } = await this.open();
       const { Id } = await this.engine.call((docker) => docker.inspectImage(image), 'image-not-found');
       const known = this.storeIds.get(Id) ?? Id;
@@ -46,7 +46,7 @@ export class DockerImageVolumes {
   }
 
   unmount(directory: string): Promise<void> {
-    return this.turns.run(async () => {
+    return this.semaphore.run(async () => {
       const { store, volumes } = await this.open();
       await volumes.unmount(directory);
       await store.prune(true);

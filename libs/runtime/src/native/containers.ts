@@ -15,7 +15,7 @@ import { containerSpec } from './oci/oci-spec';
 import { type OciSpec } from './oci/spec-types';
 import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
 import { type ContainerRecord, newId } from './records';
-import { type Parts } from './sandboxes';
+import { type SandboxDependencies } from './sandboxes';
 import { seccompProfile } from './seccomp/seccomp-profile';
 import { signalNumber } from './stop-signal';
 
@@ -23,7 +23,7 @@ const pollMs = 5;
 /** How long a process may take to end after SIGKILL. */
 const killMs = 10_000;
 
-export interface ContainerParts extends Parts {
+export interface ContainerDependencies extends SandboxDependencies {
   readonly images: ImageStore;
   readonly supervisor: Supervisor;
   /** The name under which a container of this node holds its image: nodes may share images. */
@@ -35,10 +35,10 @@ export interface ContainerParts extends Parts {
  * starts.
  */
 export class Containers {
-  constructor(private readonly parts: ContainerParts) {}
+  constructor(private readonly dependencies: ContainerDependencies) {}
 
   async create(sandboxId: string, sandbox: SandboxConfig, config: ContainerConfig): Promise<ContainerRecord> {
-    const { records, images, user, clock } = this.parts;
+    const { records, images, user, clock } = this.dependencies;
     const taken = records.named(sandbox.pod, config);
     if (taken !== undefined) {
       if ((await this.status(taken)).state !== 'created') {
@@ -69,7 +69,7 @@ export class Containers {
       await records.putContainer(created);
       return created;
     } catch (error) {
-      await rm(this.parts.layout.container(id), { recursive: true, force: true });
+      await rm(this.dependencies.layout.container(id), { recursive: true, force: true });
       await images.release(user(id));
       throw error;
     }
@@ -83,7 +83,7 @@ export class Containers {
     const { state } = await this.status(record);
     if (state === 'running') return;
     if (state === 'exited') throw new RuntimeError('start-failed', `container ${record.id} has already ended`);
-    const { records, clock, runtime, layout, steward } = this.parts;
+    const { records, clock, runtime, layout, syscalls } = this.dependencies;
     try {
       await this.launch(record);
     } catch (error) {
@@ -92,7 +92,7 @@ export class Containers {
       const at = Math.ceil(clock.now());
       await records.putContainer({ ...record, failure: { exitCode: exitCodeOf(message), message, at } });
       if (await runtime.knows(record.id)) await runtime.delete(record.id);
-      await unmount(steward, layout.rootfs(record.id));
+      await unmount(syscalls, layout.rootfs(record.id));
       throw new RuntimeError('start-failed', message);
     }
   }
@@ -111,7 +111,7 @@ export class Containers {
 
   /** Removes a container with its files, mounts and cgroup; kills it first if it runs. */
   async remove(record: ContainerRecord): Promise<void> {
-    const { layout, runtime, steward, records, images, user, clock, cgroupParent } = this.parts;
+    const { layout, runtime, syscalls, records, images, user, clock, cgroupParent } = this.dependencies;
     await this.stop(record, 0);
     // Before it ends, the supervisor removes the container from the OCI runtime's state.
     for (const deadline = clock.monotonic() + killMs; await isAlive(record.supervisor); await delay(clock, pollMs)) {
@@ -119,7 +119,7 @@ export class Containers {
     }
     if (await runtime.knows(record.id)) await runtime.delete(record.id);
     await removeCgroup(path.join(record.sandbox.cgroupParent ?? cgroupParent, record.id));
-    await unmount(steward, layout.rootfs(record.id));
+    await unmount(syscalls, layout.rootfs(record.id));
     // First what the container has written: on a full disk there is no room for the changed list of images.
     await Promise.all([layout.writable(record.id), layout.anonymousVolumes(record.id)].map(removeDirectory));
     await images.release(user(record.id));
@@ -127,16 +127,16 @@ export class Containers {
   }
 
   status(record: ContainerRecord): Promise<ContainerStatus> {
-    return containerStatusOf(this.parts.layout, record);
+    return containerStatusOf(this.dependencies.layout, record);
   }
 
   private async launch(record: ContainerRecord): Promise<void> {
-    const { layout, runtime, steward, supervisor, records, clock, host } = this.parts;
+    const { layout, runtime, syscalls, supervisor, records, clock, host } = this.dependencies;
     const { id, config } = record;
     // Undo an interrupted start.
     if (await runtime.knows(id)) await runtime.delete(id);
-    await unmount(steward, layout.rootfs(id));
-    await mountRoot(steward, layout.container(id), record.layers, host.userNamespace !== undefined);
+    await unmount(syscalls, layout.rootfs(id));
+    await mountRoot(syscalls, layout.container(id), record.layers, host.userNamespace !== undefined);
     await fillAnonymousVolumes(layout, record);
     const { name, tty, stdin, stdinOnce } = config;
     const created = await supervisor.create(id, { name, tty, stdin, stdinOnce });
@@ -156,7 +156,7 @@ export class Containers {
    * CRI.
    */
   private async writeBundle(record: ContainerRecord): Promise<OciSpec> {
-    const { layout, runtime } = this.parts;
+    const { layout, runtime } = this.dependencies;
     const bundle = layout.container(record.id);
     const spec = await this.specOf(record);
     await mkdir(bundle, { recursive: true, mode: 0o700 });
@@ -165,7 +165,7 @@ export class Containers {
   }
 
   private async specOf(record: ContainerRecord) {
-    const { layout, records, host, cgroupParent } = this.parts;
+    const { layout, records, host, cgroupParent } = this.dependencies;
     const { id, sandboxId, sandbox, config, image, layers } = record;
     const sandboxPid = records.sandboxes.get(sandboxId)?.pause?.pid;
     if (sandboxPid === undefined) throw new RuntimeError('create-failed', `sandbox ${sandboxId} does not run`);
@@ -194,13 +194,13 @@ export class Containers {
 
   private target({ targetContainerId }: ContainerConfig): { targetPid?: number } {
     if (targetContainerId === undefined) return {};
-    const pid = this.parts.records.containers.get(targetContainerId)?.main?.pid;
+    const pid = this.dependencies.records.containers.get(targetContainerId)?.main?.pid;
     if (pid === undefined) throw new RuntimeError('create-failed', `container ${targetContainerId} does not run`);
     return { targetPid: pid };
   }
 
   private async ends(record: ContainerRecord, timeoutMs: number): Promise<boolean> {
-    const { clock } = this.parts;
+    const { clock } = this.dependencies;
     for (const deadline = clock.monotonic() + timeoutMs; ; await delay(clock, pollMs)) {
       if ((await this.status(record)).state !== 'running') return true;
       if (clock.monotonic() >= deadline) return false;

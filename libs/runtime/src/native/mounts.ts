@@ -3,7 +3,7 @@ import path from 'node:path';
 import { RuntimeError } from '../container-runtime';
 import { type Step } from './launcher/encode-steps';
 import { mountFlags } from './launcher/kernel-flags';
-import { isErrno, KernelError, kernelErrors, type Steward } from './steward';
+import { isErrno, KernelError, kernelErrors, type SyscallHelper } from './syscall-helper';
 
 /**
  * Mounts a container's root file system: an overlay of the image's layers and a writable upper directory.
@@ -13,7 +13,7 @@ import { isErrno, KernelError, kernelErrors, type Steward } from './steward';
  * @param isRootless stores overlayfs metadata in `user.*` attributes, which do not need privileges (Linux 5.11)
  */
 export async function mountRoot(
-  steward: Steward,
+  syscalls: SyscallHelper,
   container: string,
   layers: readonly string[],
   isRootless: boolean,
@@ -27,7 +27,7 @@ export async function mountRoot(
   await Promise.all(highestFirst.map((layer, index) => linkTo(layer, path.join(cwd, String(index)))));
   const options = `lowerdir=${Object.keys(highestFirst).join(':')},upperdir=../upper,workdir=../work${isRootless ? ',userxattr' : ''}`;
   const mount: Step = ['mount', 'overlay', inside('rootfs'), 'overlay', 0, options];
-  await steward.ask(['in', cwd], mount).catch((error: unknown) => {
+  await syscalls.ask(['in', cwd], mount).catch((error: unknown) => {
     if (!(error instanceof KernelError)) throw error;
     throw new RuntimeError('start-failed', `failed to mount the container's root: ${error.message}`);
   });
@@ -43,15 +43,15 @@ async function linkTo(target: string, link: string): Promise<void> {
 }
 
 /** Mounts the tmpfs for a pod's /dev/shm, with Docker's default size. */
-export async function mountShm(steward: Steward, directory: string): Promise<void> {
+export async function mountShm(syscalls: SyscallHelper, directory: string): Promise<void> {
   await mkdir(directory, { recursive: true });
   const flags = mountFlags.nosuid | mountFlags.nodev | mountFlags.noexec;
-  await steward.ask(['mount', 'shm', directory, 'tmpfs', flags, 'mode=1777,size=65536k']);
+  await syscalls.ask(['mount', 'shm', directory, 'tmpfs', flags, 'mode=1777,size=65536k']);
 }
 
 /** Unmounts a directory. Succeeds if nothing is mounted there. */
-export async function unmount(steward: Steward, directory: string): Promise<void> {
-  await steward.ask(['unmount', directory]).catch((error: unknown) => {
+export async function unmount(syscalls: SyscallHelper, directory: string): Promise<void> {
+  await syscalls.ask(['unmount', directory]).catch((error: unknown) => {
     if (!(error instanceof KernelError)) throw error;
     if (isErrno(error, kernelErrors.invalid) || isErrno(error, kernelErrors.noSuchFile)) return;
     throw new RuntimeError('unavailable', `cannot unmount ${directory}: ${error.message}`);

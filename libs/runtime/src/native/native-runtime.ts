@@ -8,7 +8,7 @@ import {
   type ImageStore,
   type ImageStoreOptions,
 } from '#images';
-import { type Clock, type Timer, Turns } from '#machinery';
+import { type Clock, type Timer, Semaphore } from '#machinery';
 import { type Logger } from '#telemetry';
 import { execBounded } from '../bounded-exec';
 import { limitsOf } from '../cgroups/limits';
@@ -44,7 +44,7 @@ import { Layout } from './layout';
 import { rotate } from './log-rotation';
 import { type CniDirectories } from './network/cni/cni-network';
 import { type WantedPrograms } from './oci-runtime/find-programs';
-import { closeParts, maxConcurrentStarts, openParts, type NativeParts } from './open-parts';
+import { closeServices, maxConcurrentStarts, openServices, type NativeServices } from './open-services';
 import { podStatsOf } from './pod-stats';
 import { isAlive } from './processes';
 import { type ContainerRecord, type SandboxRecord } from './records';
@@ -83,7 +83,7 @@ export class NativeRuntime implements ContainerRuntime {
   readonly podCgroups: HostPodCgroups;
   private readonly layout: Layout;
   private readonly hub: EventHub;
-  private opening: Promise<NativeParts> | undefined;
+  private opening: Promise<NativeServices> | undefined;
   private rotation: Timer | undefined;
   private isClosed = false;
   /** Containers whose `exited` event has not been published yet. */
@@ -92,8 +92,8 @@ export class NativeRuntime implements ContainerRuntime {
    * Limit concurrent starts, so that of a hundred new pods the first are ready early. Two queues, so that containers do not wait
    * for all sandboxes.
    */
-  private readonly sandboxTurns = new Turns(maxConcurrentStarts);
-  private readonly startTurns = new Turns(maxConcurrentStarts);
+  private readonly sandboxSlots = new Semaphore(maxConcurrentStarts);
+  private readonly startSlots = new Semaphore(maxConcurrentStarts);
 
   constructor(private readonly options: NativeRuntimeOptions) {
     this.layout = new Layout(options.directory);
@@ -102,7 +102,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async info(): Promise<RuntimeInfo> {
-    const { runtime, host, cni } = await this.parts();
+    const { runtime, host, cni } = await this.services();
     const program = { name: runtime.name, version: await runtime.version() };
     const { rootless, images } = this.options;
     const info = await runtimeInfo(program, host, rootless?.problem);
@@ -111,19 +111,19 @@ export class NativeRuntime implements ContainerRuntime {
 
   /** Which network pods get, if there are CNI configurations on this machine. */
   async networkNotes(): Promise<string[]> {
-    const { reason, message } = await (await this.parts()).cni.condition();
+    const { reason, message } = await (await this.services()).cni.condition();
     return reason === 'NoCniConfiguration' ? [] : [message];
   }
 
   /** Name and version of the OCI runtime. */
   async program(): Promise<string> {
-    const { runtime } = await this.parts();
+    const { runtime } = await this.services();
     return `${runtime.name} ${await runtime.version()}`;
   }
 
   /** Creates the pod network before the first pod does, so that servers can listen on the bridge's address. */
   async ensureNetwork(): Promise<void> {
-    await (await this.parts()).network.ensure();
+    await (await this.services()).network.ensure();
   }
 
   /** Builds the images of `nestor.local/` unless they exist. */
@@ -132,16 +132,16 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async runSandbox(config: SandboxConfig): Promise<SandboxStatus> {
-    const { sandboxes } = await this.parts();
+    const { sandboxes } = await this.services();
     const sandbox = await this.withCgroupParent(config);
-    const record = await this.sandboxTurns.run(() => sandboxes.run(sandbox));
+    const record = await this.sandboxSlots.run(() => sandboxes.run(sandbox));
     this.hub.emit('created', record.id, config.pod.uid);
     this.hub.emit('started', record.id, config.pod.uid);
     return sandboxStatusOf(record);
   }
 
   async stopSandbox(id: string): Promise<void> {
-    const { sandboxes, records } = await this.parts();
+    const { sandboxes, records } = await this.services();
     const record = records.sandboxes.get(id);
     if (record === undefined) return;
     await Promise.all(records.containersOf(id).map((container) => this.stopContainer(container.id, 0)));
@@ -151,7 +151,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async removeSandbox(id: string): Promise<void> {
-    const { sandboxes, records } = await this.parts();
+    const { sandboxes, records } = await this.services();
     await Promise.all(records.containersOf(id).map((container) => this.removeContainer(container.id)));
     const record = records.sandboxes.get(id);
     if (record === undefined) return;
@@ -160,13 +160,13 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async listSandboxes(podUid?: string): Promise<readonly SandboxStatus[]> {
-    const { records } = await this.parts();
+    const { records } = await this.services();
     const found = [...records.sandboxes.values()].filter(({ config }) => isOf(config, podUid));
     return Promise.all(found.map(sandboxStatusOf));
   }
 
   async createContainer(sandboxId: string, pod: SandboxConfig, config: ContainerConfig): Promise<string> {
-    const { containers } = await this.parts();
+    const { containers } = await this.services();
     await this.sandbox(sandboxId);
     const { id } = await containers.create(sandboxId, await this.withCgroupParent(pod), config);
     this.hub.emit('created', id, pod.pod.uid);
@@ -174,8 +174,8 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async startContainer(id: string, signal?: AbortSignal): Promise<void> {
-    const { containers } = await this.parts();
-    const record = await this.startTurns.run(async () => {
+    const { containers } = await this.services();
+    const record = await this.startSlots.run(async () => {
       signal?.throwIfAborted();
       const found = await this.container(id);
       this.running.add(id);
@@ -187,7 +187,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async stopContainer(id: string, timeoutSeconds: number, signal?: string): Promise<void> {
-    const { containers, records } = await this.parts();
+    const { containers, records } = await this.services();
     const record = records.containers.get(id);
     if (record === undefined) return;
     await containers.stop(record, timeoutSeconds, signal);
@@ -195,7 +195,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async removeContainer(id: string): Promise<void> {
-    const { containers, records } = await this.parts();
+    const { containers, records } = await this.services();
     const record = records.containers.get(id);
     if (record === undefined) return;
     await this.stopContainer(id, 0);
@@ -205,17 +205,17 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async listContainers(podUid?: string): Promise<readonly ContainerStatus[]> {
-    const { records, containers } = await this.parts();
+    const { records, containers } = await this.services();
     const found = [...records.containers.values()].filter(({ sandbox }) => isOf(sandbox, podUid));
     return Promise.all(found.map((record) => containers.status(record)));
   }
 
   async containerStatus(id: string): Promise<ContainerStatus> {
-    return (await this.parts()).containers.status(await this.container(id));
+    return (await this.services()).containers.status(await this.container(id));
   }
 
   async updateResources(id: string, resources: ContainerResources): Promise<void> {
-    const { runtime, records, host } = await this.parts();
+    const { runtime, records, host } = await this.services();
     const record = await this.container(id);
     if ((await this.containerStatus(id)).state === 'running') {
       await runtime.update(id, this.layout.container(id), limitsOf(resources, host.controllers));
@@ -228,14 +228,14 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async exec(id: string, options: ExecOptions): Promise<number> {
-    const { runtime } = await this.parts();
+    const { runtime } = await this.services();
     await this.runningContainer(id);
     const { clock } = this.options;
     return execInContainer({ runtime, bundle: this.layout.container(id), id, clock }, options);
   }
 
   async attach(id: string, options: Omit<ExecOptions, 'command'>): Promise<void> {
-    const { supervisor } = await this.parts();
+    const { supervisor } = await this.services();
     await this.runningContainer(id);
     const { stdinOnce, tty } = (await this.container(id)).config;
     await attachToContainer(
@@ -247,7 +247,7 @@ export class NativeRuntime implements ContainerRuntime {
   async logs(id: string, options: LogOptions, stdout: Writable, stderr: Writable, signal?: AbortSignal): Promise<void> {
     await this.container(id);
     const isComplete = async (): Promise<boolean> => {
-      const record = (await this.parts()).records.containers.get(id);
+      const record = (await this.services()).records.containers.get(id);
       return record === undefined || (await this.containerStatus(id)).state === 'exited';
     };
     const source = { file: this.layout.log(id), clock: this.options.clock, isComplete };
@@ -267,7 +267,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async stats(): Promise<readonly ContainerStats[]> {
-    const { records } = await this.parts();
+    const { records } = await this.services();
     const found = await Promise.all(
       [...records.containers.values()].map(async ({ id, main, sandbox, config, createdAt, startedAt = createdAt }) => {
         const usage = (await isAlive(main)) ? await usageOf(main?.pid ?? 0) : undefined;
@@ -280,7 +280,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async podStats(): Promise<readonly PodStats[]> {
-    return podStatsOf((await this.parts()).records, this.layout, this.options.clock);
+    return podStatsOf((await this.services()).records, this.layout, this.options.clock);
   }
 
   machineStats(): Promise<MachineStats> {
@@ -333,12 +333,12 @@ export class NativeRuntime implements ContainerRuntime {
     this.isClosed = true;
     this.rotation?.cancel();
     this.hub.close();
-    const parts = await this.opening?.catch(() => undefined);
-    if (parts !== undefined) await closeParts(parts);
+    const services = await this.opening?.catch(() => undefined);
+    if (services !== undefined) await closeServices(services);
   }
 
   /** Opens the runtime on first use. After a failure, as when a program is missing, the next call tries again. */
-  private parts(): Promise<NativeParts> {
+  private services(): Promise<NativeServices> {
     this.opening ??= this.open().catch((error: unknown) => {
       this.opening = undefined;
       throw error;
@@ -346,23 +346,23 @@ export class NativeRuntime implements ContainerRuntime {
     return this.opening;
   }
 
-  private async open(): Promise<NativeParts> {
-    const parts = await openParts(this.options, this.layout);
-    await new ImageVolumes(parts.images).releaseStale();
-    for (const record of parts.records.containers.values()) {
-      if ((await parts.containers.status(record)).state === 'running') this.running.add(record.id);
+  private async open(): Promise<NativeServices> {
+    const services = await openServices(this.options, this.layout);
+    await new ImageVolumes(services.images).releaseStale();
+    for (const record of services.records.containers.values()) {
+      if ((await services.containers.status(record)).state === 'running') this.running.add(record.id);
     }
     if (this.isClosed) {
-      await closeParts(parts);
+      await closeServices(services);
       throw new RuntimeError('unavailable', 'the runtime is closed');
     }
     this.hub.follow(this.layout.exits, (name) => void this.noticeExit(name).catch((error: unknown) => this.log(error)));
-    this.scheduleRotation(parts);
-    return parts;
+    this.scheduleRotation(services);
+    return services;
   }
 
   private async images(): Promise<ImageStore> {
-    return (await this.parts()).images;
+    return (await this.services()).images;
   }
 
   private async imageVolumes(): Promise<ImageVolumes> {
@@ -370,7 +370,7 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   private async container(id: string): Promise<ContainerRecord> {
-    const record = (await this.parts()).records.containers.get(id);
+    const record = (await this.services()).records.containers.get(id);
     if (record === undefined) throw new RuntimeError('not-found', `container "${id}": not found`);
     return record;
   }
@@ -387,14 +387,14 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   private async sandbox(id: string): Promise<SandboxRecord> {
-    const record = (await this.parts()).records.sandboxes.get(id);
+    const record = (await this.services()).records.sandboxes.get(id);
     if (record === undefined) throw new RuntimeError('not-found', `sandbox "${id}": not found`);
     return record;
   }
 
   /** Publishes the `exited` event of a container that has ended, once. */
   private async noticeExit(id: string): Promise<void> {
-    const { records, containers } = await this.parts();
+    const { records, containers } = await this.services();
     const record = records.containers.get(id);
     if (record === undefined || !this.running.has(id)) return;
     const { state, reason } = await containers.status(record);
@@ -403,16 +403,16 @@ export class NativeRuntime implements ContainerRuntime {
     this.hub.emit('exited', id, record.sandbox.pod.uid);
   }
 
-  private scheduleRotation(parts: NativeParts): void {
+  private scheduleRotation(services: NativeServices): void {
     if (this.isClosed) return;
     this.rotation = this.options.clock.setTimer(rotationMs, () => {
-      void this.rotateLogs(parts)
+      void this.rotateLogs(services)
         .catch((error: unknown) => this.log(error))
-        .finally(() => this.scheduleRotation(parts));
+        .finally(() => this.scheduleRotation(services));
     });
   }
 
-  private async rotateLogs({ supervisor }: NativeParts): Promise<void> {
+  private async rotateLogs({ supervisor }: NativeServices): Promise<void> {
     for (const id of this.running) if (await rotate(this.layout.log(id))) await supervisor.reopenLog(id);
   }
 

@@ -13,7 +13,7 @@ import { findPrograms } from './oci-runtime/find-programs';
 import { isAlive, signalProcess } from './processes';
 import { Records } from './records';
 import { networkNamespace } from './sandboxes';
-import { Steward } from './steward';
+import { SyscallHelper } from './syscall-helper';
 
 const pollMs = 10;
 
@@ -32,7 +32,7 @@ export interface NativePurge extends Pick<PodNetworkConfig, 'cluster' | 'bridge'
  */
 export async function purgeNative({ directory, clock, cniPlugins, ...network }: NativePurge): Promise<void> {
   if (!(await exists(directory))) return;
-  const steward = new Steward(directory);
+  const syscalls = new SyscallHelper(directory);
   const cni = new CniNetwork({ plugins: cniPlugins ?? standardCniDirectories.plugins });
   const failures: unknown[] = [];
   try {
@@ -41,11 +41,11 @@ export async function purgeNative({ directory, clock, cniPlugins, ...network }: 
       const records = new Records(layout);
       await records.load();
       failures.push(...(await disconnectFromPlugins(records, cni)));
-      await purgeRuntime(layout, records, steward, clock);
+      await purgeRuntime(layout, records, syscalls, clock);
     }
-    await purgeNetwork(network, steward);
+    await purgeNetwork(network, syscalls);
   } finally {
-    await steward.close();
+    await syscalls.close();
   }
   for (const group of await cgroupTree(cgroupOf(network.cluster))) await rmdir(group);
   await removeDirectory(directory);
@@ -65,8 +65,8 @@ async function disconnectFromPlugins(records: Records, network: CniNetwork): Pro
   return failures;
 }
 
-async function purgeRuntime(layout: Layout, records: Records, steward: Steward, clock: Clock): Promise<void> {
-  const { runtime } = await findPrograms(layout, steward);
+async function purgeRuntime(layout: Layout, records: Records, syscalls: SyscallHelper, clock: Clock): Promise<void> {
+  const { runtime } = await findPrograms(layout, syscalls);
   const left = (await exists(runtime.state)) ? await readdir(runtime.state) : [];
   await Promise.all(left.map((id) => runtime.delete(id)));
   const processes = [
@@ -77,6 +77,6 @@ async function purgeRuntime(layout: Layout, records: Records, steward: Steward, 
     await signalProcess(one, 'SIGKILL');
     while (await isAlive(one)) await delay(clock, pollMs);
   }
-  for (const id of await readdir(layout.containers)) await unmount(steward, layout.rootfs(id));
-  for (const id of await readdir(layout.sandboxes)) await unmount(steward, layout.shm(id));
+  for (const id of await readdir(layout.containers)) await unmount(syscalls, layout.rootfs(id));
+  for (const id of await readdir(layout.sandboxes)) await unmount(syscalls, layout.shm(id));
 }

@@ -3,7 +3,7 @@ import { arch, release } from 'node:os';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
 import { supportsRecursiveReadOnly } from '../recursive-read-only';
-import { type HostFacts } from './oci/oci-spec';
+import { type HostPrivileges } from './oci/oci-spec';
 import { limitsOf } from './rootless/limits';
 
 /** The names that `uname -m` and Docker use. */
@@ -12,7 +12,7 @@ const architectures: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 
 /** @param problem why a rootless node has no connection to the outside, if it has none */
 export async function runtimeInfo(
   { name, version }: { readonly name: string; readonly version: string },
-  { cgroupVersion, controllers, userNamespace, hasSelinux, hasAppArmor }: HostFacts,
+  { cgroupVersion, controllers, userNamespace, hasSelinux, hasAppArmor }: HostPrivileges,
   problem?: string,
 ): Promise<RuntimeInfo> {
   return {

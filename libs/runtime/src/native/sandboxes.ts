@@ -11,23 +11,23 @@ import { addressesOf, type CniNetwork, mapsPorts } from './network/cni/cni-netwo
 import { type NetworkList } from './network/cni/network-list';
 import { type NativeNetwork } from './network/native-network';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
-import { type HostFacts, sandboxSpec } from './oci/oci-spec';
+import { type HostPrivileges, sandboxSpec } from './oci/oci-spec';
 import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
 import { newId, type Records, type SandboxRecord } from './records';
-import { type Steward } from './steward';
+import { type SyscallHelper } from './syscall-helper';
 
 const pollMs = 5;
 /** How long a process may take to end after SIGKILL. */
 const killMs = 10_000;
 
-export interface Parts {
+export interface SandboxDependencies {
   readonly layout: Layout;
   readonly records: Records;
   readonly runtime: OciRuntime;
   readonly network: NativeNetwork;
   readonly cni: CniNetwork;
-  readonly steward: Steward;
-  readonly host: HostFacts;
+  readonly syscalls: SyscallHelper;
+  readonly host: HostPrivileges;
   readonly clock: Clock;
   /** The parent cgroup of containers whose pod has no `cgroupParent`. */
   readonly cgroupParent: string;
@@ -44,10 +44,10 @@ export async function preparePause({ pause }: Layout): Promise<void> {
 
 /** Pod sandboxes. Each is a pause process that holds the pod's namespaces, a network interface, and a tmpfs for /dev/shm. */
 export class Sandboxes {
-  constructor(private readonly parts: Parts) {}
+  constructor(private readonly dependencies: SandboxDependencies) {}
 
   async run(config: SandboxConfig): Promise<SandboxRecord> {
-    const { records, network, clock } = this.parts;
+    const { records, network, clock } = this.dependencies;
     const record: SandboxRecord = { id: newId(), config, createdAt: Math.floor(clock.now()) };
     await records.putSandbox(record);
     try {
@@ -74,8 +74,9 @@ export class Sandboxes {
 
   /** Ends the pause process and releases the pod's address. Idempotent. */
   async stop({ pause, cni, ...record }: SandboxRecord): Promise<void> {
-    const { runtime, records, network, clock } = this.parts;
-    if (cni !== undefined) await this.parts.cni.remove(record.id, record.config, cni, await networkNamespace(pause));
+    const { runtime, records, network, clock } = this.dependencies;
+    if (cni !== undefined)
+      await this.dependencies.cni.remove(record.id, record.config, cni, await networkNamespace(pause));
     await signalProcess(pause, 'SIGKILL');
     for (const deadline = clock.monotonic() + killMs; await isAlive(pause); await delay(clock, pollMs)) {
       if (clock.monotonic() < deadline) continue;
@@ -88,16 +89,16 @@ export class Sandboxes {
   }
 
   async remove(record: SandboxRecord): Promise<void> {
-    const { records, layout, steward, cgroupParent } = this.parts;
+    const { records, layout, syscalls, cgroupParent } = this.dependencies;
     await this.stop(record);
     await removeCgroup(path.join(record.config.cgroupParent ?? cgroupParent, record.id));
-    await unmount(steward, layout.shm(record.id));
+    await unmount(syscalls, layout.shm(record.id));
     await records.dropSandbox(record.id);
   }
 
   /** Writes the packet filter rules for the host ports of all running sandboxes. */
   applyFilter(): Promise<void> {
-    const { network, records } = this.parts;
+    const { network, records } = this.dependencies;
     return network.applyFilter(() =>
       [...records.sandboxes.values()].flatMap(({ config, pause, cni }) =>
         pause === undefined || (cni !== undefined && mapsPorts(cni)) ? [] : config,
@@ -106,17 +107,17 @@ export class Sandboxes {
   }
 
   private async start({ id, config }: SandboxRecord): Promise<number> {
-    const { layout, runtime, steward, host, cgroupParent } = this.parts;
+    const { layout, runtime, syscalls, host, cgroupParent } = this.dependencies;
     const bundle = layout.sandbox(id);
     const cgroupsPath = path.join(config.cgroupParent ?? cgroupParent, id);
     const spec = sandboxSpec(config, { rootfs: layout.pause, cgroupsPath, host });
     await runtime.writeBundle(bundle, spec);
-    const [pid] = await Promise.all([runtime.runDetached(id, bundle), mountShm(steward, layout.shm(id))]);
+    const [pid] = await Promise.all([runtime.runDetached(id, bundle), mountShm(syscalls, layout.shm(id))]);
     return pid;
   }
 
   private async connect(record: SandboxRecord, pid: number): Promise<SandboxRecord> {
-    const { network, cni } = this.parts;
+    const { network, cni } = this.dependencies;
     const { id, config } = record;
     const list = config.ip === undefined ? undefined : await cni.current();
     if (list !== undefined) return this.connectByPlugins(record, pid, list);
@@ -127,7 +128,7 @@ export class Sandboxes {
 
   /** @returns the record with the addresses that the plugins have chosen */
   private async connectByPlugins(record: SandboxRecord, pid: number, list: NetworkList): Promise<SandboxRecord> {
-    const { network, cni, records } = this.parts;
+    const { network, cni, records } = this.dependencies;
     const { id, config } = record;
     await records.putSandbox({ ...record, isUnfinished: true, cni: { list } });
     await network.loopback(pid);

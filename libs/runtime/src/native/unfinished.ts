@@ -5,13 +5,13 @@ import { type Layout } from './layout';
 import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type Records } from './records';
-import { stewardProgram } from './steward';
+import { syscallHelperProgram } from './syscall-helper';
 
 const pollMs = 10;
 /** How long leftover processes may take to end before they are killed. */
 const patienceMs = 10_000;
 
-interface Parts {
+interface Dependencies {
   readonly layout: Layout;
   readonly records: Records;
   readonly runtime: OciRuntime;
@@ -23,10 +23,10 @@ interface Parts {
  * First waits for these programs to end. Then removes containers that were being created but are not recorded as started, with
  * their supervisors, and starts those that are recorded as started but still wait for the runtime's `start`.
  */
-export async function settleUnfinished(parts: Parts): Promise<void> {
-  const { layout, records, runtime, clock } = parts;
+export async function settleUnfinished(dependencies: Dependencies): Promise<void> {
+  const { layout, records, runtime, clock } = dependencies;
   const isTransient = transient(path.basename(runtime.program));
-  const found = await processesOf(layout, (args, parent) => isTransient(args) || isOrphanedSteward(args, parent));
+  const found = await processesOf(layout, (args, parent) => isTransient(args) || isOrphanedHelper(args, parent));
   // The launcher's process becomes the container's first process, so it may look like a launcher while it waits for its start.
   const containers = new Set([...records.containers.values()].map(({ main }) => main?.pid));
   await ends(
@@ -87,10 +87,11 @@ function transient(runtime: string): (args: readonly string[]) => boolean {
   };
 }
 
-/** A steward whose agent has died. It completes its pending requests, and ends. */
-function isOrphanedSteward(args: readonly string[], parent: number): boolean {
+/** A syscall helper whose agent has died. It completes its pending requests, and ends. */
+function isOrphanedHelper(args: readonly string[], parent: number): boolean {
   const [, script = '', , agent] = args;
-  return path.basename(script) === stewardProgram && Number(agent) !== parent;
+  // The agent that died may have been of an earlier version, whose helper had another name.
+  return [syscallHelperProgram, 'steward.pl'].includes(path.basename(script)) && Number(agent) !== parent;
 }
 
 async function ends(clock: Clock, processes: readonly FoundProcess[]): Promise<void> {

@@ -47,7 +47,7 @@ export class ApiRegistration {
   constructor(
     private readonly client: ObjectClient,
     private readonly clock: Clock,
-    private readonly config: Pick<ServerConfig, 'service' | 'authorityPem'>,
+    private readonly config: Pick<ServerConfig, 'service' | 'caPem'>,
   ) {}
 
   /**
@@ -95,10 +95,7 @@ export class ApiRegistration {
   }
 }
 
-function apiServiceOf(
-  api: ServedApi,
-  { service, authorityPem }: Pick<ServerConfig, 'service' | 'authorityPem'>,
-): APIService {
+function apiServiceOf(api: ServedApi, { service, caPem }: Pick<ServerConfig, 'service' | 'caPem'>): APIService {
   const { group, version, groupPriorityMinimum, versionPriority } = api;
   const apiService: APIService = {
     apiVersion: 'apiregistration.k8s.io/v1',
@@ -110,7 +107,7 @@ function apiServiceOf(
       groupPriorityMinimum,
       versionPriority,
       service: { namespace: serviceNamespace, name: service.name, port: 443 },
-      caBundle: Buffer.from(authorityPem).toString('base64'),
+      caBundle: Buffer.from(caPem).toString('base64'),
     },
   };
   // With it, `kubectl apply` of another server's manifest removes `caBundle`, which the API refuses beside `insecureSkipTLSVerify`.

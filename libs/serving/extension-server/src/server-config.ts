@@ -28,7 +28,7 @@ export interface ServerConfig {
   /** For the names of the Service. */
   readonly keyPair: RenewedKeyPair;
   /** Authority of the certificate. */
-  readonly authorityPem: string;
+  readonly caPem: string;
   /** Publishes the server in the cluster. */
   readonly client: ObjectClient;
 }

@@ -12,7 +12,7 @@ import { type ServerConfig } from './server-config';
 import { TrustedProxies } from './trusted-proxies';
 
 /** Between two reads of the gateways' authority. */
-const authorityMs = 60_000;
+const caMs = 60_000;
 
 /**
  * Listens, and publishes the server in the cluster. Does not delay the start of the process: without the API it retries until
@@ -22,9 +22,9 @@ const authorityMs = 60_000;
 export class ServerService implements OnApplicationBootstrap, BeforeApplicationShutdown {
   private readonly stopping = new AbortController();
   private announcing: Promise<RunningComponent | undefined> = Promise.resolve(undefined);
-  private authority = '';
-  private authorityUntil = -Infinity;
-  private endRenewal: (() => void) | undefined;
+  private ca = '';
+  private caUntil = -Infinity;
+  private unsubscribeRenewal: (() => void) | undefined;
 
   constructor(
     private readonly adapterHost: HttpAdapterHost,
@@ -39,7 +39,7 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
     if (config === undefined) return;
     const { clock, random, logger } = this.dependencies;
     const { client, keyPair, service } = config;
-    this.endRenewal = keyPair.onRenewed(() => this.renew(config));
+    this.unsubscribeRenewal = keyPair.onRenewed(() => this.renew(config));
     const registration = new ApiRegistration(client, clock, config);
     const replica = {
       name: endpointName(config),
@@ -56,7 +56,7 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
 
   /** Nest closes the server afterwards. */
   async beforeApplicationShutdown(): Promise<void> {
-    this.endRenewal?.();
+    this.unsubscribeRenewal?.();
     this.stopping.abort(new Error('stopped'));
     await (await this.announcing)?.stop();
     await this.removeApis();
@@ -75,7 +75,7 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
   }
 
   private async publish(config: ServerConfig, registration: ApiRegistration): Promise<void> {
-    await this.updateAuthority(config);
+    await this.updateCa(config);
     const address = config.advertisedAddress();
     if (address === undefined) throw new Error('this machine has no address besides loopback');
     await publishEndpoint(config, address, await this.listen(config));
@@ -83,13 +83,13 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
   }
 
   /** Gateways may get certificates of another authority. */
-  private async updateAuthority(config: ServerConfig): Promise<void> {
+  private async updateCa(config: ServerConfig): Promise<void> {
     const now = this.dependencies.clock.monotonic();
-    if (now < this.authorityUntil) return;
-    const authority = await this.proxies.read(config.client);
-    this.authorityUntil = now + authorityMs;
-    if (authority === this.authority) return;
-    this.authority = authority;
+    if (now < this.caUntil) return;
+    const ca = await this.proxies.read(config.client);
+    this.caUntil = now + caMs;
+    if (ca === this.ca) return;
+    this.ca = ca;
     this.renew(config);
   }
 
@@ -103,10 +103,10 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
   }
 
   /** New connections use the current certificate and authority. */
-  private renew({ keyPair, authorityPem }: ServerConfig): void {
+  private renew({ keyPair, caPem }: ServerConfig): void {
     const { certificatePem: cert, keyPem: key } = keyPair;
     // Without `ca`, certificates of all public authorities would be accepted.
-    this.server.setSecureContext({ cert, key, ca: this.authority === '' ? authorityPem : this.authority });
+    this.server.setSecureContext({ cert, key, ca: this.ca === '' ? caPem : this.ca });
   }
 
   private get server(): Server {

@@ -23,7 +23,7 @@ const extraPrefix = 'x-remote-extra-';
 @Injectable()
 export class TrustedProxies {
   private names: readonly string[] = [];
-  private authority = '';
+  private ca = '';
   /** Parsing a certificate takes longer than most requests. */
   private readonly clients = new WeakMap<TLSSocket, string | undefined>();
 
@@ -34,7 +34,7 @@ export class TrustedProxies {
   async read(client: ObjectClient): Promise<string> {
     const { data = {} } = await client.get<ConfigMap>(resources.configMaps, key);
     this.names = namesIn(data['requestheader-allowed-names']);
-    return (this.authority = data['requestheader-client-ca-file'] ?? '');
+    return (this.ca = data['requestheader-client-ca-file'] ?? '');
   }
 
   /**
@@ -43,7 +43,7 @@ export class TrustedProxies {
    */
   userOf(request: IncomingMessage): RequestUser | undefined {
     const socket = request.socket as TLSSocket;
-    if (this.authority === '' || !socket.authorized) return undefined;
+    if (this.ca === '' || !socket.authorized) return undefined;
     const client = this.clientOf(socket);
     if (client === undefined) return undefined;
     // As upstream, without names each certificate of the authority is accepted.

@@ -3,7 +3,7 @@ import { Conditions } from './conditions';
 import { Containers } from './containers';
 import { Data } from './data';
 import { Events } from './events';
-import { Facts } from './facts';
+import { Properties } from './properties';
 import { ProblemNotice } from './problem-notice';
 import { Relations } from './relations';
 
@@ -18,7 +18,7 @@ export function SummaryTab({ type, object }: SummaryTabProps) {
     <div className="summary">
       <ProblemNotice object={object} />
       <Relations type={type} object={object} />
-      <Facts type={type} object={object} />
+      <Properties type={type} object={object} />
       <Containers object={object} />
       <Data object={object} />
       <Conditions object={object} />

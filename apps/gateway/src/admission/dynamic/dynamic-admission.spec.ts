@@ -1,4 +1,4 @@
-import { createAuthority, issueCertificate, kubeletClientRequest } from '#pki';
+import { createCa, issueCertificate, kubeletClientRequest } from '#pki';
 import { type Answer, configMap, configMaps, type Harness, startHarness } from '../../testing/harness';
 import { type NodeAgentFixture, startNodeAgent } from '../../testing/node-agent';
 import { startWebhookServer, type WebhookServerFixture } from '../../testing/webhook-server';
@@ -37,11 +37,11 @@ describe('admission that users register', () => {
   let agent: NodeAgentFixture;
   beforeAll(async () => {
     const now = Date.now();
-    const authority = await createAuthority('test', now);
-    const client = await issueCertificate(authority, kubeletClientRequest(), now);
+    const ca = await createCa('test', now);
+    const client = await issueCertificate(ca, kubeletClientRequest(), now);
     server = await startWebhooks();
-    agent = await startNodeAgent(authority, (port) => (port === 8443 ? Number(new URL(server.url).port) : undefined));
-    harness = await startHarness(undefined, { agents: () => ({ ...client, caPem: authority.certificatePem }) });
+    agent = await startNodeAgent(ca, (port) => (port === 8443 ? Number(new URL(server.url).port) : undefined));
+    harness = await startHarness(undefined, { agents: () => ({ ...client, caPem: ca.certificatePem }) });
   });
   afterAll(async () => {
     await harness.stop();

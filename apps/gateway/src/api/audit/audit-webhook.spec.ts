@@ -35,7 +35,7 @@ describe('AuditWebhook', () => {
   });
 
   const create = (clock: FakeClock, more: Partial<AuditWebhookOptions> = {}, url = server.url): AuditWebhook => {
-    const access = { server: url, authorityPem: Buffer.from(server.caBundle, 'base64').toString() };
+    const access = { server: url, caPem: Buffer.from(server.caBundle, 'base64').toString() };
     const options = { bufferSize: 10, maxBatchSize: 2, maxBatchWaitMs: 1000, initialBackoffMs: 1000, kubeconfig: '' };
     return new AuditWebhook(access, { ...options, ...more }, clock, silentLogger(), (events) => losses.push(events));
   };

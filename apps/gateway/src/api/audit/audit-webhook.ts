@@ -27,12 +27,12 @@ export class AuditWebhook {
     private readonly logger: Logger,
     private readonly onLost: (events: number) => void,
   ) {
-    const { authorityPem, credentials } = access;
+    const { caPem, credentials } = access;
     const keyPair = credentials !== undefined && 'keyPem' in credentials ? credentials : undefined;
     const token = credentials !== undefined && 'token' in credentials ? credentials.token : undefined;
     this.agent = new Agent({
       connect: {
-        ...(authorityPem === undefined ? {} : { ca: authorityPem }),
+        ...(caPem === undefined ? {} : { ca: caPem }),
         ...(keyPair === undefined ? {} : { cert: keyPair.certificatePem, key: keyPair.keyPem }),
       },
       headersTimeout: timeoutMs,

@@ -8,7 +8,7 @@ import {
   parseYaml,
   parseText,
   requestEntityTooLarge,
-  Turns,
+  Semaphore,
   YamlSyntaxError,
 } from '#machinery';
 import { largeBytes, nextStep } from '../request/pacing';
@@ -25,12 +25,12 @@ const program = join(__dirname, 'yaml-thread.js');
 
 /** Parses YAML texts in a thread, one at a time. The thread runs only while it is needed, and never keeps the process alive. */
 class YamlThread {
-  private readonly turns = new Turns(1);
+  private readonly semaphore = new Semaphore(1);
   private worker: Worker | undefined;
   private idle: NodeJS.Timeout | undefined;
 
   parse(text: string): Promise<YamlOutcome> {
-    return this.turns.run(async () => {
+    return this.semaphore.run(async () => {
       clearTimeout(this.idle);
       const worker = (this.worker ??= new Worker(program, {
         resourceLimits: { maxOldGenerationSizeMb: memoryLimitMb },

@@ -4,7 +4,7 @@ import https from 'node:https';
 import { type Duplex } from 'node:stream';
 import { createBusClient } from '#client';
 import { systemClock } from '#machinery';
-import { createAuthority, frontProxyRequest, issueCertificate, type KeyPair, kubeletClientRequest } from '#pki';
+import { createCa, frontProxyRequest, issueCertificate, type KeyPair, kubeletClientRequest } from '#pki';
 import { type ExtensionServerFixture, startExtensionServer } from '../../testing/extension-server';
 import { type Answer, type CallOptions, type Harness, startHarness } from '../../testing/harness';
 import { type NodeAgentFixture, startNodeAgent } from '../../testing/node-agent';
@@ -51,14 +51,14 @@ describe('API aggregation', () => {
 
   beforeAll(async () => {
     const now = Date.now();
-    const authority = await createAuthority('test', now);
-    frontProxy = await createAuthority('front-proxy-ca', now);
+    const ca = await createCa('test', now);
+    frontProxy = await createCa('front-proxy-ca', now);
     const own = await issueCertificate(frontProxy, frontProxyRequest(), now);
-    const agentClient = await issueCertificate(authority, kubeletClientRequest(), now);
+    const agentClient = await issueCertificate(ca, kubeletClientRequest(), now);
     server = await startExtensionServer(frontProxy);
-    agent = await startNodeAgent(authority, (port) => (port === 8443 ? server.port : undefined));
+    agent = await startNodeAgent(ca, (port) => (port === 8443 ? server.port : undefined));
     harness = await startHarness(undefined, {
-      agents: () => ({ ...agentClient, caPem: authority.certificatePem }),
+      agents: () => ({ ...agentClient, caPem: ca.certificatePem }),
       frontProxy: { caPem: frontProxy.certificatePem, keyPair: () => own },
     });
     await create('/api/v1/nodes', { metadata: { name: 'n1' } });
@@ -96,7 +96,7 @@ describe('API aggregation', () => {
   it('publishes how extension API servers authenticate requests', async () => {
     const { body } = await call('GET', '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication');
     expect((body as { data: object }).data).toEqual({
-      'client-ca-file': harness.authority.certificatePem,
+      'client-ca-file': harness.ca.certificatePem,
       'requestheader-client-ca-file': frontProxy.certificatePem,
       'requestheader-allowed-names': '["front-proxy-client"]',
       'requestheader-username-headers': '["X-Remote-User"]',
@@ -140,7 +140,7 @@ describe('API aggregation', () => {
       `failing or missing response from ${url}: Get "${url}": tls: failed to verify certificate: x509: certificate signed by unknown authority`,
     ]);
 
-    const caBundle = Buffer.from(server.authority.certificatePem).toString('base64');
+    const caBundle = Buffer.from(server.ca.certificatePem).toString('base64');
     await patch(`${apiServices}/v1.widgets.example.com`, { spec: { caBundle } });
     expect(await availability('Passed')).toEqual(['True', 'all checks passed']);
   });
@@ -211,7 +211,7 @@ describe('API aggregation', () => {
     const { host } = new URL(harness.gateway.url);
     const request = https.get(`https://${host}`, {
       path: `${widgets}/%2e%2e/secrets`,
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin' },
     });
     const [response] = (await once(request, 'response')) as [IncomingMessage];
@@ -224,7 +224,7 @@ describe('API aggregation', () => {
     const smuggled = 'GET / HTTP/1.1\r\nhost: a\r\n\r\n';
     const request = https.request(`${harness.gateway.url}${widgets}`, {
       method,
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin', 'transfer-encoding': 'chunked' },
     });
     request.end(smuggled);
@@ -240,7 +240,7 @@ describe('API aggregation', () => {
 
   it('streams watches', async () => {
     const request = https.get(`${harness.gateway.url}${widgets}?watch=true`, {
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin' },
     });
     const [response] = (await once(request, 'response')) as [IncomingMessage];
@@ -252,7 +252,7 @@ describe('API aggregation', () => {
   it('forwards upgrade requests', async () => {
     server.received.length = 0;
     const request = https.request(`${harness.gateway.url}${widgets}/a/echo`, {
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin', connection: 'Upgrade', upgrade: 'echo', 'x-remote-user': 'eve' },
     });
     request.end();
@@ -267,7 +267,7 @@ describe('API aggregation', () => {
     server.received.length = 0;
     const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('admin').toString('base64url')}`;
     const request = https.request(`${harness.gateway.url}${widgets}/a/echo`, {
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { connection: 'Upgrade', upgrade: 'websocket', 'sec-websocket-protocol': `${token}, a, b` },
     });
     request.end();

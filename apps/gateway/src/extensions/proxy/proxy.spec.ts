@@ -4,7 +4,7 @@ import https from 'node:https';
 import { type AddressInfo, type Server } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type KeyPair, createAuthority, issueCertificate, kubeletClientRequest } from '#pki';
+import { type KeyPair, createCa, issueCertificate, kubeletClientRequest } from '#pki';
 import { type Answer, type CallOptions, type Harness, startHarness } from '../../testing/harness';
 import { type NodeAgentFixture, startNodeAgent } from '../../testing/node-agent';
 
@@ -14,7 +14,7 @@ const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
 describe('proxies', () => {
-  let authority: KeyPair;
+  let ca: KeyPair;
   let harness: Harness;
   /** The server in the pod. */
   let backend: http.Server;
@@ -36,8 +36,8 @@ describe('proxies', () => {
 
   beforeAll(async () => {
     const now = Date.now();
-    authority = await createAuthority('test', now);
-    const client = await issueCertificate(authority, kubeletClientRequest(), now);
+    ca = await createCa('test', now);
+    const client = await issueCertificate(ca, kubeletClientRequest(), now);
     backend = http.createServer((request, response) => {
       if (request.url === '/moved') return response.writeHead(302, { location: '/there/' }).end();
       if (request.url === '/page') {
@@ -58,14 +58,14 @@ describe('proxies', () => {
       socket.on('error', () => undefined).pipe(socket);
     });
     await once(backend.listen(0, '127.0.0.1'), 'listening');
-    agent = await startNodeAgent(authority, (port) => (port === 1 ? undefined : portOf(backend)));
+    agent = await startNodeAgent(ca, (port) => (port === 1 ? undefined : portOf(backend)));
     const { tunnels: opened } = agent;
     tunnels = opened;
 
     const agents = {
       certificatePem: client.certificatePem,
       keyPem: client.keyPem,
-      caPem: authority.certificatePem,
+      caPem: ca.certificatePem,
     };
     harness = await startHarness(undefined, { agents: () => agents });
     const addresses = [{ type: 'InternalIP', address: '127.0.0.1' }];
@@ -121,7 +121,7 @@ describe('proxies', () => {
   it('frames the body of a DELETE request, so that it is not read as another request', async () => {
     const request = https.request(`${harness.gateway.url}${pods}/web/proxy/`, {
       method: 'DELETE',
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin', 'transfer-encoding': 'chunked' },
     });
     request.end('{"a":1}');
@@ -197,7 +197,7 @@ describe('proxies', () => {
 
   it('forwards upgrade requests', async () => {
     const request = https.request(`${harness.gateway.url}${pods}/web/proxy/echo`, {
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin', connection: 'Upgrade', upgrade: 'echo' },
     });
     request.end();
@@ -210,7 +210,7 @@ describe('proxies', () => {
 
   async function fetchRaw(path: string): Promise<Buffer> {
     const request = https.request(`${harness.gateway.url}${path}`, {
-      ca: harness.authority.certificatePem,
+      ca: harness.ca.certificatePem,
       headers: { authorization: 'Bearer admin', 'accept-encoding': 'gzip' },
     });
     request.end();

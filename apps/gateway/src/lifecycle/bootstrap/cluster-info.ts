@@ -9,7 +9,7 @@ const { namespace, name, kubeconfigKey } = bootstrapTokens.clusterInfo;
  * Maintains `kube-public/cluster-info`, from which joining nodes learn the cluster's address and certificate authority.
  * The bootstrap signer adds the signatures.
  */
-export class ClusterInfoKeeper {
+export class ClusterInfoPublisher {
   private readonly wanted: ConfigMap;
   /**
    * Text of another gateway that was parsed and accepted. Comparing it is a hundred times cheaper than parsing it
@@ -42,7 +42,7 @@ export class ClusterInfoKeeper {
   private isGood(text: string, mayMove: boolean): boolean {
     if (text === this.wanted.data?.[kubeconfigKey] || (text === this.accepted && !mayMove)) return true;
     const known = readClusterInfo(text);
-    if (known?.authorityPem !== this.info.authorityPem) return false;
+    if (known?.caPem !== this.info.caPem) return false;
     if (known.server !== this.info.server && mayMove) return false;
     this.accepted = text;
     return true;

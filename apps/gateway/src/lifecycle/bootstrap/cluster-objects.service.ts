@@ -10,10 +10,10 @@ import { GatewayStatus } from '../../core/gateway-status';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { ServerService } from '../../transport/server/server.service';
 import { Bootstrap } from './bootstrap';
-import { ClusterInfoKeeper } from './cluster-info';
+import { ClusterInfoPublisher } from './cluster-info';
 import { ensureDefaultServiceCidr } from './default-service-cidr';
 import { ensureExtensionAuthentication } from './extension-authentication';
-import { Keeper } from './keeper';
+import { PeriodicTask } from './periodic-task';
 import { ensureKubernetesService, isReachable } from './kubernetes-service';
 import { ensureLegacyTokenTracking } from './legacy-token-tracking';
 import { LiveGateways } from './live-gateways';
@@ -22,7 +22,7 @@ import { writeAtStart } from './write-at-start';
 
 interface Running {
   readonly gateways: LiveGateways;
-  readonly clusterInfo: ClusterInfoKeeper;
+  readonly clusterInfo: ClusterInfoPublisher;
   readonly port: number;
 }
 
@@ -31,7 +31,7 @@ interface Running {
 export class ClusterObjectsService implements OnApplicationBootstrap, BeforeApplicationShutdown {
   private running: Running | undefined;
   private hasWrittenAll = false;
-  private readonly keeper: Keeper;
+  private readonly task: PeriodicTask;
 
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
@@ -45,7 +45,7 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
-    this.keeper = new Keeper(() => this.ensure(), clock, logger);
+    this.task = new PeriodicTask(() => this.ensure(), clock, logger);
   }
 
   async onApplicationBootstrap(): Promise<void> {
@@ -54,18 +54,18 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
     const own = { address: advertise?.address ?? host, port: advertise?.port ?? this.server.port };
     this.running = {
       gateways: new LiveGateways(this.store, isReachable(own) ? own : undefined),
-      clusterInfo: new ClusterInfoKeeper({
+      clusterInfo: new ClusterInfoPublisher({
         server: clusterInfo?.server ?? `https://${this.status.address}`,
-        authorityPem: clusterInfo?.authorityPem ?? tls.clientCaPem,
+        caPem: clusterInfo?.caPem ?? tls.clientCaPem,
       }),
       port: own.port,
     };
     await writeAtStart(() => this.ensure(), { clock, random, logger });
-    this.keeper.start();
+    this.task.start();
   }
 
   async beforeApplicationShutdown(): Promise<void> {
-    await this.keeper.stop();
+    await this.task.stop();
     const { running } = this;
     if (running === undefined) return;
     await running.gateways

@@ -13,7 +13,7 @@ import { CLOCK, LOGGER, RANDOM, STORE } from '../../core/core.module';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { moveOldKeys } from '../../storage/move-old-keys';
 import { Bootstrap } from './bootstrap';
-import { Keeper } from './keeper';
+import { PeriodicTask } from './periodic-task';
 import { ensureLocalApiServices, keepLocalApiServices } from './local-api-services';
 import { retryWhileStoreUnavailable } from './retry-while-store-unavailable';
 import { writeAtStart } from './write-at-start';
@@ -21,7 +21,7 @@ import { writeAtStart } from './write-at-start';
 /** Creates the default objects before the gateway serves anyone. */
 @Injectable()
 export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstrap, BeforeApplicationShutdown {
-  private retries: Keeper | undefined;
+  private retries: PeriodicTask | undefined;
   private end: (() => void) | undefined;
 
   constructor(
@@ -46,7 +46,7 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
     // A new cluster is of no use without them.
     if (table.require(resources.namespaces).cache.size === 0) return retryWhileStoreUnavailable(write, dependencies);
     if (await writeAtStart(write, dependencies)) return;
-    this.retries = new Keeper(write, clock, logger);
+    this.retries = new PeriodicTask(write, clock, logger);
     this.retries.start();
   }
 

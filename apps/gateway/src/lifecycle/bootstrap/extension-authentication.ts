@@ -12,7 +12,7 @@ const headers = {
   'requestheader-group-headers': ['X-Remote-Group'],
   'requestheader-extra-headers-prefix': ['X-Remote-Extra-'],
 };
-const authorities = ['client-ca-file', 'requestheader-client-ca-file'];
+const caKeys = ['client-ca-file', 'requestheader-client-ca-file'];
 
 /**
  * Maintains the ConfigMap from which extension API servers learn whose certificates authenticate clients, and who may
@@ -42,7 +42,7 @@ export async function ensureExtensionAuthentication(
 function merge(key: string, existing: string, own: string, now: number): string {
   // The usual case, checked every few seconds.
   if (existing === own) return own;
-  if (authorities.includes(key)) return mergeCertificates(existing, own, now);
+  if (caKeys.includes(key)) return mergeCertificates(existing, own, now);
   const known = parseNames(existing);
   const missing = parseNames(own).filter((name) => !known.includes(name));
   return known.length > 0 && missing.length === 0 ? existing : JSON.stringify([...known, ...missing]);

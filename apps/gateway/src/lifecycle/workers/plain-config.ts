@@ -13,7 +13,7 @@ type Functions = 'tls' | 'groupsOf' | 'bus' | 'agents' | 'frontProxy' | 'workers
 /** A configuration without functions, which another process can receive. */
 export interface PlainConfig {
   readonly options: Omit<GatewayConfig, Functions>;
-  readonly authorities: { readonly clients: string; readonly agents?: string; readonly frontProxy?: string };
+  readonly caPems: { readonly clients: string; readonly agents?: string; readonly frontProxy?: string };
   readonly bus?: Omit<NonNullable<GatewayConfig['bus']>, 'actsAs'>;
   readonly credentials: Credentials;
 }
@@ -29,7 +29,7 @@ export function toPlainConfig(config: GatewayConfig): PlainConfig {
   const { actsAs: _actsAs, ...plainBus } = bus ?? {};
   return {
     options,
-    authorities: { clients: tls.clientCaPem, agents: agents?.().caPem, frontProxy: frontProxy?.caPem },
+    caPems: { clients: tls.clientCaPem, agents: agents?.().caPem, frontProxy: frontProxy?.caPem },
     ...(bus === undefined ? {} : { bus: plainBus as PlainConfig['bus'] }),
     credentials: credentialsOf(config),
   };
@@ -64,20 +64,20 @@ export class ReceivedConfig {
   }
 
   gatewayConfig(): GatewayConfig {
-    const { options, authorities, bus } = this.plain;
+    const { options, caPems, bus } = this.plain;
     const { groupsOf, actsAs } = this.identities;
     const serving = this.holders.get('serving')!.pair;
     const agents = this.holders.get('agents')?.pair;
     const frontProxy = this.holders.get('frontProxy')?.pair;
     return {
       ...options,
-      tls: { ...serving, clientCaPem: authorities.clients },
+      tls: { ...serving, clientCaPem: caPems.clients },
       groupsOf,
       ...(bus === undefined ? {} : { bus: { ...bus, actsAs } }),
-      ...(agents === undefined ? {} : { agents: () => ({ ...agents, caPem: authorities.agents ?? '' }) }),
+      ...(agents === undefined ? {} : { agents: () => ({ ...agents, caPem: caPems.agents ?? '' }) }),
       ...(frontProxy === undefined
         ? {}
-        : { frontProxy: { caPem: authorities.frontProxy ?? '', keyPair: () => frontProxy } }),
+        : { frontProxy: { caPem: caPems.frontProxy ?? '', keyPair: () => frontProxy } }),
     };
   }
 }

@@ -1,5 +1,5 @@
 import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
-import { createBusKey, ensureBusAuthority } from '#pki';
+import { createBusKey, ensureBusOperator } from '#pki';
 import { logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -35,9 +35,9 @@ describe('credentials for the bus', () => {
 
   beforeAll(async () => {
     const directory = mkdtempSync(join(tmpdir(), 'nestor-bus-'));
-    const authority = await ensureBusAuthority(directory);
+    const operator = await ensureBusOperator(directory);
     rmSync(directory, { recursive: true });
-    ({ account } = authority);
+    ({ account } = operator);
     ({ publicKey } = await createBusKey());
     const components: Readonly<Record<string, readonly string[]>> = {
       'system:kube-scheduler': [],
@@ -45,7 +45,7 @@ describe('credentials for the bus', () => {
       'system:two-controllers': ['system:serviceaccount:kube-system:deployment-controller'],
     };
     harness = await startHarness(undefined, {
-      bus: { accountSeed: authority.accountSeed, actsAs: (user) => components[user] },
+      bus: { accountSeed: operator.accountSeed, actsAs: (user) => components[user] },
       groupsOf: () => ['system:serviceaccounts'],
       tokens: [
         token('admin', 'system:masters'),

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { apiServerRequest, createAuthority, issueCertificate, type KeyPair, KeyPairHolder } from '#pki';
+import { apiServerRequest, createCa, issueCertificate, type KeyPair, KeyPairHolder } from '#pki';
 import { type Harness, startHarness } from '../../testing/harness';
 
 describe('renewal of the serving certificate', () => {
@@ -11,11 +11,11 @@ describe('renewal of the serving certificate', () => {
 
   beforeAll(async () => {
     const now = Date.now();
-    const authority = await createAuthority('test', now);
+    const ca = await createCa('test', now);
     const request = apiServerRequest({ serviceAddress: '10.96.0.1', clusterDomain: 'cluster.local' });
-    holder = new KeyPairHolder(await issueCertificate(authority, request, now));
-    next = await issueCertificate(authority, request, now);
-    harness = await startHarness(undefined, { tls: { ...holder.pair, clientCaPem: authority.certificatePem } });
+    holder = new KeyPairHolder(await issueCertificate(ca, request, now));
+    next = await issueCertificate(ca, request, now);
+    harness = await startHarness(undefined, { tls: { ...holder.pair, clientCaPem: ca.certificatePem } });
   });
   afterAll(async () => {
     for (const socket of sockets) socket.destroy();

@@ -1,4 +1,4 @@
-import { tooManyRequests, Turns } from '#machinery';
+import { tooManyRequests, Semaphore } from '#machinery';
 
 /** Bytes of large bodies that are being received, or wait to be processed. */
 const maximumHeldBytes = 256 * 1024 * 1024;
@@ -18,7 +18,7 @@ export interface BodyClaim {
 /** Bounds the memory that the large bodies of all requests take together. */
 export class LargeBodies {
   private heldBytes = 0;
-  private readonly processed = new Turns(maximumProcessed);
+  private readonly processed = new Semaphore(maximumProcessed);
 
   constructor(private readonly limitBytes = maximumHeldBytes) {}
 

@@ -24,7 +24,7 @@ export const drainMs = 5000;
 @Injectable()
 export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, BeforeApplicationShutdown {
   private listener: Listener | undefined;
-  private endRenewal: (() => void) | undefined;
+  private unsubscribeRenewal: (() => void) | undefined;
   private listenPort = 0;
 
   constructor(
@@ -64,7 +64,7 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
       server.emit('listening');
     }
     this.listener = listener;
-    this.endRenewal = tls.onRenewed?.((pair) => listener.renew({ ...tls, ...pair }));
+    this.unsubscribeRenewal = tls.onRenewed?.((pair) => listener.renew({ ...tls, ...pair }));
     this.status.address = `${advertise?.address ?? host}:${advertise?.port ?? this.listenPort}`;
   }
 
@@ -72,7 +72,7 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
   async onModuleDestroy(): Promise<void> {
     if (this.listener === undefined) return;
     this.status.isStopping = true;
-    this.endRenewal?.();
+    this.unsubscribeRenewal?.();
     this.http.closeAfterNextAnswer();
     await delay(this.clock, this.config.shutdownDelayMs ?? 0);
   }

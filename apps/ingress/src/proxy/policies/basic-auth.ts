@@ -1,5 +1,5 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { Turns } from '#machinery';
+import { Semaphore } from '#machinery';
 import { type BasicAuth } from '../../table/routing-table';
 import { fieldOf, type Fields } from '../exchange';
 import { matchesHash } from './password-hashes';
@@ -13,7 +13,7 @@ const maximumWaiting = 200;
 export class PasswordChecker {
   private readonly key = randomBytes(32);
   private readonly known = new Map<string, boolean>();
-  private readonly turns = new Turns(concurrent);
+  private readonly semaphore = new Semaphore(concurrent);
   private waiting = 0;
 
   /** Answers at once if the same credentials were checked before. Rejects if too many others are waiting. */
@@ -29,7 +29,7 @@ export class PasswordChecker {
   private async compute(id: string, password: string, hash: string): Promise<boolean> {
     if (this.waiting >= maximumWaiting) throw new Error('too many passwords are being checked');
     this.waiting++;
-    const isValid = await this.turns.run(() => matchesHash(password, hash)).finally(() => this.waiting--);
+    const isValid = await this.semaphore.run(() => matchesHash(password, hash)).finally(() => this.waiting--);
     if (this.known.size >= maximumKept) this.known.clear();
     this.known.set(id, isValid);
     return isValid;

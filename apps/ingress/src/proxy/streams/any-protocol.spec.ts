@@ -2,7 +2,7 @@ import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { FakeClock } from '#testing';
 import { limits, loopback, ProxyLab, route } from '../../testing/proxy-lab';
 
@@ -57,7 +57,7 @@ describe('data of any protocol', () => {
 
   it('is decrypted for a TLSRoute whose port ends TLS', async () => {
     const streams = [{ name: 'db.example.com', terminatesTls: true, routes: [route('/')] }];
-    const own = await createAuthority('ingress', Date.now());
+    const own = await createCa('ingress', Date.now());
     await lab.plane.apply({
       listeners: [{ port: 443, hosts: [], streams, certificates: [{ hosts: ['db.example.com'], ...own }] }],
       backends: { main: { protocol: 'http', endpoints: [endpoint] } },

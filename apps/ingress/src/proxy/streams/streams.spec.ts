@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type Server, type TLSSocket } from 'node:tls';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { type Endpoint, type Listener } from '../../table/routing-table';
 import { loopback, ProxyLab, route } from '../../testing/proxy-lab';
 import { readServerName } from './client-hello';
@@ -61,7 +61,7 @@ describe('TLS connections for a backend', () => {
 
   beforeEach(async () => {
     lab = new ProxyLab();
-    const { certificatePem: cert, keyPem: key } = await createAuthority('backend', Date.now());
+    const { certificatePem: cert, keyPem: key } = await createCa('backend', Date.now());
     backend = createTlsServer({ cert, key }, (socket) => socket.pipe(socket)).listen(0, loopback);
     await once(backend, 'listening');
     endpoint = { address: loopback, port: (backend.address() as AddressInfo).port };
@@ -85,7 +85,7 @@ describe('TLS connections for a backend', () => {
   }
 
   it('are forwarded as they are, beside hosts that the ingress serves itself', async () => {
-    const own = await createAuthority('ingress', Date.now());
+    const own = await createCa('ingress', Date.now());
     const hosts = [{ name: 'own.a.com', routes: [route('/', { redirect: { status: 302, url: 'http://b.com' } })] }];
     await serve({ hosts, certificates: [{ hosts: ['*'], ...own }] });
     const socket = await dial('x.y.a.com');

@@ -4,7 +4,7 @@ import { createServer, request, type RequestOptions } from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { type TLSSocket } from 'node:tls';
 import { type Ingress } from '#api';
-import { createAuthority, issueCertificate, type KeyPair } from '#pki';
+import { createCa, issueCertificate, type KeyPair } from '#pki';
 import { FakeClock } from '#testing';
 import { canServe } from '../../nginx/plan';
 import { selfSigned } from '../../testing/certificates';
@@ -116,11 +116,11 @@ describe('client certificates', () => {
   let eve: KeyPair;
   let stranger: KeyPair;
   beforeAll(async () => {
-    const issue = (authority: KeyPair) =>
-      issueCertificate(authority, { commonName: 'eve', organizations: ['shop'], usages: ['client'] }, Date.now());
-    ca = await createAuthority('clients', Date.now());
+    const issue = (ca: KeyPair) =>
+      issueCertificate(ca, { commonName: 'eve', organizations: ['shop'], usages: ['client'] }, Date.now());
+    ca = await createCa('clients', Date.now());
     eve = await issue(ca);
-    stranger = await issue(await createAuthority('others', Date.now()));
+    stranger = await issue(await createCa('others', Date.now()));
   });
   const protect = (annotations: Record<string, string> = {}) =>
     serve(

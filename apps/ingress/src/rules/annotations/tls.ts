@@ -36,7 +36,7 @@ export function readBackendTls(reader: AnnotationReader, objects: ClusterObjects
     return backendTls({
       serverName,
       clientCertificate: secret.data?.['tls.crt'] === undefined ? undefined : readCertificate(secret),
-      ...(ca && name && { authoritiesPem: ca.pem, identities: [{ type: 'host', value: name }] }),
+      ...(ca && name && { caBundlePem: ca.pem, identities: [{ type: 'host', value: name }] }),
     });
   });
 }

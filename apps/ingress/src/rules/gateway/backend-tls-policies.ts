@@ -3,7 +3,7 @@ import { type BackendIdentity, type BackendTls } from '../../table/routing-table
 import { backendTls } from '../backend-tls';
 import { type ClusterObjects } from '../cluster-objects';
 import { byAge } from '../ingress-classes';
-import { isConfigMap, readAuthorities } from './authority-refs';
+import { isConfigMap, readCaBundle } from './ca-refs';
 import { conditionOf, ignoredFieldsCondition, type Outcome, presentFields } from './conditions';
 import { type AncestorStatus, type BackendTlsPolicy, type Gateway, gatewayGroup } from './types';
 
@@ -115,7 +115,7 @@ function validationOf(
     return { tls: undefined, rejected: { reason: 'Invalid', message } };
   }
   // References have no namespace.
-  const { pem, unresolved } = readAuthorities(
+  const { pem, unresolved } = readCaBundle(
     caCertificateRefs,
     metadata?.namespace ?? '',
     objects,
@@ -132,7 +132,7 @@ function validationOf(
   const settings = {
     serverName: hostname,
     identities: identities.length > 0 ? identities : [{ type: 'host' as const, value: hostname }],
-    ...(pem === '' ? {} : { authoritiesPem: pem }),
+    ...(pem === '' ? {} : { caBundlePem: pem }),
   };
   return { tls: backendTls(settings) };
 }

@@ -1,5 +1,5 @@
 import { type Secret } from '#api';
-import { createAuthority } from '#pki';
+import { createCa } from '#pki';
 import { compute, gateway, route } from '../../testing/gateway-cluster';
 import { commonHosts } from './hostnames';
 import { type Gateway, type ReferenceGrant } from './types';
@@ -89,7 +89,7 @@ describe('Gateways that share a port', () => {
   };
   let secret: Secret;
   beforeAll(async () => {
-    const { certificatePem, keyPem } = await createAuthority('a.com', Date.now());
+    const { certificatePem, keyPem } = await createCa('a.com', Date.now());
     const encode = (text: string): string => Buffer.from(text).toString('base64');
     secret = { data: { 'tls.crt': encode(certificatePem), 'tls.key': encode(keyPem) } };
   });
@@ -114,9 +114,7 @@ describe('Gateways that share a port', () => {
   ])('cannot disable the authentication of clients: %s beside %s', (open, authenticated, expected) => {
     const gateways = [https(open), strict(other(https(authenticated)), 'authority')];
     const [listener] = compute(gateways, [], [], new Map(), { secret }).rules.table.listeners;
-    const found = listener?.clientAuthentication?.map(
-      (one) => `${one.hosts.join()} ${one.authoritiesPem !== undefined}`,
-    );
+    const found = listener?.clientAuthentication?.map((one) => `${one.hosts.join()} ${one.caBundlePem !== undefined}`);
     expect(found).toEqual(expected);
   });
 });

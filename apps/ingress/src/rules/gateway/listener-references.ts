@@ -1,7 +1,7 @@
 import { type DeepReadonly, errorMessage, keyOf } from '#machinery';
 import { type Certificate } from '../../table/routing-table';
 import { readCertificate, type TlsPair } from '../read-certificate';
-import { isConfigMap, readAuthorities } from './authority-refs';
+import { isConfigMap, readCaBundle } from './ca-refs';
 import { type Outcome } from './conditions';
 import { type ListenerContext, type ListenerParent, type ListenerState } from './listeners';
 import { type ReferenceGrants } from './reference-grants';
@@ -77,11 +77,11 @@ export function clientAuthenticationOf(
   gateway: DeepReadonly<Gateway>,
   { port }: GatewayListener,
   { objects, grants }: References,
-): Partial<Pick<ListenerState, 'authoritiesPem' | 'rejected' | 'unresolved'>> {
+): Partial<Pick<ListenerState, 'caBundlePem' | 'rejected' | 'unresolved'>> {
   const validation = frontendTls(gateway, port)?.validation;
   if (validation === undefined) return {};
   const namespace = gateway.metadata?.namespace ?? '';
-  const { pem, unresolved } = readAuthorities(
+  const { pem, unresolved } = readCaBundle(
     validation.caCertificateRefs,
     namespace,
     objects,
@@ -97,7 +97,7 @@ export function clientAuthenticationOf(
             message: unresolved?.message ?? 'there are no caCertificateRefs',
           },
         }
-      : { authoritiesPem: isInsecure({ validation }) ? '' : pem }),
+      : { caBundlePem: isInsecure({ validation }) ? '' : pem }),
   };
 }
 

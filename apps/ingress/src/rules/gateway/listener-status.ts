@@ -15,7 +15,7 @@ export interface GatewayStatus extends ListenerSetStatus {
   readonly attachedListenerSets?: number;
 }
 
-interface GatewayFacts {
+interface GatewayState {
   /** Of its own listeners. */
   readonly states: readonly ListenerState[];
   readonly addresses: GatewayAddresses;
@@ -32,7 +32,7 @@ const listenersNotValid: Outcome = {
   message: 'a listener is not valid, see its status',
 };
 
-export function gatewayStatus(gateway: DeepReadonly<Gateway>, facts: GatewayFacts): GatewayStatus {
+export function gatewayStatus(gateway: DeepReadonly<Gateway>, facts: GatewayState): GatewayStatus {
   const { states, addresses, shared, listenerSets, clientCertificate } = facts;
   const { own, rejected, unusable } = addresses;
   const accepted = states.filter(isAccepted);

@@ -39,7 +39,7 @@ export interface ListenerState {
   readonly supportedKinds: readonly string[];
   readonly certificates: readonly Certificate[];
   /** What clients have to present, as in `ClientAuthentication`. */
-  readonly authoritiesPem?: string;
+  readonly caBundlePem?: string;
   /** Why the listener is not accepted. */
   readonly rejected?: Outcome;
   /** Why its port could not be opened so far. It stays in the routing table, so that this is tried again. */

@@ -113,16 +113,16 @@ function takesAny({ protocol }: GatewayListener): boolean {
  * host applies to all: otherwise anyone could disable it with a listener for that host.
  */
 function clientAuthentication(states: readonly ListenerState[]): readonly ClientAuthentication[] {
-  if (states.every(({ authoritiesPem }) => authoritiesPem === undefined)) return [];
+  if (states.every(({ caBundlePem }) => caBundlePem === undefined)) return [];
   const byHost = new Map<string, ClientAuthentication>();
   for (const state of states) {
     const host = hostOf(state);
     if (byHost.has(host)) continue;
     const others = states.filter((one) => one.gateway !== state.gateway && covers(hostOf(one), host));
-    const demanded = [state, ...others].flatMap(({ authoritiesPem }) => authoritiesPem ?? []);
+    const demanded = [state, ...others].flatMap(({ caBundlePem }) => caBundlePem ?? []);
     // Empty: the certificate is optional.
-    const authoritiesPem = demanded.find((pem) => pem !== '') ?? demanded[0];
-    byHost.set(host, { hosts: [host], ...(authoritiesPem === undefined ? {} : { authoritiesPem }) });
+    const caBundlePem = demanded.find((pem) => pem !== '') ?? demanded[0];
+    byHost.set(host, { hosts: [host], ...(caBundlePem === undefined ? {} : { caBundlePem }) });
   }
   return [...byHost.values()];
 }

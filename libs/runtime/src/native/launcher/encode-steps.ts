@@ -1,4 +1,4 @@
-/** A step of the launcher or steward: a verb and its arguments. `perl/steps.pl` and `perl/steward.pl` define the verbs. */
+/** A step of the launcher or syscall helper: a verb and its arguments. `perl/steps.pl` and `perl/syscall-helper.pl` define the verbs. */
 export type Step = readonly [verb: string, ...values: readonly (string | number | Uint8Array)[]];
 
 /**

@@ -1,4 +1,4 @@
-/** Resolves with the path of a Perl that containers cannot overwrite (`Steward.sealedPerl`). */
+/** Resolves with the path of a Perl that containers cannot overwrite (`SyscallHelper.sealedPerl`). */
 export type SealedPerl = () => Promise<string>;
 
 interface Command {

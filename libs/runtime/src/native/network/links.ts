@@ -1,13 +1,13 @@
 import { type Step } from '../launcher/encode-steps';
-import { type Steward } from '../steward';
+import { type SyscallHelper } from '../syscall-helper';
 import { type LinkMessage } from './rtnetlink';
 
 /** An rtnetlink message, a process whose network namespace the following requests apply to, or a batch of nftables messages. */
 export type LinkRequest = LinkMessage | { readonly enter: number } | { readonly filter: Buffer };
 
 /** Sends requests to the kernel in order. Rejects with `KernelError` at the first that fails, and skips the rest. */
-export function sendToKernel(steward: Steward, ...requests: readonly LinkRequest[]): Promise<void> {
-  return steward.ask(...requests.map(stepOf));
+export function sendToKernel(syscalls: SyscallHelper, ...requests: readonly LinkRequest[]): Promise<void> {
+  return syscalls.ask(...requests.map(stepOf));
 }
 
 function stepOf(request: LinkRequest): Step {

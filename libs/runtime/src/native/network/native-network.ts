@@ -5,7 +5,7 @@ import { hasProgram, runProgram, tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
-import { isErrno, kernelErrors, type Steward } from '../steward';
+import { isErrno, kernelErrors, type SyscallHelper } from '../syscall-helper';
 import { acceptForwarding, removeForwarding } from './forwarding';
 import { sendToKernel } from './links';
 import { podRules } from './packet-filter';
@@ -39,7 +39,7 @@ export class NativeNetwork {
   constructor(
     private readonly config: PodNetworkConfig,
     node: string,
-    private readonly steward: Steward,
+    private readonly syscalls: SyscallHelper,
     private readonly logger: Logger,
     rootless?: RootlessNetwork,
   ) {
@@ -80,7 +80,7 @@ export class NativeNetwork {
 
   /** Sets up the loopback interface, for a pod without an address. */
   async loopback(pid: number): Promise<void> {
-    await sendToKernel(this.steward, { enter: pid }, setUp('lo'));
+    await sendToKernel(this.syscalls, { enter: pid }, setUp('lo'));
   }
 
   /**
@@ -88,7 +88,7 @@ export class NativeNetwork {
    */
   async disconnect(id: string): Promise<void> {
     try {
-      await sendToKernel(this.steward, deleteLink(interfaceOf(id)));
+      await sendToKernel(this.syscalls, deleteLink(interfaceOf(id)));
     } catch (error) {
       if (!isErrno(error, kernelErrors.noSuchDevice)) throw failure('cannot disconnect the pod', error);
     }
@@ -124,11 +124,11 @@ export class NativeNetwork {
 
   private async create(): Promise<void> {
     const { gateway, ipv6, mtu } = this.config;
-    await sendToKernel(this.steward, addBridge(this.bridge)).catch((error: unknown) => {
+    await sendToKernel(this.syscalls, addBridge(this.bridge)).catch((error: unknown) => {
       if (!isErrno(error, kernelErrors.exists)) throw error;
     });
     await sendToKernel(
-      this.steward,
+      this.syscalls,
       ...(mtu === undefined ? [] : [setMtu(this.bridge, mtu)]),
       addAddress(this.bridge, gateway, this.prefix),
       ...(ipv6 === undefined ? [] : [addIpv6Address(this.bridge, ipv6.gateway, prefixOf(ipv6.clusterCidr))]),
@@ -158,7 +158,7 @@ export class NativeNetwork {
     const own = this.config.ipv6;
     const isDual = own !== undefined && ipv6 !== undefined;
     return sendToKernel(
-      this.steward,
+      this.syscalls,
       addVeth(name, pid, this.config.mtu),
       attachToBridge(name, this.bridge),
       allowHairpin(name),
@@ -180,11 +180,11 @@ function prefixOf(cidr: string): number {
 /** Removes the bridge of a cluster, the pod interfaces on it, and its nftables tables. Idempotent. */
 export async function purgeNetwork(
   config: Pick<PodNetworkConfig, 'cluster' | 'bridge'>,
-  steward: Steward,
+  syscalls: SyscallHelper,
 ): Promise<void> {
   const bridge = bridgeName(config);
   for (const name of [...(await portsOf(bridge)), bridge]) {
-    await sendToKernel(steward, deleteLink(name)).catch((error: unknown) => {
+    await sendToKernel(syscalls, deleteLink(name)).catch((error: unknown) => {
       if (!isErrno(error, kernelErrors.noSuchDevice)) throw error;
     });
   }

@@ -6,7 +6,7 @@ export interface HostPort extends PortMapping {
   readonly podIpv6?: string | undefined;
 }
 
-export interface FilterFacts {
+export interface FilterOptions {
   /** The name of the nftables tables. */
   readonly table: string;
   readonly bridge: string;
@@ -31,7 +31,7 @@ interface Family {
  * The ruleset for `nft -f`, which replaces the tables: forwards host ports to pods, and masquerades traffic to the outside if
  * `isMasqueraded`.
  */
-export function podRules(facts: FilterFacts): string {
+export function podRules(facts: FilterOptions): string {
   const { table, bridge, clusterCidr, ipv6ClusterCidr, ports } = facts;
   const ipv4: Family = { name: 'ip', any: '0.0.0.0', local: 'fib daddr type local', clusterCidr, ports };
   const rules = [
@@ -59,7 +59,7 @@ export function podRules(facts: FilterFacts): string {
 
 function tableOf(
   { name, any, local, clusterCidr, ports }: Family,
-  { table, isMasqueraded }: FilterFacts,
+  { table, isMasqueraded }: FilterOptions,
   more: readonly string[] = [],
 ): string[] {
   const isOwn = (hostIp: string): boolean => hostIp === '' || hostIp.includes(':') === (name === 'ip6');

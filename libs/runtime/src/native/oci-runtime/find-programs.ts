@@ -7,7 +7,7 @@ import { installLauncher } from '../launcher/install';
 import { type Layout } from '../layout';
 import { maxBytes, maxFiles } from '../log-rotation';
 import { ownUserNamespace } from '../rootless/user-namespace';
-import { type Steward } from '../steward';
+import { type SyscallHelper } from '../syscall-helper';
 import { crun, launcher, type OciRuntimeName, runc } from './dialects';
 import { OciRuntime } from './oci-runtime';
 import { Supervisor } from './supervisor';
@@ -32,7 +32,7 @@ export interface WantedPrograms {
  */
 export async function findPrograms(
   layout: Layout,
-  steward: Steward,
+  syscalls: SyscallHelper,
   wanted: WantedPrograms = {},
 ): Promise<ContainerPrograms> {
   const own = await installLauncher(layout.programs);
@@ -45,7 +45,7 @@ export async function findPrograms(
   }
   const dialect = name === 'launcher' ? launcher(await cgroupHierarchies()) : { crun, runc }[name];
   const runner = name === 'crun' && (await isHybrid()) ? own.crun : program;
-  const perl = (): Promise<string> => steward.sealedPerl();
+  const perl = (): Promise<string> => syscalls.sealedPerl();
   const runtime = new OciRuntime(dialect, runner, layout.runtimeState(name), name === 'launcher' ? perl : undefined);
   const conmon = wanted.hasOwnSupervisor === false ? await inPath('conmon') : undefined;
   if (conmon !== undefined) return { runtime, supervisor: new Supervisor(conmon, layout, runtime) };

@@ -1,7 +1,7 @@
 import { type ContainerConfig, type SandboxConfig } from '../../container-runtime';
 import { capabilitiesOf } from './capabilities';
 import { resolveUser } from './image-user';
-import { type ContainerFacts, containerSpec, sandboxSpec } from './oci-spec';
+import { type ContainerInput, containerSpec, sandboxSpec } from './oci-spec';
 
 const everything = (1n << 41n) - 1n;
 const security: ContainerConfig['security'] = {
@@ -40,7 +40,7 @@ const config: ContainerConfig = {
   stdinOnce: false,
   tty: false,
 };
-const facts: ContainerFacts = {
+const facts: ContainerInput = {
   sandbox,
   config,
   image: { env: ['A=image', 'B=image'], entrypoint: ['/entry'], cmd: ['arg'], labels: {}, volumes: [] },
@@ -59,7 +59,7 @@ const facts: ContainerFacts = {
     oomScore: 0,
   },
 };
-const specOf = (overrides: Partial<ContainerConfig> = {}, more: Partial<ContainerFacts> = {}) =>
+const specOf = (overrides: Partial<ContainerConfig> = {}, more: Partial<ContainerInput> = {}) =>
   containerSpec({ ...facts, ...more, config: { ...config, ...overrides } });
 
 test("command and args override the image's entrypoint and cmd", () => {

@@ -17,7 +17,7 @@ const ociVersion = '1.0.2';
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** Privileges and limits of this process, which bound those of the containers that it starts. */
-export interface HostFacts {
+export interface HostPrivileges {
   readonly cgroupVersion: 1 | 2;
   /** The available cgroup controllers. Containers get no limits that need another one. */
   readonly controllers: ReadonlySet<LimitingController>;
@@ -40,7 +40,11 @@ const sysResource = 24n;
 /** The configuration of the pause process, which holds the pod's namespaces. */
 export function sandboxSpec(
   { hostname, hostNetwork, hostIpc, hostPid, shareProcessNamespace, sysctls }: SandboxConfig,
-  { rootfs, cgroupsPath, host }: { readonly rootfs: string; readonly cgroupsPath: string; readonly host: HostFacts },
+  {
+    rootfs,
+    cgroupsPath,
+    host,
+  }: { readonly rootfs: string; readonly cgroupsPath: string; readonly host: HostPrivileges },
 ): OciSpec {
   const namespaces: OciNamespace[] = [
     { type: 'mount' },
@@ -76,7 +80,7 @@ export function sandboxSpec(
 /** As in Docker and containerd 2, any user of a pod may listen on any port, and ping. */
 function withNetworkDefaults(
   sysctls: SandboxConfig['sysctls'],
-  { userNamespace }: HostFacts,
+  { userNamespace }: HostPrivileges,
 ): SandboxConfig['sysctls'] {
   // The kernel rejects a group that is not mapped into the user namespace.
   const mapped = userNamespace?.groups.map(({ inside, count }) => inside + count - 1);
@@ -88,7 +92,7 @@ function withNetworkDefaults(
   return { ...Object.fromEntries(Object.entries(defaults).filter(([name]) => !own.has(name))), ...sysctls };
 }
 
-export interface ContainerFacts {
+export interface ContainerInput {
   readonly sandbox: SandboxConfig;
   readonly config: ContainerConfig;
   readonly image: ImageConfig;
@@ -105,11 +109,11 @@ export interface ContainerFacts {
   readonly devices: readonly ContainerDevice[];
   /** Absent: unconfined. */
   readonly seccomp?: SeccompProfile;
-  readonly host: HostFacts;
+  readonly host: HostPrivileges;
 }
 
 /** The OCI configuration of a container. Throws `RuntimeError` if the image has no such user, or no command. */
-export function containerSpec(facts: ContainerFacts): OciSpec {
+export function containerSpec(facts: ContainerInput): OciSpec {
   const { config, image, users, rootfs, cgroupsPath, host, devices } = facts;
   const { security, resources } = config;
   // Unlike the group of an image's USER, runAsGroup does not replace the groups that list the user.
@@ -153,7 +157,7 @@ export function containerSpec(facts: ContainerFacts): OciSpec {
 
 function adapted(
   spec: OciSpec,
-  { userNamespace, oomScore: leastOomScore }: HostFacts,
+  { userNamespace, oomScore: leastOomScore }: HostPrivileges,
   devices: readonly ContainerDevice[] = [],
   asked: readonly number[] = [],
 ): OciSpec {
@@ -170,7 +174,7 @@ function commandOf({ command = [], args = [] }: ContainerConfig, { entrypoint = 
 }
 
 /** Variables of the pod override those of the image, which override the defaults (PATH, HOME, HOSTNAME, TERM). */
-function environmentOf({ config, image, sandbox }: ContainerFacts, home: string): string[] {
+function environmentOf({ config, image, sandbox }: ContainerInput, home: string): string[] {
   const hostname = `HOSTNAME=${sandbox.hostNetwork ? os.hostname() : sandbox.hostname}`;
   const given = config.env.map(({ name, value }) => `${name}=${value}`);
   const terminal = config.tty ? ['TERM=xterm'] : [];
@@ -182,7 +186,7 @@ function environmentOf({ config, image, sandbox }: ContainerFacts, home: string)
   return [...values.values()].filter((entry) => entry.includes('='));
 }
 
-function namespacesOf({ sandbox, sandboxPid, targetPid, host }: ContainerFacts): OciNamespace[] {
+function namespacesOf({ sandbox, sandboxPid, targetPid, host }: ContainerInput): OciNamespace[] {
   const ofPod = (type: 'network' | 'ipc' | 'uts' | 'pid', file: string): OciNamespace => ({
     type,
     path: `/proc/${sandboxPid}/ns/${file}`,
@@ -203,7 +207,7 @@ function namespacesOf({ sandbox, sandboxPid, targetPid, host }: ContainerFacts):
  * Denies all devices except the requested ones and those that runc always allows (null, zero, random, tty …). Creating device
  * nodes is allowed.
  */
-function deviceRules({ config, devices }: ContainerFacts): OciResources {
+function deviceRules({ config, devices }: ContainerInput): OciResources {
   if (config.security.privileged) return { devices: [{ allow: true, access: 'rwm' }] };
   return {
     devices: [
@@ -222,7 +226,7 @@ function deviceRules({ config, devices }: ContainerFacts): OciResources {
 }
 
 /** As with the kubelet on cgroup v2, a container that runs out of memory ends as a whole, not one process of it. */
-function oomGroup({ cgroupVersion, controllers }: HostFacts): OciResources {
+function oomGroup({ cgroupVersion, controllers }: HostPrivileges): OciResources {
   return cgroupVersion === 2 && controllers.has('memory') ? { unified: { 'memory.oom.group': '1' } } : {};
 }
 
@@ -235,11 +239,11 @@ function selinuxOf(options: ContainerConfig['security']['selinux']): { selinuxLa
 /** The limit of open files for containers under containerd's systemd unit. */
 const openFiles = 2 ** 20;
 
-function openFilesLimit(host: HostFacts) {
+function openFilesLimit(host: HostPrivileges) {
   const limit = Math.min(openFiles, host.openFiles);
   return { type: 'RLIMIT_NOFILE', soft: limit, hard: limit };
 }
 
-function oomScore(score: number, { capabilities }: HostFacts): number {
+function oomScore(score: number, { capabilities }: HostPrivileges): number {
   return score < 0 && !((capabilities >> sysResource) & 1n) ? 0 : score;
 }

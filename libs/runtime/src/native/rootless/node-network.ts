@@ -1,6 +1,6 @@
 import { sendToKernel } from '../network/links';
 import { addAddress, addDefaultRouteBy, addLocalNetwork, addPair, setUp } from '../network/rtnetlink';
-import { isErrno, KernelError, kernelErrors, Steward } from '../steward';
+import { isErrno, KernelError, kernelErrors, SyscallHelper } from '../syscall-helper';
 import { nodeAddress, outwardsAddress, resolverAddress } from './addresses';
 import { outwardsFilter } from './outwards-filter';
 
@@ -15,24 +15,24 @@ export interface NodeNetworkOptions {
  * @returns why outgoing connections do not work, if the kernel does not accept the rules
  */
 export async function ensureNodeNetwork(options: NodeNetworkOptions): Promise<string | undefined> {
-  const steward = new Steward('/');
+  const syscalls = new SyscallHelper('/');
   try {
-    await connectNode(steward, options);
-    return await redirectOutgoing(steward, options);
+    await connectNode(syscalls, options);
+    return await redirectOutgoing(syscalls, options);
   } finally {
-    await steward.close();
+    await syscalls.close();
   }
 }
 
-async function connectNode(steward: Steward, { serviceCidr }: NodeNetworkOptions): Promise<void> {
+async function connectNode(syscalls: SyscallHelper, { serviceCidr }: NodeNetworkOptions): Promise<void> {
   const [services = '', length] = serviceCidr.split('/');
   // The default route leads to a veth pair without a peer host. Packets that are not redirected fail there with "no route to
   // host".
-  await sendToKernel(steward, addPair('uplink', 'uplink-end')).catch((error: unknown) => {
+  await sendToKernel(syscalls, addPair('uplink', 'uplink-end')).catch((error: unknown) => {
     if (!isErrno(error, kernelErrors.exists)) throw error;
   });
   await sendToKernel(
-    steward,
+    syscalls,
     setUp('lo'),
     ...[outwardsAddress.ip, resolverAddress].map((ip) => addAddress('lo', ip, 32)),
     setUp('uplink-end'),
@@ -45,11 +45,11 @@ async function connectNode(steward: Steward, { serviceCidr }: NodeNetworkOptions
 
 /** Redirects outgoing connections to the relay. Resolves with the error message if the kernel rejects the rules. */
 async function redirectOutgoing(
-  steward: Steward,
+  syscalls: SyscallHelper,
   { clusterCidr, serviceCidr }: NodeNetworkOptions,
 ): Promise<string | undefined> {
   try {
-    await sendToKernel(steward, { filter: outwardsFilter([clusterCidr, serviceCidr]) });
+    await sendToKernel(syscalls, { filter: outwardsFilter([clusterCidr, serviceCidr]) });
     return undefined;
   } catch (error) {
     if (!(error instanceof KernelError)) throw error;

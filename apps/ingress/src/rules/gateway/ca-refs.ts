@@ -3,12 +3,12 @@ import { type ClusterObjects } from '../cluster-objects';
 import { type Outcome } from './conditions';
 import { type ObjectReference } from './types';
 
-export interface AuthorityReasons {
+export interface CaReasons {
   readonly invalid: string;
   readonly kind: string;
 }
 
-export interface Authorities {
+export interface CaBundle {
   /** CA certificates of all references that could be resolved. */
   readonly pem: string;
   /** Why a reference cannot be resolved: the first such error. */
@@ -20,13 +20,13 @@ export interface Authorities {
  * @param namespace the default for references that name no namespace
  * @param isAllowed whether a ConfigMap of another namespace may be used
  */
-export function readAuthorities(
+export function readCaBundle(
   references: readonly ObjectReference[],
   namespace: string,
   objects: ClusterObjects,
-  reasons: AuthorityReasons,
+  reasons: CaReasons,
   isAllowed: (namespace: string, name: string) => boolean,
-): Authorities {
+): CaBundle {
   const found: string[] = [];
   let unresolved: Outcome | undefined;
   for (const reference of references) {

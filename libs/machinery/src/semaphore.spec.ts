@@ -1,4 +1,4 @@
-import { KeyedTurns, Turns } from './turns';
+import { KeyedMutex, Semaphore } from './semaphore';
 
 /** A task that the test completes. */
 function held(): { work: () => Promise<string>; end: () => void; fail: () => void; started: () => boolean } {
@@ -16,11 +16,11 @@ function held(): { work: () => Promise<string>; end: () => void; fail: () => voi
   };
 }
 
-describe('Turns', () => {
+describe('Semaphore', () => {
   it('limits concurrency, and starts waiting tasks in order when one succeeds or fails', async () => {
-    const turns = new Turns(2);
+    const semaphore = new Semaphore(2);
     const all = Array.from({ length: 4 }, held);
-    const results = all.map(({ work }) => turns.run(work));
+    const results = all.map(({ work }) => semaphore.run(work));
     const started = (): boolean[] => all.map((one) => one.started());
     expect(started()).toEqual([true, true, false, false]);
     all[1]?.fail();
@@ -33,17 +33,17 @@ describe('Turns', () => {
     all[3]?.end();
     await Promise.all([results[2], results[3]]);
     const later = held();
-    void turns.run(later.work);
+    void semaphore.run(later.work);
     expect(later.started()).toBe(true);
     later.end();
   });
 });
 
-describe('KeyedTurns', () => {
+describe('KeyedMutex', () => {
   it('runs tasks with the same key in order, and others concurrently', async () => {
-    const turns = new KeyedTurns();
+    const semaphore = new KeyedMutex();
     const [first, second, other] = [held(), held(), held()];
-    const results = [turns.run('a', first.work), turns.run('a', second.work), turns.run('b', other.work)];
+    const results = [semaphore.run('a', first.work), semaphore.run('a', second.work), semaphore.run('b', other.work)];
     expect([first, second, other].map((one) => one.started())).toEqual([true, false, true]);
     first.fail();
     await expect(results[0]).rejects.toThrow('failed');

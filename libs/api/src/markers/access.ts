@@ -1,7 +1,7 @@
-// Facts about authentication, authorisation, admission and flow control. See ./facts for the notation.
-import { type PackageFacts } from './facts';
+// Markers for authentication, authorisation, admission and flow control. See ./markers for the notation.
+import { type PackageMarkers } from './markers';
 
-export const accessFacts: PackageFacts = {
+export const accessMarkers: PackageMarkers = {
   'io.k8s.api.admissionregistration.v1': {
     MatchResources: { '*': 'atomic', excludeResourceRules: 'atomic', resourceRules: 'atomic' },
     MutatingAdmissionPolicySpec: { matchConditions: 'map(name) merge(name)', mutations: 'atomic', variables: 'atomic' },

@@ -17,7 +17,7 @@ const messages = defineMessages({
 });
 
 /** The columns of `kubectl get -o wide`, which every kind has, labels and annotations. */
-export function Facts({ type, object }: { type: ResourceType; object: KubernetesObject }) {
+export function Properties({ type, object }: { type: ResourceType; object: KubernetesObject }) {
   const t = useMessages(messages);
   const { namespace, name, labels, annotations } = object.metadata;
   const { feeds } = useCluster();

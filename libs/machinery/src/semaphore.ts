@@ -1,5 +1,5 @@
 /** Limits how many tasks run at the same time. The others wait and start in the order in which they arrived. */
-export class Turns {
+export class Semaphore {
   private readonly waiting: (() => void)[] = [];
 
   constructor(private free: number) {}
@@ -19,16 +19,16 @@ export class Turns {
 }
 
 /** Runs tasks with the same key one after the other, in the order of their arrival, and others concurrently. */
-export class KeyedTurns {
-  private readonly entries = new Map<string, { readonly turns: Turns; users: number }>();
+export class KeyedMutex {
+  private readonly entries = new Map<string, { readonly semaphore: Semaphore; users: number }>();
 
   /** Settles with the task's result. */
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const entry = this.entries.get(key) ?? { turns: new Turns(1), users: 0 };
+    const entry = this.entries.get(key) ?? { semaphore: new Semaphore(1), users: 0 };
     this.entries.set(key, entry);
     entry.users++;
     try {
-      return await entry.turns.run(work);
+      return await entry.semaphore.run(work);
     } finally {
       if (--entry.users === 0) this.entries.delete(key);
     }

@@ -1,6 +1,6 @@
-import { parseFacts } from './facts';
+import { parseMarkers } from './markers';
 
-describe('parseFacts', () => {
+describe('parseMarkers', () => {
   it.each([
     ['atomic', { listType: 'atomic' }],
     [
@@ -13,10 +13,10 @@ describe('parseFacts', () => {
     ['default(false)', { default: false }],
     ['atomic quantity', { listType: 'atomic', quantity: true }],
   ])('reads %s', (text, expected) => {
-    expect(parseFacts(text)).toEqual(expected);
+    expect(parseMarkers(text)).toEqual(expected);
   });
 
   it('rejects unknown words', () => {
-    expect(() => parseFacts('atomci')).toThrow('unknown fact atomci');
+    expect(() => parseMarkers('atomci')).toThrow('unknown marker atomci');
   });
 });

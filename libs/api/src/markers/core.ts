@@ -1,7 +1,7 @@
-// Facts about the core group. See ./facts for the notation.
-import { type PackageFacts } from './facts';
+// Markers for the core group. See ./markers for the notation.
+import { type PackageMarkers } from './markers';
 
-export const coreFacts: PackageFacts = {
+export const coreMarkers: PackageMarkers = {
   'io.k8s.api.core.v1': {
     AzureDiskVolumeSource: {
       cachingMode: 'default("ReadWrite")',

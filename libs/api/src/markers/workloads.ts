@@ -1,7 +1,7 @@
-// Facts about workload resources. See ./facts for the notation.
-import { type PackageFacts } from './facts';
+// Markers for workload resources. See ./markers for the notation.
+import { type PackageMarkers } from './markers';
 
-export const workloadsFacts: PackageFacts = {
+export const workloadsMarkers: PackageMarkers = {
   'io.k8s.api.apps.v1': {
     DaemonSetStatus: { conditions: 'map(type) merge(type)' },
     DeploymentSpec: { strategy: 'retainKeys' },

@@ -1,12 +1,12 @@
 import path from 'node:path';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './atomic-file';
-import { type BusAuthority, createBusAuthority } from './bus-authority';
+import { type BusOperator, createBusOperator } from './bus-operator';
 
 /**
  * Loads or creates the bus's authority: `operator.jwt`, `account.jwt` and the secret `account.seed`. If only some of the files
  * exist it rejects with an error that names the missing one, because a new account would invalidate all existing credentials.
  */
-export async function ensureBusAuthority(directory: string, name = 'nestor'): Promise<BusAuthority> {
+export async function ensureBusOperator(directory: string, name = 'nestor'): Promise<BusOperator> {
   await makePrivateDirectory(directory);
   const files = {
     operatorJwt: path.join(directory, 'operator.jwt'),
@@ -20,11 +20,11 @@ export async function ensureBusAuthority(directory: string, name = 'nestor'): Pr
     const accountJwt = await existing(files.accountJwt);
     return { operatorJwt, accountJwt, account: await subjectOf(files.accountJwt, accountJwt), accountSeed };
   }
-  const authority = await createBusAuthority(name);
+  const operator = await createBusOperator(name);
   for (const part of ['operatorJwt', 'accountJwt', 'accountSeed'] as const) {
-    await writeFileAtomically(files[part], authority[part]);
+    await writeFileAtomically(files[part], operator[part]);
   }
-  return authority;
+  return operator;
 }
 
 async function existing(file: string): Promise<string> {

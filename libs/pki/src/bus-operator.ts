@@ -9,7 +9,7 @@ function load(): Promise<typeof natsJwt> {
  * The keys for NATS' decentralised JWT authentication. The operator signs one account, and the account signs users. The broker
  * only needs the first two in its configuration, so components can be added while it runs.
  */
-export interface BusAuthority {
+export interface BusOperator {
   /** For the broker's configuration. */
   readonly operatorJwt: string;
   readonly accountJwt: string;
@@ -51,7 +51,7 @@ export async function createBusKey(): Promise<BusKey> {
 }
 
 /** Creates an operator with one account. The operator's key is discarded, because it signs nothing else. */
-export async function createBusAuthority(name: string): Promise<BusAuthority> {
+export async function createBusOperator(name: string): Promise<BusOperator> {
   const { createAccount, createOperator, encodeAccount, encodeOperator } = await load();
   const operator = createOperator();
   const account = createAccount();

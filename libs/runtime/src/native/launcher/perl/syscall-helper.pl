@@ -2,7 +2,7 @@
 # Makes system calls for the node agent for which Node has no API: mounts, and network interfaces, addresses and routes
 # (rtnetlink(7)).
 #
-#   steward.pl DIRECTORY PID     the runtime's directory and the agent's process ID, by which a later agent recognizes this
+#   syscall-helper.pl DIRECTORY PID     the runtime's directory and the agent's process ID, by which a later agent recognizes this
 # process
 #
 # Reads requests from standard input, each preceded by its length in four bytes. A request is a list of steps, encoded like those
@@ -38,7 +38,7 @@ sub NLMSG_ERROR  () { 2 }
 sub ENODEV       () { 19 }
 sub MNT_DETACH   () { 2 }
 sub NOFOLLOW     () { 8 }
-# The same number as in steward.ts.
+# The same number as in syscall-helper.ts.
 sub SEALED       () { 100 }
 
 my %verbs = (in => \&go, mount => \&mount, unmount => \&unmount, enter => \&enter, send => \&deliver, filter => \&filter);

@@ -7,7 +7,7 @@ import { command, searchPath } from './program';
 /** File descriptor of the first listening socket in the shell. Those of the others follow. */
 const firstDescriptor = 3;
 
-export interface KeeperOptions {
+export interface SocketHolderOptions {
   /** Working directory, which it removes at its end. Each generation of nginx has a directory of its number in it. */
   readonly directory: string;
   /** Absent: the user of this process. */
@@ -19,7 +19,7 @@ export interface KeeperOptions {
   readonly onRequest: (generation: number, route: number, status: number) => void;
   /** Called when all processes of an nginx have exited. @param generation its number */
   readonly onEnded: (generation: number) => void;
-  /** Called when the keeper has exited, after all nginx processes that it started. */
+  /** Called when the shell has exited, after all nginx processes that it started. */
   readonly onExit: () => void;
 }
 
@@ -27,10 +27,10 @@ export interface KeeperOptions {
  * A shell that holds the listening sockets, and starts each generation of nginx with them (as nginx does itself for its upgrades, by the variable
  * NGINX). No connection is refused while generations change. When this process ends, also by SIGKILL, the shell ends nginx.
  */
-export class Keeper {
+export class SocketHolder {
   private readonly child: ChildProcess;
 
-  constructor({ directory, user, sockets, logger, onRequest, onEnded, onExit }: KeeperOptions) {
+  constructor({ directory, user, sockets, logger, onRequest, onEnded, onExit }: SocketHolderOptions) {
     const descriptors = sockets.map((_, index) => firstDescriptor + index);
     this.child = spawn('/bin/sh', ['-c', scriptFor(descriptors), command, directory], {
       cwd: directory,

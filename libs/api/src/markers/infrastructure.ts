@@ -1,7 +1,7 @@
-// Facts about networks, storage and devices. See ./facts for the notation.
-import { type PackageFacts } from './facts';
+// Markers for networks, storage and devices. See ./markers for the notation.
+import { type PackageMarkers } from './markers';
 
-export const infrastructureFacts: PackageFacts = {
+export const infrastructureMarkers: PackageMarkers = {
   'io.k8s.api.discovery.v1': {
     Endpoint: { addresses: 'set' },
     EndpointHints: { forNodes: 'atomic', forZones: 'atomic' },

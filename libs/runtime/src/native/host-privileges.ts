@@ -2,14 +2,14 @@ import { readFile } from 'node:fs/promises';
 import { exists } from '#process/host';
 import { enableControllers } from '../cgroups/controllers';
 import { cgroupHierarchies } from '../cgroups/hierarchies';
-import { type HostFacts } from './oci/oci-spec';
+import { type HostPrivileges } from './oci/oci-spec';
 import { ownUserNamespace } from './rootless/user-namespace';
 
 /**
  * The privileges and limits of this process, and the cgroup controllers of the kernel.
  * @param cgroup the parent cgroup of all containers; created if cgroups are v2
  */
-export async function hostFacts(cgroup: string): Promise<HostFacts> {
+export async function hostPrivileges(cgroup: string): Promise<HostPrivileges> {
   const [controllers, status, limits, oomScore, hasSelinux, appArmor, userNamespace] = await Promise.all([
     cgroupHierarchies().then((hierarchies) => enableControllers(hierarchies, cgroup)),
     readFile('/proc/self/status', 'utf8'),

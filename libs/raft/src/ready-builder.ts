@@ -4,7 +4,7 @@ import { type Message } from './message';
 import { type Ready, type SoftState } from './ready';
 
 /** Creates each `Ready` and updates the log when the driver has completed it. Only one is open at a time. */
-export class Outlet {
+export class ReadyBuilder {
   /** The last states given to the driver. */
   private softState: SoftState;
   private hardState: HardState;

@@ -1,13 +1,13 @@
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
-import { Keeper } from './keeper';
+import { PeriodicTask } from './periodic-task';
 
-describe('Keeper', () => {
+describe('PeriodicTask', () => {
   it('continues after a failure, and finishes the current round on stop', async () => {
     const clock = new FakeClock();
     let rounds = 0;
     let finish: () => void = () => undefined;
-    const keeper = new Keeper(
+    const task = new PeriodicTask(
       () => {
         rounds++;
         if (rounds === 1) return Promise.reject(new Error('the store is away'));
@@ -16,13 +16,13 @@ describe('Keeper', () => {
       clock,
       silentLogger(),
     );
-    keeper.start();
+    task.start();
     await clock.advance(9_999);
     expect(rounds).toBe(0);
     await clock.advance(10_001);
     expect(rounds).toBe(2);
     let isStopped = false;
-    const stopping = keeper.stop().then(() => (isStopped = true));
+    const stopping = task.stop().then(() => (isStopped = true));
     await clock.advance(60_000);
     expect({ rounds, isStopped }).toEqual({ rounds: 2, isStopped: false });
     finish();

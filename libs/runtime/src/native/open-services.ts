@@ -3,12 +3,12 @@ import { readdir } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { ImageStore } from '#images';
-import { Turns } from '#machinery';
+import { Semaphore } from '#machinery';
 import { removeDirectory, tryProgram } from '#process/host';
 import { cgroupOf } from '../cgroups/parent';
 import { RuntimeError } from '../container-runtime';
 import { Containers } from './containers';
-import { hostFacts } from './host-facts';
+import { hostPrivileges } from './host-privileges';
 import { type Layout } from './layout';
 import { unmount } from './mounts';
 import { type NativeRuntimeOptions } from './native-runtime';
@@ -18,11 +18,11 @@ import { findPrograms } from './oci-runtime/find-programs';
 import { type Supervisor } from './oci-runtime/supervisor';
 import { Records } from './records';
 import { userNamespaceObstacles } from './rootless/user-namespace';
-import { type Parts, preparePause, Sandboxes } from './sandboxes';
-import { Steward } from './steward';
+import { type SandboxDependencies, preparePause, Sandboxes } from './sandboxes';
+import { SyscallHelper } from './syscall-helper';
 import { settleUnfinished } from './unfinished';
 
-export interface NativeParts extends Parts {
+export interface NativeServices extends SandboxDependencies {
   readonly images: ImageStore;
   readonly supervisor: Supervisor;
   readonly sandboxes: Sandboxes;
@@ -33,31 +33,41 @@ export interface NativeParts extends Parts {
 export const maxConcurrentStarts = Math.max(4, 2 * availableParallelism());
 
 /** Opens the components of a runtime, and cleans up after a crash. */
-export async function openParts(options: NativeRuntimeOptions, layout: Layout): Promise<NativeParts> {
+export async function openServices(options: NativeRuntimeOptions, layout: Layout): Promise<NativeServices> {
   const { cluster, node, clock, random, logger } = options;
   if (process.getuid?.() !== 0) throw new RuntimeError('unavailable', await privilegeError());
   const records = new Records(layout);
   for (const file of await records.load()) {
     logger.warn({ file }, 'the record of a container or sandbox is damaged: removing what is left of it');
   }
-  const steward = new Steward(layout.root);
-  const { runtime, supervisor } = await findPrograms(layout, steward, options.programs);
+  const syscalls = new SyscallHelper(layout.root);
+  const { runtime, supervisor } = await findPrograms(layout, syscalls, options.programs);
   await checkPrograms();
   await preparePause(layout);
-  const host = await hostFacts(cgroupOf(cluster));
-  const network = new NativeNetwork(options, node, steward, logger, options.rootless);
+  const host = await hostPrivileges(cgroupOf(cluster));
+  const network = new NativeNetwork(options, node, syscalls, logger, options.rootless);
   const { plugins, ...configured } = options.cni ?? standardCniDirectories;
   // Plugins expect root's rights and the host's network namespace.
   const cni = new CniNetwork({ plugins, ...(options.rootless === undefined ? configured : {}) });
   const images = await ImageStore.open({ ...options.images, clock, random, logger });
-  const parts = { layout, records, runtime, network, cni, steward, host, clock, cgroupParent: cgroupOf(cluster) };
+  const dependencies = {
+    layout,
+    records,
+    runtime,
+    network,
+    cni,
+    syscalls,
+    host,
+    clock,
+    cgroupParent: cgroupOf(cluster),
+  };
   const prefix = `${createHash('sha256').update(options.directory).digest('hex').slice(0, 12)}-`;
   const user = (id: string): string => `${prefix}${id}`;
-  const sandboxes = new Sandboxes(parts);
-  const containers = new Containers({ ...parts, supervisor, images, user });
+  const sandboxes = new Sandboxes(dependencies);
+  const containers = new Containers({ ...dependencies, supervisor, images, user });
   try {
-    await settleUnfinished(parts);
-    await removeLeftovers(parts, sandboxes);
+    await settleUnfinished(dependencies);
+    await removeLeftovers(dependencies, sandboxes);
     for (const known of await images.users()) {
       if (known.startsWith(prefix) && !records.containers.has(known.slice(prefix.length))) await images.release(known);
     }
@@ -68,10 +78,10 @@ export async function openParts(options: NativeRuntimeOptions, layout: Layout): 
     });
   } catch (error) {
     network.close();
-    await Promise.all([images.close(), steward.close()]);
+    await Promise.all([images.close(), syscalls.close()]);
     throw error;
   }
-  return { ...parts, supervisor, images, sandboxes, containers };
+  return { ...dependencies, supervisor, images, sandboxes, containers };
 }
 
 async function privilegeError(): Promise<string> {
@@ -81,10 +91,10 @@ async function privilegeError(): Promise<string> {
 }
 
 /** Completes pending requests and releases all resources. Containers keep running. */
-export async function closeParts({ network, images, steward }: NativeParts): Promise<void> {
+export async function closeServices({ network, images, syscalls }: NativeServices): Promise<void> {
   network.close();
   await images.close();
-  await steward.close();
+  await syscalls.close();
 }
 
 async function checkPrograms(): Promise<void> {
@@ -97,12 +107,15 @@ async function checkPrograms(): Promise<void> {
 }
 
 /** Removes sandboxes that were never started, and directories without a record. */
-async function removeLeftovers({ layout, records, runtime, steward }: Parts, sandboxes: Sandboxes): Promise<void> {
+async function removeLeftovers(
+  { layout, records, runtime, syscalls }: SandboxDependencies,
+  sandboxes: Sandboxes,
+): Promise<void> {
   const unused = [...records.sandboxes.values()].filter(
     ({ id, pause, isUnfinished }) =>
       (pause === undefined || isUnfinished === true) && records.containersOf(id).length === 0,
   );
-  const turns = new Turns(maxConcurrentStarts);
+  const turns = new Semaphore(maxConcurrentStarts);
   await Promise.all(unused.map((record) => turns.run(() => sandboxes.remove(record))));
   for (const [parent, known] of [
     [layout.sandboxes, records.sandboxes],
@@ -111,7 +124,7 @@ async function removeLeftovers({ layout, records, runtime, steward }: Parts, san
     for (const id of await readdir(parent)) {
       if (known.has(id)) continue;
       if (await runtime.knows(id)) await runtime.delete(id);
-      for (const mount of [layout.rootfs(id), layout.shm(id)]) await unmount(steward, mount);
+      for (const mount of [layout.rootfs(id), layout.shm(id)]) await unmount(syscalls, mount);
       await removeDirectory(path.join(parent, id));
     }
   }

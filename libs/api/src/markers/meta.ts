@@ -1,7 +1,7 @@
-// Facts about metadata and API registration. See ./facts for the notation.
-import { type PackageFacts } from './facts';
+// Markers for metadata and API registration. See ./markers for the notation.
+import { type PackageMarkers } from './markers';
 
-export const metaFacts: PackageFacts = {
+export const metaMarkers: PackageMarkers = {
   'io.k8s.apimachinery.pkg.apis.meta.v1': {
     APIGroup: { serverAddressByClientCIDRs: 'atomic', versions: 'atomic' },
     APIGroupList: { groups: 'atomic' },

@@ -9,7 +9,7 @@ const MAX_EXPIRY_DELAY_MS = 60_000;
  * Grants leases, renews each for a while, and checks that its key is deleted in time: not before the TTL has passed since the
  * last successful renewal was sent, and not much later. A key that was detached from the lease must stay.
  */
-export class LeaseKeeper {
+export class LeaseChecker {
   readonly violations: string[] = [];
   /** Number of expired leases. */
   ended = 0;

@@ -15,10 +15,10 @@ import { type JsonValue, type ListType } from '#machinery';
  *
  * The field `*` stands for the definition itself.
  */
-export type PackageFacts = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>>;
+export type PackageMarkers = Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>>;
 
-/** The parsed facts of one field. */
-export interface FieldFacts {
+/** The parsed markers of one field. */
+export interface FieldMarkers {
   readonly listType?: ListType;
   readonly mapKeys?: readonly string[];
   readonly granular?: boolean;
@@ -30,18 +30,18 @@ export interface FieldFacts {
 
 type PatchStrategy = 'merge' | 'replace' | 'retainKeys';
 
-export const noFacts: FieldFacts = {};
+export const noMarkers: FieldMarkers = {};
 
 /** Parses the notation above. Throws a `TypeError` for unknown words. */
-export function parseFacts(text: string): FieldFacts {
-  let facts: FieldFacts = noFacts;
+export function parseMarkers(text: string): FieldMarkers {
+  let markers: FieldMarkers = noMarkers;
   for (const match of text.matchAll(/([\w,]+)(?:\(([^)]*)\))?/g)) {
-    facts = { ...facts, ...parseWord(match[1] ?? '', match[2]) };
+    markers = { ...markers, ...parseWord(match[1] ?? '', match[2]) };
   }
-  return facts;
+  return markers;
 }
 
-function parseWord(word: string, argument: string | undefined): FieldFacts {
+function parseWord(word: string, argument: string | undefined): FieldMarkers {
   switch (word) {
     case 'atomic':
     case 'set':
@@ -63,6 +63,6 @@ function parseWord(word: string, argument: string | undefined): FieldFacts {
         ...(argument === undefined ? {} : { patchMergeKey: argument }),
       };
     default:
-      throw new TypeError(`unknown fact ${word}`);
+      throw new TypeError(`unknown marker ${word}`);
   }
 }

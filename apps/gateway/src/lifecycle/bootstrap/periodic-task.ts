@@ -8,7 +8,7 @@ const everyMs = 10_000;
  * Periodically restores objects that every cluster needs, for example after `kubectl delete service --all`. It reads
  * from the cache and writes only what is missing.
  */
-export class Keeper {
+export class PeriodicTask {
   private timer: Timer | undefined;
   private round: Promise<void> = Promise.resolve();
   private stopped = false;

@@ -31,17 +31,17 @@ interface Request {
 
 const maxErrorLength = 4096;
 
-export const stewardProgram = 'steward.pl';
+export const syscallHelperProgram = 'syscall-helper.pl';
 
-/** The steward's file descriptor of the sealed copy of Perl (SEALED in perl/steward.pl). */
+/** The syscall helper's file descriptor of the sealed copy of Perl (SEALED in perl/syscall-helper.pl). */
 const sealed = 100;
 
 /**
- * Makes the system calls for mounts and network interfaces, for which Node has no API. One helper process (`perl/steward.pl`)
+ * Makes the system calls for mounts and network interfaces, for which Node has no API. One helper process (`perl/syscall-helper.pl`)
  * serves all requests. It starts with the first request and ends with this process, after it has completed the requests that it
  * has received.
  */
-export class Steward {
+export class SyscallHelper {
   private child: ChildProcessWithoutNullStreams | undefined;
   /** Whether the helper process has answered a request. */
   private isReady = false;
@@ -63,7 +63,7 @@ export class Steward {
   }
 
   /**
-   * The path of a read-only copy of Perl in the steward's memory. Programs that enter containers run from it, because a container
+   * The path of a read-only copy of Perl in the syscall helper's memory. Programs that enter containers run from it, because a container
    * could overwrite the host's executable through /proc (see perl/sealed.pl).
    */
   async sealedPerl(): Promise<string> {
@@ -81,7 +81,7 @@ export class Steward {
   }
 
   private begin(): ChildProcessWithoutNullStreams {
-    const args = [perlProgram(stewardProgram), this.directory, String(process.pid)];
+    const args = [perlProgram(syscallHelperProgram), this.directory, String(process.pid)];
     const child = spawn('perl', args, { env: { LC_ALL: 'C' }, stdio: 'pipe' });
     const requests: Request[] = [];
     this.waiting = requests;
