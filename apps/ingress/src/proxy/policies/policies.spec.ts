@@ -13,12 +13,17 @@ describe('hashes of passwords', () => {
     '$apr1$abcdefgh$FBwExRW4dCc8aL.OvjpIE1',
     '{SHA}W6ph5Mm5Pz8GgiULbPgzG37mj9g=',
     '{PLAIN}password',
+    '$1$abcdefgh$G//4keteveJp0qb8z2DxG/',
     '$2y$05$abcdefghijklmnopqrstuuWG29KuyeAicPCJODk1zjyGvyQUU2awu',
     '$6$abcdefgh$yVfUwsw5T.JApa8POvClA1pQ5peiq97DUNyXCZN5IrF.BMSkiaLQ5kvpuEm/VQ1Tvh/KV2TcaWh8qinoW5dhA1',
   ])('match only their password: %s', async (hash) => {
     expect(await matchesHash('password', hash)).toBe(true);
     expect(await matchesHash('passwort', hash)).toBe(false);
     expect(await matchesHash('', hash)).toBe(false);
+  });
+
+  it('match a password that is not ASCII', async () => {
+    expect(await matchesHash('Füße 店', '$apr1$abcdefgh$cXbysCeVg3nwjCHKz2FZr.')).toBe(true);
   });
 
   it('match nothing if their kind is unknown', async () => {
