@@ -40,7 +40,9 @@ const shared = {
   // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands.
   moduleNameMapper: { '^(\\./index)\\.js$': '$1' },
   // Published as ESM only; jest's module loader needs CommonJS.
-  transformIgnorePatterns: ['/node_modules/(?!(?:jose|@marcbachmann/cel-js|re2js|parse5[^/]*|entities)/)'],
+  transformIgnorePatterns: [
+    '/node_modules/(?!(?:jose|openid-client|oauth4webapi|@marcbachmann/cel-js|re2js|parse5[^/]*|entities)/)',
+  ],
   modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/test/real-software/pepr/'],
 };
 

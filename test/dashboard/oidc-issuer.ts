@@ -10,6 +10,7 @@ import { createCa, issueCertificate } from '#pki';
 /** Shorter than what the dashboard accepts without a renewal. */
 const FIRST_LIFETIME_S = 20;
 const clientId = 'nestor';
+const accessToken = { access_token: 'unused', token_type: 'Bearer' };
 
 /** An OpenID Connect issuer that signs in every browser as anna@example.com. */
 export class TestOidcIssuer {
@@ -91,7 +92,7 @@ export class TestOidcIssuer {
   private async tokens(form: URLSearchParams, response: ServerResponse): Promise<object> {
     if (form.get('grant_type') === 'refresh_token') {
       this.renewals++;
-      return { id_token: await this.sign({}, 3600) };
+      return { ...accessToken, id_token: await this.sign({}, 3600) };
     }
     const code = this.codes.get(form.get('code') ?? '');
     this.codes.delete(form.get('code') ?? '');
@@ -102,7 +103,11 @@ export class TestOidcIssuer {
       response.statusCode = 400;
       return { error: 'invalid_grant' };
     }
-    return { id_token: await this.sign({ nonce: code.nonce }, FIRST_LIFETIME_S), refresh_token: randomUUID() };
+    return {
+      ...accessToken,
+      id_token: await this.sign({ nonce: code.nonce }, FIRST_LIFETIME_S),
+      refresh_token: randomUUID(),
+    };
   }
 
   private sign(claims: Readonly<Record<string, string>>, seconds: number): Promise<string> {
@@ -111,6 +116,7 @@ export class TestOidcIssuer {
       .setIssuer(this.url)
       .setAudience(clientId)
       .setSubject('42')
+      .setIssuedAt()
       .setExpirationTime(`${seconds}s`)
       .sign(this.key);
   }

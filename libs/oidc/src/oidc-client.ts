@@ -1,5 +1,5 @@
-import { createHash, randomBytes } from 'node:crypto';
-import { type IdTokenClaims, type OidcIssuer } from './oidc-issuer';
+import type * as OpenId from 'openid-client';
+import { type OidcIssuer, SKEW_SECONDS, TIMEOUT_MS } from './oidc-issuer';
 
 export interface OidcClientOptions {
   readonly issuer: OidcIssuer;
@@ -24,66 +24,78 @@ export interface OidcTokens {
   readonly expiresAt: number;
 }
 
-/** Signs users in with the authorization code flow and PKCE (RFC 7636). */
+/** Signs users in with the authorization code flow and PKCE (RFC 7636). Loads `openid-client` on first use. */
 export class OidcClient {
   constructor(private readonly options: OidcClientOptions) {}
 
   /** @returns the URL for the browser */
   async begin(redirectUri: string): Promise<{ readonly url: string; readonly request: AuthorizationRequest }> {
-    const { issuer, clientId, scopes } = this.options;
-    const request = { state: random(), nonce: random(), verifier: random() };
-    const url = new URL(await issuer.endpoint('authorization_endpoint'));
+    const { openId, config } = await this.configure();
+    const { randomState, randomNonce, randomPKCECodeVerifier } = openId;
+    const request = { state: randomState(), nonce: randomNonce(), verifier: randomPKCECodeVerifier() };
     // Google refuses the whole request for this scope. Other scopes may work without being listed.
-    const isOffered = await issuer.offersScope('offline_access');
-    const wanted = scopes.filter((scope) => isOffered || scope !== 'offline_access');
-    const parameters = {
-      response_type: 'code',
-      client_id: clientId,
+    const isOffered = config.serverMetadata().scopes_supported?.includes('offline_access') ?? true;
+    const wanted = this.options.scopes.filter((scope) => isOffered || scope !== 'offline_access');
+    const url = openId.buildAuthorizationUrl(config, {
       redirect_uri: redirectUri,
       scope: [...new Set(['openid', ...wanted])].join(' '),
       state: request.state,
       nonce: request.nonce,
-      code_challenge: createHash('sha256').update(request.verifier).digest('base64url'),
+      code_challenge: await openId.calculatePKCECodeChallenge(request.verifier),
       code_challenge_method: 'S256',
-    };
-    for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
+    });
     return { url: url.href, request };
   }
 
-  /** Exchanges the code that the browser has brought. @throws Error if the issuer refuses, or its token is not for this request */
-  async finish(code: string, redirectUri: string, { verifier, nonce }: AuthorizationRequest): Promise<OidcTokens> {
-    const form = { grant_type: 'authorization_code', code, redirect_uri: redirectUri, code_verifier: verifier };
-    const { claims, tokens } = await this.request(form);
-    if (claims['nonce'] !== nonce) throw new Error('the ID token is for another request');
-    return tokens;
+  /**
+   * @param callback the redirect URI with the query that the browser has brought
+   * @throws Error if the issuer refuses, or its response is not for this request
+   */
+  async finish(callback: URL, { state, nonce, verifier }: AuthorizationRequest): Promise<OidcTokens> {
+    const { openId, config } = await this.configure();
+    const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
+    return this.verified(await openId.authorizationCodeGrant(config, callback, checks).catch(fail));
   }
 
   async refresh(refreshToken: string): Promise<OidcTokens> {
-    const { tokens } = await this.request({ grant_type: 'refresh_token', refresh_token: refreshToken });
+    const { openId, config } = await this.configure();
     // Without a new refresh token the old one stays valid.
-    return { refreshToken, ...tokens };
+    return { refreshToken, ...(await this.verified(await openId.refreshTokenGrant(config, refreshToken).catch(fail))) };
   }
 
-  private async request(
-    form: Readonly<Record<string, string>>,
-  ): Promise<{ readonly claims: IdTokenClaims; readonly tokens: OidcTokens }> {
+  private async configure(): Promise<{ readonly openId: typeof OpenId; readonly config: OpenId.Configuration }> {
     const { issuer, clientId, clientSecret } = this.options;
-    const tokenEndpoint = await issuer.endpoint('token_endpoint');
-    const encoded = [clientId, clientSecret ?? ''].map(encodeURIComponent).join(':');
-    const authorization = `Basic ${Buffer.from(encoded).toString('base64')}`;
-    const answer = await issuer.post(
-      tokenEndpoint,
-      clientSecret === undefined ? { ...form, client_id: clientId } : form,
-      clientSecret === undefined ? {} : { authorization },
+    const openId = await import('openid-client');
+    const metadata = (await issuer.metadata.get()) as OpenId.ServerMetadata;
+    const authenticate = clientSecret === undefined ? openId.None() : basicAuth(clientId, clientSecret);
+    const config = new openId.Configuration(
+      metadata,
+      clientId,
+      { [openId.clockTolerance]: SKEW_SECONDS },
+      authenticate,
     );
-    const { id_token: idToken, refresh_token: refreshToken } = answer;
-    if (typeof idToken !== 'string') throw new Error('the OIDC issuer sends no ID token');
-    const claims = await issuer.verify(idToken, [clientId]);
-    const expiresAt = (claims.exp ?? 0) * 1000;
-    return { claims, tokens: { idToken, expiresAt, ...(typeof refreshToken === 'string' ? { refreshToken } : {}) } };
+    config[openId.customFetch] = (url, request) => issuer.fetch(url, request);
+    config.timeout = TIMEOUT_MS / 1000;
+    return { openId, config };
+  }
+
+  /** `openid-client` checks the claims, but not the signature. */
+  private async verified({ id_token: idToken, refresh_token }: OpenId.TokenEndpointResponse): Promise<OidcTokens> {
+    if (idToken === undefined) throw new Error('the OIDC issuer sends no ID token');
+    const { exp = 0 } = await this.options.issuer.verify(idToken, [this.options.clientId]);
+    return { idToken, expiresAt: exp * 1000, ...(refresh_token === undefined ? {} : { refreshToken: refresh_token }) };
   }
 }
 
-function random(): string {
-  return randomBytes(32).toString('base64url');
+/** `ClientSecretBasic` also escapes `-`, `_` and `.`, which fails with issuers that do not decode the credentials. */
+function basicAuth(...credentials: readonly string[]): OpenId.ClientAuth {
+  const value = `Basic ${btoa(credentials.map(encodeURIComponent).join(':'))}`;
+  return (_server, _client, _body, headers) => headers.set('authorization', value);
+}
+
+/** Keeps only the texts of an error, because its cause may hold the tokens. */
+function fail(error: Error & Partial<Pick<OpenId.ResponseBodyError, 'error' | 'error_description'>>): never {
+  const refusal = error.error_description ?? error.error;
+  if (refusal !== undefined) throw new Error(`the OIDC issuer refuses: ${refusal}`);
+  throw new Error(`the OIDC token request failed: ${(error.cause instanceof Error ? error.cause : error).message}`);
 }

@@ -4,7 +4,7 @@ import https from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { systemClock } from '#machinery';
 import { createCa, issueCertificate } from '#pki';
-import { OidcClient } from './oidc-client';
+import { type AuthorizationRequest, OidcClient } from './oidc-client';
 import { OidcIssuer } from './oidc-issuer';
 
 describe('OidcIssuer', () => {
@@ -14,6 +14,8 @@ describe('OidcIssuer', () => {
   let keys: JWK[];
   let isDown: boolean;
   let aheadMs: number;
+  let tokens: object;
+  let authorization: string | undefined;
   const nowSeconds = (): number => Math.floor((Date.now() + aheadMs) / 1000);
 
   /** Publishes a new key. @returns a function that signs with it */
@@ -22,7 +24,7 @@ describe('OidcIssuer', () => {
     const id = kid === undefined ? {} : { kid };
     keys.push({ ...(await exportJWK(publicKey)), ...id });
     return (claims) =>
-      new SignJWT({ iss: url, aud: 'c', sub: 'ann', exp: nowSeconds() + 600, ...claims })
+      new SignJWT({ iss: url, aud: 'c', sub: 'ann', iat: nowSeconds(), exp: nowSeconds() + 600, ...claims })
         .setProtectedHeader({ alg: 'ES256', ...id })
         .sign(privateKey);
   }
@@ -34,8 +36,22 @@ describe('OidcIssuer', () => {
     const request = { commonName: 'issuer', ipAddresses: ['127.0.0.1'], usages: ['server'] } as const;
     const { certificatePem: cert, keyPem: key } = await issueCertificate(ca, request, Date.now());
     server = https.createServer({ cert, key }, (incoming, response) => {
-      const endpoints = { jwks_uri: `${url}/keys`, authorization_endpoint: `${url}/auth` };
-      const metadata = { issuer: url, ...endpoints, scopes_supported: ['openid', 'email'] };
+      if (incoming.url === '/token') {
+        ({ authorization } = incoming.headers);
+        const body = JSON.stringify({ access_token: 'a', token_type: 'Bearer', ...tokens });
+        return void response.writeHead('error' in tokens ? 400 : 200, { 'content-type': 'application/json' }).end(body);
+      }
+      const endpoints = {
+        jwks_uri: `${url}/keys`,
+        authorization_endpoint: `${url}/auth`,
+        token_endpoint: `${url}/token`,
+      };
+      const metadata = {
+        issuer: url,
+        ...endpoints,
+        scopes_supported: ['openid', 'email'],
+        id_token_signing_alg_values_supported: ['ES256'],
+      };
       response.writeHead(isDown ? 503 : 200).end(JSON.stringify(incoming.url === '/keys' ? { keys } : metadata));
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -81,5 +97,33 @@ describe('OidcIssuer', () => {
     const client = new OidcClient({ issuer, clientId: 'c', scopes: ['groups', 'offline_access'] });
     const { url: address } = await client.begin('https://localhost/');
     expect(new URL(address).searchParams.get('scope')).toBe('openid groups');
+  });
+
+  describe('a sign-in', () => {
+    const request: AuthorizationRequest = { state: 's', nonce: 'n', verifier: 'v' };
+    const client = (): OidcClient => new OidcClient({ issuer, clientId: 'c', clientSecret: 'a-b c', scopes: [] });
+    const finish = (): Promise<unknown> => client().finish(new URL('https://localhost/?code=1&state=s'), request);
+
+    it('sends the secret, and keeps the refresh token unless there is a new one', async () => {
+      const idToken = await (await addKey('a'))({ nonce: 'n' });
+      tokens = { id_token: idToken, refresh_token: 'r' };
+      expect(await finish()).toMatchObject({ idToken, refreshToken: 'r' });
+      expect(authorization).toBe(`Basic ${btoa('c:a-b%20c')}`);
+      tokens = { id_token: idToken };
+      expect(await client().refresh('r')).toMatchObject({ idToken, refreshToken: 'r' });
+    });
+
+    it('fails with a token for another request, or with a wrong signature', async () => {
+      tokens = { id_token: await (await addKey('a'))({ nonce: 'other' }) };
+      await expect(finish()).rejects.toThrow('"nonce"');
+      tokens = { id_token: await (await addKey('a'))({ nonce: 'n' }) };
+      keys.pop();
+      await expect(finish()).rejects.toThrow('signature verification failed');
+    });
+
+    it('fails with the reason that the issuer gives', async () => {
+      tokens = { error: 'invalid_grant', error_description: 'the code was used' };
+      await expect(finish()).rejects.toThrow('the OIDC issuer refuses: the code was used');
+    });
   });
 });

@@ -24,23 +24,20 @@ export interface OidcIssuerOptions {
   readonly clock: Clock;
 }
 
-/** An issuer whose tokens are only verified may have no other endpoint than `jwks_uri`. */
-export type IssuerEndpoint = 'authorization_endpoint' | 'token_endpoint' | 'jwks_uri';
-
 /** The verified claims of a token. */
 export type IdTokenClaims = JWTPayload;
 
-const TIMEOUT_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 const METADATA_MS = 3_600_000;
 const KEYS_MS = 600_000;
 /** For `nbf`, as in go-oidc. */
-const SKEW_SECONDS = 60;
+export const SKEW_SECONDS = 60;
 const MAX_BYTES = 1 << 20;
 
 /** An OpenID Connect provider. Connects on first use. */
 export class OidcIssuer {
+  readonly metadata: Refreshed<Readonly<Record<string, unknown>>>;
   private readonly dispatcher: Agent;
-  private readonly metadata: Refreshed<Readonly<Record<string, unknown>>>;
   private readonly keys: Refreshed<JWTVerifyGetKey>;
 
   /** @throws TypeError if the URL is not an HTTPS one */
@@ -93,33 +90,9 @@ export class OidcIssuer {
     return claims;
   }
 
-  /** True also if the issuer does not list its scopes. @throws Error if the issuer does not answer */
-  async offersScope(scope: string): Promise<boolean> {
-    const { scopes_supported: scopes } = await this.metadata.get();
-    return !Array.isArray(scopes) || scopes.includes(scope);
-  }
-
-  /** @throws Error if the issuer does not answer, or has no such endpoint */
-  async endpoint(name: IssuerEndpoint): Promise<string> {
-    const text = (await this.metadata.get())[name];
-    if (typeof text === 'string' && text.startsWith('https:') && URL.canParse(text)) return text;
-    throw new Error(`${this.metadataUrl} has no ${name} with https`);
-  }
-
-  /** Sends a form to one of the issuer's endpoints. @throws Error with the issuer's description of a problem */
-  async post(
-    url: string,
-    form: Readonly<Record<string, string>>,
-    headers: Readonly<Record<string, string>>,
-  ): Promise<Readonly<Record<string, unknown>>> {
-    const { dispatcher } = this;
-    const body = new URLSearchParams(form);
-    const answer = await fetch(url, { method: 'POST', body, headers, dispatcher, redirect: 'error' });
-    const value: unknown = await answer.json().catch(() => undefined);
-    const result = isObject(value) ? value : {};
-    if (answer.ok) return result;
-    const reason = result['error_description'] ?? result['error'];
-    throw new Error(`the OIDC issuer refuses: ${typeof reason === 'string' ? reason : `status ${answer.status}`}`);
+  /** A request that trusts the issuer's CA, follows no redirect, and limits the size of the response. */
+  fetch(url: string, request: object): Promise<Response> {
+    return fetch(url, { ...request, dispatcher: this.dispatcher, redirect: 'error' }) as Promise<Response>;
   }
 
   private get metadataUrl(): string {
@@ -136,12 +109,14 @@ export class OidcIssuer {
   }
 
   private async readKeys(): Promise<JWTVerifyGetKey> {
-    return createLocalJWKSet((await this.read(await this.endpoint('jwks_uri'))) as JSONWebKeySet);
+    const { jwks_uri: url } = await this.metadata.get();
+    if (typeof url !== 'string' || !url.startsWith('https:') || !URL.canParse(url))
+      throw new Error(`${this.metadataUrl} has no jwks_uri with https`);
+    return createLocalJWKSet((await this.read(url)) as JSONWebKeySet);
   }
 
   private async read(address: string): Promise<unknown> {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const response = await fetch(address, { dispatcher: this.dispatcher, redirect: 'error', signal });
+    const response = await this.fetch(address, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const text = await response.text();
     if (!response.ok) throw new Error(`${address} answers with status ${response.status}`);
     return JSON.parse(text);

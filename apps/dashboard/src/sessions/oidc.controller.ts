@@ -52,7 +52,8 @@ export class OidcController {
       if (typeof code !== 'string') {
         throw new OidcSignInError('refused', `the issuer refuses: ${JSON.stringify(refusal)}`, String(refusal));
       }
-      const credentials = await this.oidc.finish(code, this.redirectUri(request), begun);
+      const callback = new URL(request.url.slice(request.url.indexOf('?')), this.redirectUri(request));
+      const credentials = await this.oidc.finish(callback, begun);
       const { secret } = await this.signIns.open(credentials);
       await reply.header('set-cookie', [ended, this.cookie.with(secret)]).redirect('/', 302);
     } catch (error) {

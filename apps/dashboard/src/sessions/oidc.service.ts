@@ -32,9 +32,9 @@ export class OidcService implements BeforeApplicationShutdown {
     return this.client?.begin(redirectUri);
   }
 
-  async finish(code: string, redirectUri: string, request: AuthorizationRequest): Promise<Credentials> {
+  async finish(callback: URL, request: AuthorizationRequest): Promise<Credentials> {
     if (this.client === undefined) throw new Error('there is no OIDC issuer');
-    return credentialsOf(await this.client.finish(code, redirectUri, request));
+    return credentialsOf(await this.client.finish(callback, request));
   }
 
   mustRenew(credentials: Credentials): boolean {
