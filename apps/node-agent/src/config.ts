@@ -1,5 +1,5 @@
 import { type GarbagePolicy } from '#images';
-import { type EvictionPolicy } from './eviction/thresholds';
+import { type EvictionPolicy } from './node/thresholds';
 
 /** Configuration of one node agent. */
 export interface NodeAgentConfig {

@@ -1,5 +1,5 @@
 import { endPodsWithMachine } from './machine-shutdown';
-import { type ShutdownPeriods } from './worker/node-shutdown';
+import { type ShutdownPeriods } from './pods/worker/node-shutdown';
 
 const periods = { totalMs: 20_000, criticalPodsMs: 5000 };
 

@@ -1,7 +1,7 @@
 import { type RunCommand } from '#host-network';
 import { type RunningComponent } from '#telemetry';
 import { type RunningNodeAgent } from './agent';
-import { type ShutdownPeriods } from './worker/node-shutdown';
+import { type ShutdownPeriods } from './pods/worker/node-shutdown';
 
 /**
  * Ends the pods of the agents when the process stops because systemd shuts the machine down. Otherwise pods keep running without their agent.

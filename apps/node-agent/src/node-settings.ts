@@ -1,8 +1,8 @@
 import { type GarbagePolicy } from '#images';
 import { type Settings, SettingsError, type SettingsTable } from '#process';
 import { type NodeAgentConfig } from './config';
-import { evictionPolicyOf, evictionSettings } from './eviction/thresholds';
-import { sysctlSettings } from './worker/sysctls';
+import { evictionPolicyOf, evictionSettings } from './node/thresholds';
+import { sysctlSettings } from './pods/worker/sysctls';
 
 /** The settings that a separate agent and the agents in `nestor up` have in common. */
 export const nodeSettings = {

@@ -31,7 +31,7 @@ import { type JoinedCluster } from './join-cluster';
 import { endPodsWithMachine } from './machine-shutdown';
 import { nodeConfigOf } from './node-settings';
 import { machineName, type settings } from './settings';
-import { type ShutdownPeriods } from './worker/node-shutdown';
+import { type ShutdownPeriods } from './pods/worker/node-shutdown';
 
 type Process = ProcessContext<typeof settings>;
 

@@ -4,7 +4,7 @@ import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-c
 import { type Allocatable, fieldValue, type PodAddresses, resourceValue } from './downward';
 import { configError } from './errors';
 import { expand } from './expansion';
-import { type ObjectReader } from './object-reader';
+import { type ObjectReader } from '../node/object-reader';
 import { serviceEnvironment } from './service-env';
 
 export interface EnvironmentSources {

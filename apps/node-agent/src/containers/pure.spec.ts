@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { formatDuration } from '#machinery';
 import { defaultPullPolicy, normalizeImage } from '../images/image-name';
 import { BackOff } from '../pods/back-off';
-import { PodAddressPool } from '../worker/pod-addresses';
+import { PodAddressPool } from '../node/pod-addresses';
 import { fieldValue, resourceValue } from './downward';
 import { expand } from './expansion';
 import { hostnameOf } from './hostname';

@@ -6,11 +6,11 @@ import { type RuntimeInfo } from '#runtime';
 import { localPath } from '#volumes';
 import { type NodeAgentConfig } from '../config';
 import { type NodeAgentDependencies } from '../dependencies';
-import { type PressureCondition } from '../eviction/thresholds';
+import { type PressureCondition } from './thresholds';
 import { NodeLease } from './lease';
 import { type HostInfo } from './node-info';
 import { localVolumesDirectory } from '../volumes/local-volumes';
-import { isUsablePodCidr } from '../worker/pod-addresses';
+import { isUsablePodCidr } from './pod-addresses';
 import { computeNodeStatus, nodeLabels, notReadyMessage, type NodeHealth, pressureTexts } from './node-status';
 
 type Dependencies = Pick<NodeAgentDependencies, 'client' | 'clock' | 'random' | 'logger' | 'runtime'>;

@@ -3,8 +3,8 @@ import { type ImageStatus } from '#images';
 import { type DeepReadonly, formatTime, parseQuantity, subtractQuantities, formatQuantity } from '#machinery';
 import { type RuntimeInfo } from '#runtime';
 import { type NodeAgentConfig } from '../config';
-import { type PressureCondition } from '../eviction/thresholds';
-import { isUsablePodCidr } from '../worker/pod-addresses';
+import { type PressureCondition } from './thresholds';
+import { isUsablePodCidr } from './pod-addresses';
 import { goArchitecture, type HostInfo } from './node-info';
 
 /** The version of the kubelet whose behavior this agent implements. */

@@ -5,7 +5,7 @@ import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeMetrics } from '../metrics/node-metrics';
-import { type PodManager } from '../worker/pod-manager';
+import { type PodManager } from '../pods/worker/pod-manager';
 
 export interface ServerDependencies {
   readonly nodeName: string;

@@ -20,7 +20,7 @@ import { Registry, silentLogger } from '#telemetry';
 import { NodeMetrics } from '../metrics/node-metrics';
 import { ProbeMetrics } from '../metrics/probe-metrics';
 import { measureHost } from '../node/node-info';
-import { type PodManager } from '../worker/pod-manager';
+import { type PodManager } from '../pods/worker/pod-manager';
 import { CommandChannels } from './channels';
 import { type AgentServer, startServer } from './server';
 import { logOptions } from './logs';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { resources } from '#api';
 import { apiError, FakeCluster, node, pod, settle } from '#testing';
 import { silentLogger } from '#telemetry';
-import { ObjectReader } from '../containers/object-reader';
+import { ObjectReader } from '../node/object-reader';
 import { ScriptedRuntime } from '../testing/scripted-runtime';
 import { DeletedVolumes } from './local-volumes';
 import { VolumeManager } from './volume-manager';

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, type Volume } from '#api';
 import { FakeCluster, pod } from '#testing';
-import { ObjectReader } from '../containers/object-reader';
+import { ObjectReader } from '../node/object-reader';
 import { ScriptedRuntime } from '../testing/scripted-runtime';
 import { VolumeManager } from './volume-manager';
 

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type DeepReadonly, hasReason } from '#machinery';
 import { isClaimOf, localPath, volumeAnnotations } from '#volumes';
-import { persistentCsiVolume } from '../csi/volume-request';
+import { persistentCsiVolume } from './csi/volume-request';
 import { containersOf, type PodObject } from '../pods/pod-containers';
 import { reserveVolume } from './exclusive-use';
 import { applyFsGroup } from './fs-group';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { KeyedMutex } from '#machinery';
 import { type PodAddresses } from '../containers/downward';
 import { type VolumeCount } from '../metrics/node-state';
-import { inlineCsi } from '../csi/inline-volumes';
+import { inlineCsi } from './csi/inline-volumes';
 import { type PodObject, uidOf } from '../pods/pod-containers';
 import { contentVolumes } from './content-volumes';
 import { directoryVolumes } from './directory-volumes';

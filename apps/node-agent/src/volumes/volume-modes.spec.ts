@@ -4,7 +4,7 @@ import path from 'node:path';
 import { type Volume } from '#api';
 import { FakeCluster, pod } from '#testing';
 import { silentLogger } from '#telemetry';
-import { ObjectReader } from '../containers/object-reader';
+import { ObjectReader } from '../node/object-reader';
 import { ScriptedRuntime } from '../testing/scripted-runtime';
 import { MemoryBacking } from './memory-backing';
 import { removeTree } from './mounts';

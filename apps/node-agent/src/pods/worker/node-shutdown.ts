@@ -1,0 +1,55 @@
+import { type Clock, delay } from '#machinery';
+import { type PodObject } from '../pod-containers';
+import { type Verdict } from '../pod-status';
+import { type PodWorker } from './pod-worker';
+
+/** How long pods may take to end when the machine shuts down. */
+export interface ShutdownPeriods {
+  /** For all pods, including the time for critical ones. */
+  readonly totalMs: number;
+  /** For critical pods, which end after all others. */
+  readonly criticalPodsMs: number;
+}
+
+/** The priority from which pods are critical: that of the class `system-cluster-critical`. */
+const criticalPriority = 2_000_000_000;
+
+/** Critical pods end last at a shutdown, and are never evicted. */
+export function isCriticalPod({ spec }: PodObject): boolean {
+  return (spec?.priority ?? 0) >= criticalPriority;
+}
+
+const shutdownVerdict: Verdict = {
+  reason: 'Terminated',
+  message: 'Pod was terminated in response to imminent node shutdown.',
+  isDisruption: true,
+};
+
+export const shutdownRejection: Verdict = {
+  reason: 'NodeShutdown',
+  message: 'Pod was rejected as the node is shutting down.',
+};
+
+/**
+ * Ends the pods of a node (KEP-2000): first ordinary pods, then critical ones, which may be needed by the former. Resolves when all have
+ * ended, or their time is over.
+ */
+export async function endPods(
+  workers: readonly PodWorker[],
+  { totalMs, criticalPodsMs }: ShutdownPeriods,
+  clock: Clock,
+): Promise<void> {
+  const isCritical = ({ current }: PodWorker): boolean => isCriticalPod(current);
+  const groups = [
+    { members: workers.filter((worker) => !isCritical(worker)), periodMs: totalMs - criticalPodsMs },
+    { members: workers.filter(isCritical), periodMs: criticalPodsMs },
+  ];
+  for (const { members, periodMs } of groups) {
+    if (members.length === 0) continue;
+    const isOver = new AbortController();
+    const ended = Promise.all(members.map((worker) => worker.end(shutdownVerdict, Math.floor(periodMs / 1000))));
+    const limit = delay(clock, periodMs, isOver.signal).catch(() => undefined);
+    await Promise.race([ended, limit]);
+    isOver.abort(new Error('the pods have ended'));
+  }
+}

@@ -1,0 +1,66 @@
+import { goQuote } from '#machinery';
+import { SettingsError, type SettingsTable } from '#process';
+import { type PodObject } from '../pod-containers';
+import { type Verdict } from '../pod-status';
+
+export const sysctlSettings = {
+  ALLOWED_UNSAFE_SYSCTLS: {
+    kind: 'list',
+    optional: true,
+    absent: 'none',
+    help: 'sysctls that pods may set besides the safe ones, such as net.core.somaxconn or net.ipv4.tcp_*',
+  },
+} as const satisfies SettingsTable;
+
+/** Upstream's safe sysctls: each pod has its own value, which does not affect other pods. */
+const safe = [
+  'kernel.shm_rmid_forced',
+  'net.ipv4.ip_local_port_range',
+  'net.ipv4.ip_local_reserved_ports',
+  'net.ipv4.ip_unprivileged_port_start',
+  'net.ipv4.ping_group_range',
+  'net.ipv4.tcp_fin_timeout',
+  'net.ipv4.tcp_keepalive_intvl',
+  'net.ipv4.tcp_keepalive_probes',
+  'net.ipv4.tcp_keepalive_time',
+  'net.ipv4.tcp_rmem',
+  'net.ipv4.tcp_syncookies',
+  'net.ipv4.tcp_wmem',
+];
+
+/**
+ * Returns the kubelet's admission check for sysctls.
+ * @param allowed unsafe ones that pods may set, too. `*` at the end stands for any characters
+ * @throws SettingsError if one of them would apply to the whole machine
+ */
+export function sysctlCheck(allowed: readonly string[] = []): (pod: PodObject) => Verdict | undefined {
+  const shared = allowed.filter((pattern) => namespaceOf(pattern) === undefined);
+  if (shared.length > 0) {
+    throw new SettingsError([`ALLOWED_UNSAFE_SYSCTLS has ${shared.join(', ')}, which pods share with the machine.`]);
+  }
+  const names = new Set([...safe, ...allowed]);
+  const prefixes = allowed.filter((pattern) => pattern.endsWith('*')).map((pattern) => pattern.slice(0, -1));
+  const isAllowed = (name: string): boolean => names.has(name) || prefixes.some((prefix) => name.startsWith(prefix));
+  return ({ spec }) => {
+    for (const { name } of spec?.securityContext?.sysctls ?? []) {
+      const dotted = withDots(name);
+      const namespace = namespaceOf(dotted);
+      const isOfHost = namespace === 'net' ? spec?.hostNetwork === true : spec?.hostIPC === true;
+      if (isAllowed(dotted) && !isOfHost) continue;
+      const problem = isAllowed(dotted) ? `not allowed with host ${namespace} enabled` : 'not allowlisted';
+      return { reason: 'SysctlForbidden', message: `forbidden sysctl: ${goQuote(dotted)} ${problem}` };
+    }
+    return undefined;
+  };
+}
+
+function namespaceOf(name: string): 'ipc' | 'net' | undefined {
+  if (name.startsWith('net.')) return 'net';
+  return /^(?:kernel\.sem$|kernel\.shm|kernel\.msg|fs\.mqueue\.)/.test(name) ? 'ipc' : undefined;
+}
+
+/** The name with dots as separators. With slashes, dots belong to the names of interfaces (sysctl.d(5)). */
+function withDots(name: string): string {
+  const [first] = /[./]/.exec(name) ?? [];
+  return first === '/' ? name.replace(/[./]/g, (separator) => (separator === '/' ? '.' : '/')) : name;
+}

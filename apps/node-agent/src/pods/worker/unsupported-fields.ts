@@ -1,0 +1,40 @@
+import { type RuntimeInfo } from '#runtime';
+import { containersOf, type PodObject } from '../pod-containers';
+
+type Support = Pick<RuntimeInfo, 'appArmor' | 'hasSelinux'>;
+
+/** Throws with the kubelet's message if a pod names an AppArmor profile, which would not confine it on this node. */
+export function checkAppArmor(pod: PodObject, { appArmor }: Support): void {
+  if (appArmor === undefined && hasAppArmorProfile(pod, 'Localhost')) {
+    throw new Error('Cannot enforce AppArmor: AppArmor is not enabled on the host');
+  }
+}
+
+/** A warning for each field of a pod that has no effect on this node, although the pod runs. */
+export function ignoredFields(pod: PodObject, { appArmor, hasSelinux }: Support): string[] {
+  const { spec } = pod;
+  const contexts = [spec?.securityContext, ...containersOf(pod).map((container) => container.spec.securityContext)];
+  const checks: readonly (readonly [isIgnored: boolean, warning: string])[] = [
+    [
+      appArmor !== 'default' && hasAppArmorProfile(pod, 'RuntimeDefault'),
+      'appArmorProfile RuntimeDefault has no effect: the runtime of this node has no default profile',
+    ],
+    [
+      hasSelinux !== true && contexts.some((context) => Object.keys(context?.seLinuxOptions ?? {}).length > 0),
+      'seLinuxOptions has no effect: SELinux is not enabled on this node',
+    ],
+    [
+      (spec?.resourceClaims ?? []).length > 0,
+      'resourceClaims has no effect: this node does not support dynamic resource allocation',
+    ],
+  ];
+  return checks.filter(([isIgnored]) => isIgnored).map(([, warning]) => warning);
+}
+
+/** Privileged containers are never confined. */
+function hasAppArmorProfile(pod: PodObject, type: string): boolean {
+  return containersOf(pod).some(
+    ({ spec: { securityContext: own } }) =>
+      own?.privileged !== true && (own?.appArmorProfile ?? pod.spec?.securityContext?.appArmorProfile)?.type === type,
+  );
+}

@@ -1,0 +1,337 @@
+import fs from 'node:fs/promises';
+import path from 'node:path';
+import { type CSIDriver, type Node, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type SocketClient, type VolumeCapability } from '#protocols/csi';
+import { type Clock, type DeepReadonly, hasReason, KeyedMutex, Semaphore } from '#machinery';
+import { attachmentName, uniqueVolumeName } from '#volumes';
+import { type ObjectReader } from '../../node/object-reader';
+import { applyFsGroup } from '../fs-group';
+import { asVolumeError, type MountedVolume, type VolumeContext, type VolumeError, VolumePending } from '../volume';
+import { type CsiDrivers } from './drivers';
+import { pathsForDrivers } from './kubelet-directory';
+import {
+  publishedVolumes,
+  removeData,
+  removeMountPoint,
+  type VolumeData,
+  volumeDirectory,
+  volumesOfNode,
+  writeData,
+} from './volume-data';
+import { appliesFsGroup, capabilityOf, type CsiVolume, podAttributes, sha256 } from './volume-request';
+
+interface CsiVolumesOptions {
+  /** The node's directory, which has the layout of the kubelet's: `plugins`, `pods/<uid>/volumes`. Drivers mount into it. */
+  readonly root: string;
+  /** Default `/var/lib/kubelet`; see `pathsForDrivers`. */
+  readonly kubeletDirectory?: string;
+  readonly nodeName: string;
+  readonly client: ObjectClient;
+  readonly clock: Clock;
+  readonly objects: Pick<ObjectReader, 'secret'>;
+  readonly drivers: Pick<CsiDrivers, 'get'>;
+  /** Tokens of the pod's service account that the driver requires, as JSON by audience. */
+  readonly tokens: (context: VolumeContext, driver: DeepReadonly<CSIDriver>) => Promise<string | undefined>;
+}
+
+type DriverObject = DeepReadonly<CSIDriver> | undefined;
+
+/** All that is needed to mount a volume for a pod. */
+interface Mounting {
+  readonly context: VolumeContext;
+  readonly volume: CsiVolume;
+  readonly driver: SocketClient;
+  readonly driverObject: DriverObject;
+  readonly has: (capability: number) => boolean;
+  readonly driverSetsGroup: boolean;
+  /** The volume's directory in that of the pod. */
+  readonly directory: string;
+  readonly data: VolumeData;
+  readonly forDriver: (file: string) => string;
+  /** Whether the driver stages the volume on the node before it publishes it for pods. */
+  readonly isStaged: boolean;
+  /** Fields that the CSI driver gets with every request for this volume. */
+  readonly request: {
+    readonly volumeId: string;
+    readonly publishContext: Record<string, string>;
+    readonly volumeCapability: VolumeCapability;
+    readonly stagingTargetPath: string;
+  };
+}
+
+/** How often to look whether a mounted volume has grown, or has to be published again: about as often as the kubelet. */
+const refreshMs = 60_000;
+const tokensAttribute = 'csi.storage.k8s.io/serviceAccount.tokens';
+
+/**
+ * Mounts volumes through their CSI drivers: a volume is staged once on the node, and published for each pod. Operations on the same volume run one
+ * after the other.
+ */
+export class CsiVolumes {
+  /** Operations in progress, by volume. */
+  private readonly mutex = new KeyedMutex();
+  private readonly reports = new Semaphore(1);
+
+  constructor(private readonly options: CsiVolumesOptions) {}
+
+  /**
+   * Idempotent. Rejects with `VolumeError` and the text of the driver, or with `VolumePending` until the volume is
+   * attached. Later calls for a mounted volume only do what changes while the pod runs.
+   */
+  mount(context: VolumeContext, volume: CsiVolume): Promise<MountedVolume> {
+    return this.inTurn(volume, async () => {
+      let operation: VolumeError['operation'] = volume.isInline ? 'SetUp' : 'MountDevice';
+      try {
+        const mounting = await this.prepare(context, volume);
+        if (context.previous === undefined) await this.stage(mounting);
+        operation = 'SetUp';
+        return await this.publish(mounting);
+      } catch (error) {
+        throw error instanceof VolumePending ? error : asVolumeError(error, volume.name, operation);
+      }
+    });
+  }
+
+  /** Unmounts all volumes of a pod, and unstages those that no other pod on the node uses. Idempotent. */
+  async unmount(podDirectory: string): Promise<void> {
+    for (const [directory, data] of await publishedVolumes(podDirectory)) {
+      const { driverName: driver, volumeHandle } = data;
+      await this.inTurn({ driver, volumeHandle }, () => this.unpublish(directory, data));
+    }
+  }
+
+  /** Finds out how to mount a volume, and makes sure that it is not detached from now on. */
+  private async prepare(context: VolumeContext, volume: CsiVolume): Promise<Mounting> {
+    const { AccessMode, NodeCapability } = await import('#protocols/csi');
+    const driver = this.options.drivers.get(volume.driver);
+    const driverObject = await this.findDriver(volume);
+    const has = await capabilitiesOf(driver);
+    const fsGroup = context.pod.spec?.securityContext?.fsGroup;
+    const driverSetsGroup = fsGroup !== undefined && has(NodeCapability.VOLUME_MOUNT_GROUP);
+    const countsPods = has(NodeCapability.SINGLE_NODE_MULTI_WRITER);
+    const group = driverSetsGroup ? String(fsGroup) : '';
+    const isFirst = context.previous === undefined;
+    const attachment = await this.attachmentOf(volume, driverObject, !isFirst);
+    const directory = volumeDirectory(context.podDirectory, volume.name);
+    const data: VolumeData = {
+      driverName: volume.driver,
+      volumeHandle: volume.volumeHandle,
+      volumeLifecycleMode: volume.isInline ? 'Ephemeral' : 'Persistent',
+      ...(attachment === undefined ? {} : { attachmentID: attachment.name }),
+    };
+    if (isFirst) {
+      await writeData(directory, data);
+      if (attachment !== undefined) checkAttached(await this.reportUse(), volume);
+    }
+    const isStaged = !volume.isInline && has(NodeCapability.STAGE_UNSTAGE_VOLUME);
+    const forDriver = await this.pathsForDrivers();
+    return {
+      context,
+      volume,
+      driver,
+      driverObject,
+      has,
+      driverSetsGroup,
+      directory,
+      data,
+      forDriver,
+      isStaged,
+      request: {
+        volumeId: volume.volumeHandle,
+        publishContext: attachment?.metadata ?? {},
+        volumeCapability: capabilityOf(volume, { countsPods, group }, AccessMode),
+        stagingTargetPath: isStaged ? forDriver(this.stagingDirectory(volume)) : '',
+      },
+    };
+  }
+
+  private async stage({ volume, driver, directory, data, isStaged, request }: Mounting): Promise<void> {
+    if (!isStaged) return;
+    const { nodeService } = await import('#protocols/csi');
+    await fs.mkdir(this.stagingDirectory(volume), { recursive: true, mode: 0o750 });
+    const secrets = await this.secretsOf(volume.stageSecret);
+    const volumeContext = { ...volume.attributes };
+    await refusable(driver.call(nodeService.nodeStageVolume, { ...request, secrets, volumeContext }), directory, data);
+  }
+
+  private async publish(mounting: Mounting): Promise<MountedVolume> {
+    const { context, volume, driver, driverObject, has, directory, forDriver, isStaged, request } = mounting;
+    const { NodeCapability, nodeService } = await import('#protocols/csi');
+    const isFirst = context.previous === undefined;
+    const targetPath = path.join(directory, 'mount');
+    const isRepeated = driverObject?.spec.requiresRepublish === true;
+    if (isFirst || isRepeated) {
+      const tokens = await this.tokensFor(context, driverObject);
+      const published = driver.call(nodeService.nodePublishVolume, {
+        ...request,
+        targetPath: forDriver(targetPath),
+        readonly: volume.isReadOnly,
+        secrets: { ...(await this.secretsOf(volume.publishSecret)), ...tokens.secrets },
+        volumeContext: { ...volume.attributes, ...podAttributes(context, volume, driverObject), ...tokens.attributes },
+      });
+      // A staged volume must be unstaged, even if it was not published.
+      await (isFirst && !isStaged ? refusable(published, directory, mounting.data) : published);
+    }
+    if (isFirst && !mounting.driverSetsGroup && appliesFsGroup(volume, driverObject)) {
+      const changePolicy = context.pod.spec?.securityContext?.fsGroupChangePolicy;
+      await applyFsGroup(targetPath, context.pod, { changePolicy });
+    }
+    if (volume.expandTo !== undefined) {
+      await driver.call(nodeService.nodeExpandVolume, {
+        volumeId: request.volumeId,
+        volumePath: forDriver(targetPath),
+        capacityRange: { requiredBytes: volume.expandTo, limitBytes: 0n },
+        stagingTargetPath: request.stagingTargetPath,
+        volumeCapability: request.volumeCapability,
+        secrets: await this.secretsOf(volume.expandSecret),
+      });
+    }
+    const isLive = isRepeated || (!volume.isInline && has(NodeCapability.EXPAND_VOLUME));
+    return {
+      hostPath: targetPath,
+      isReadOnly: volume.isReadOnly,
+      ...(isLive ? { refreshAt: this.options.clock.now() + refreshMs } : {}),
+      ...(volume.isBlock ? { isDevice: true } : {}),
+    };
+  }
+
+  private async unpublish(directory: string, data: VolumeData): Promise<void> {
+    const { driverName, volumeHandle, volumeLifecycleMode, attachmentID, isRefused = false } = data;
+    const { isNotFound, isRefusal, NodeCapability, nodeService } = await import('#protocols/csi');
+    const driver = this.options.drivers.get(driverName);
+    // Otherwise the pod could never be deleted. The mount points below cannot be removed while they are mounted.
+    const unlessUnknown = (error: unknown): void => {
+      if (!isNotFound(error) && !(isRefused && isRefusal(error))) throw error;
+    };
+    const targetPath = path.join(directory, 'mount');
+    const forDriver = await this.pathsForDrivers();
+    await driver
+      .call(nodeService.nodeUnpublishVolume, { volumeId: volumeHandle, targetPath: forDriver(targetPath) })
+      .catch(unlessUnknown);
+    await removeMountPoint(targetPath);
+    const others = await volumesOfNode(this.podsDirectory, directory);
+    const isUsed = others.some((other) => other.driverName === driverName && other.volumeHandle === volumeHandle);
+    if (volumeLifecycleMode === 'Persistent' && !isUsed) {
+      const stagingDirectory = this.stagingDirectory({ driver: driverName, volumeHandle });
+      if ((await capabilitiesOf(driver))(NodeCapability.STAGE_UNSTAGE_VOLUME)) {
+        const stagingTargetPath = forDriver(stagingDirectory);
+        await driver
+          .call(nodeService.nodeUnstageVolume, { volumeId: volumeHandle, stagingTargetPath })
+          .catch(unlessUnknown);
+      }
+      await removeMountPoint(stagingDirectory);
+      await removeMountPoint(path.dirname(stagingDirectory));
+    }
+    if (attachmentID !== undefined) await this.reportUse(directory);
+    // Last, so that a failed or interrupted call is repeated.
+    await removeData(directory);
+  }
+
+  /** Undefined if the administrator has not described the driver, whose defaults apply then. */
+  private async findDriver({ driver: name, isInline }: CsiVolume): Promise<DriverObject> {
+    let found: DriverObject;
+    try {
+      found = await this.options.client.get(resources.csiDrivers, { namespace: '', name });
+    } catch (error) {
+      if (!hasReason(error, 'NotFound')) throw error;
+    }
+    const supported = found?.spec.volumeLifecycleModes ?? ['Persistent'];
+    const mode = isInline ? 'Ephemeral' : 'Persistent';
+    if (supported.includes(mode)) return found;
+    const text = `volume mode "${mode}" not supported by driver ${name}`;
+    throw new Error(`${text} (only supports ${JSON.stringify(supported)})`);
+  }
+
+  /** What the driver's controller said when it attached the volume to the node. @throws `VolumePending` until it is attached */
+  private async attachmentOf(
+    volume: CsiVolume,
+    driver: DriverObject,
+    isMounted: boolean,
+  ): Promise<{ readonly name: string; readonly metadata: Record<string, string> } | undefined> {
+    if (volume.isInline || driver?.spec.attachRequired === false) return undefined;
+    const { client, nodeName } = this.options;
+    if (!isMounted) checkAttached(await client.get(resources.nodes, { namespace: '', name: nodeName }), volume);
+    const name = attachmentName(volume, nodeName);
+    const { status } = await client.get(resources.volumeAttachments, { namespace: '', name });
+    return { name, metadata: { ...status?.attachmentMetadata } };
+  }
+
+  private async secretsOf(reference: CsiVolume['stageSecret']): Promise<Record<string, string>> {
+    if (reference === undefined) return {};
+    const { namespace = '', name = '' } = reference;
+    const secret = await this.options.objects.secret(namespace, name);
+    if (secret === undefined)
+      throw new Error(`fetching secret ${namespace}/${name} failed: secrets "${name}" not found`);
+    const decoded = Object.entries(secret.data ?? {}).map(([key, value]) => [
+      key,
+      Buffer.from(value, 'base64').toString(),
+    ]);
+    return Object.fromEntries(decoded) as Record<string, string>;
+  }
+
+  private async tokensFor(
+    context: VolumeContext,
+    driver: DriverObject,
+  ): Promise<Partial<Record<'secrets' | 'attributes', Record<string, string>>>> {
+    const tokens = driver === undefined ? undefined : await this.options.tokens(context, driver);
+    if (tokens === undefined) return {};
+    return {
+      [driver?.spec.serviceAccountTokenInSecrets === true ? 'secrets' : 'attributes']: { [tokensAttribute]: tokens },
+    };
+  }
+
+  /** Tells the controller that attaches volumes which ones the node uses. @param except the directory of a volume that is released */
+  private reportUse(except?: string): Promise<DeepReadonly<Node>> {
+    return this.reports.run(async () => {
+      const used = await volumesOfNode(this.podsDirectory, except);
+      const names = used
+        .filter(({ attachmentID }) => attachmentID !== undefined)
+        .map(({ driverName: driver, volumeHandle }) => uniqueVolumeName({ driver, volumeHandle }));
+      const status = { volumesInUse: [...new Set(names)].sort() };
+      const key = { namespace: '', name: this.options.nodeName };
+      return this.options.client.patch(resources.nodes, key, 'strategic', { status }, { subresource: 'status' });
+    });
+  }
+
+  private pathsForDrivers(): Promise<(file: string) => string> {
+    const { root, kubeletDirectory = '/var/lib/kubelet' } = this.options;
+    return pathsForDrivers(root, kubeletDirectory);
+  }
+
+  private get podsDirectory(): string {
+    return path.join(this.options.root, 'pods');
+  }
+
+  private stagingDirectory({ driver, volumeHandle }: Pick<CsiVolume, 'driver' | 'volumeHandle'>): string {
+    return path.join(this.options.root, 'plugins/kubernetes.io/csi', driver, sha256(volumeHandle), 'globalmount');
+  }
+
+  private inTurn<T>(volume: Pick<CsiVolume, 'driver' | 'volumeHandle'>, work: () => Promise<T>): Promise<T> {
+    return this.mutex.run(uniqueVolumeName(volume), work);
+  }
+}
+
+/** The controller lists the volumes that a node may mount: see announceVolume of the volume-controller. */
+function checkAttached({ status }: DeepReadonly<Node>, volume: CsiVolume): void {
+  if (status?.volumesAttached?.some(({ name }) => name === uniqueVolumeName(volume)) === true) return;
+  throw new VolumePending(`volume ${volume.name} is not attached to the node yet`);
+}
+
+/** Notes in `data` if the driver refuses to mount a volume. */
+async function refusable(call: Promise<unknown>, directory: string, data: VolumeData): Promise<void> {
+  try {
+    await call;
+  } catch (error) {
+    const { isRefusal } = await import('#protocols/csi');
+    if (isRefusal(error)) await writeData(directory, { ...data, isRefused: true });
+    throw error;
+  }
+}
+
+async function capabilitiesOf(driver: SocketClient): Promise<(capability: number) => boolean> {
+  const { nodeService } = await import('#protocols/csi');
+  const { capabilities } = await driver.call(nodeService.nodeGetCapabilities, {});
+  const types = new Set<number>(capabilities.map(({ type }) => type?.rpc.type ?? 0));
+  return (capability) => types.has(capability);
+}
