@@ -122,10 +122,12 @@ export {
   type ObjectKey,
   type ObjectMeta,
   type OwnerReference,
+  type Stored,
   controllerOf,
   deepFreeze,
   formatKey,
   keyOf,
+  objectKey,
   parseKey,
 } from './src/objects';
 export {
@@ -163,6 +165,7 @@ export {
   type StatusDetails,
   type StatusReason,
   hasReason,
+  ignoring,
 } from './src/status';
 export { applyStrategicMergePatch } from './src/strategic-merge';
 export { nodesOf, strictErrorsOf } from './src/strict-errors';

@@ -4,6 +4,7 @@ import { systemClock } from '#machinery';
 import { Registry, silentLogger } from '#telemetry';
 import { type FakeCluster, type ReconcilerRun, startReconciler } from '#testing';
 import { resourceBindings, serviceImports } from '../../apps/federation/src/api/resources';
+import { MembersService } from '../../apps/federation/src/members/members.service';
 import { ServiceImportReconciler } from '../../apps/federation/src/services/service-import.reconciler';
 import { FakeFederation } from '../../apps/federation/src/testing/fake-federation';
 import { eventually } from '../tools/eventually';
@@ -72,10 +73,7 @@ suite('two clusters without routes between their pods', () => {
         spec: { resource, clusters: [{ name: cluster }] },
       });
     }
-    run = startReconciler(
-      federation.control,
-      new ServiceImportReconciler(federation, federation.control.dependencies()),
-    );
+    run = startReconciler(federation.control, ServiceImportReconciler, { providers: [[MembersService, federation]] });
     await run.settled();
     // The API server assigns the address.
     west.edit(resources.services, 'default/derived-web', (service) => (service.spec!.clusterIP = importedIp));

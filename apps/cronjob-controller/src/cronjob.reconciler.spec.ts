@@ -23,7 +23,7 @@ function cronJob(spec: Partial<CronJobSpec> = {}): ObjectBuilder<CronJob> {
 
 function setUp(given: ObjectBuilder<CronJob>) {
   const cluster = new FakeCluster().add(given);
-  const start = () => startReconciler(cluster, new CronJobReconciler(cluster.dependencies()));
+  const start = () => startReconciler(cluster, CronJobReconciler);
   let run = start();
   const minute = (number: number) => `tick-${Date.parse('2026-01-01T00:00:00Z') / 60_000 + number}`;
   return {
@@ -172,7 +172,7 @@ it('measures how late it creates jobs', async () => {
   const cluster = new FakeCluster().add(cronJob());
   const dependencies = cluster.dependencies();
   await cluster.clock.advance(63_000);
-  await startReconciler(cluster, new CronJobReconciler(dependencies)).settled();
+  await startReconciler(cluster, CronJobReconciler, dependencies).settled();
   const metrics = await dependencies.metrics.metrics();
   expect(metrics).toContain('cronjob_controller_job_creation_skew_duration_seconds_bucket{le="2"} 0');
   expect(metrics).toContain('cronjob_controller_job_creation_skew_duration_seconds_bucket{le="4"} 1');

@@ -1,20 +1,27 @@
 import { type CronJob, type CronJobStatus, type Job, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   type ControlledIndex,
-  type ControllerDependencies,
   type EventRecorder,
   Expectations,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
+  InjectControlled,
   type Informer,
   type ReconcileResult,
+  InjectInformer,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
   Reconciler,
   type Watches,
   deepEqualSemantic,
-  indexByController,
   isNamespaceTerminating,
 } from '#controller';
 import {
+  type Clock,
   type DeepReadonly,
+  type Stored,
   asError,
   controllerOf,
   errorMessage,
@@ -22,9 +29,8 @@ import {
   hasReason,
   keyOf,
   parseCronSchedule,
-  parseKey,
 } from '#machinery';
-import { Histogram } from '#telemetry';
+import { type Registry, Histogram } from '#telemetry';
 import { type DueRun, dueRun } from './missed-runs';
 import { jobName, newJob } from './new-job';
 import { nextRun } from './next-run';
@@ -46,31 +52,31 @@ interface Run {
 }
 
 /** Creates a Job at each time of a CronJob's schedule, and removes old ones. */
-@Reconciler({ name: 'cronjob', workers: 4 })
-export class CronJobReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
+@Reconciler({ for: resources.cronJobs, owns: [resources.jobs], hasOwnWatch: true, workers: 4 })
+export class CronJobReconciler implements Reconciler<CronJob> {
   private readonly statusWrites: Expectations;
   private readonly jobWrites: Expectations;
   private readonly creationSkew: Histogram;
-  private cronJobs!: Informer<CronJob>;
-  private jobs!: Informer<Job>;
-  private byController!: ControlledIndex<Job>;
 
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {
-    this.recorder = deps.recorder('cronjob-controller');
-    this.statusWrites = new Expectations(deps.clock);
-    this.jobWrites = new Expectations(deps.clock);
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('cronjob-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectControlled(resources.jobs) private readonly jobs: ControlledIndex<Job>,
+    @InjectInformer(resources.cronJobs) private readonly cronJobs: Informer<CronJob>,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() watches: Watches,
+  ) {
+    this.statusWrites = new Expectations(clock);
+    this.jobWrites = new Expectations(clock);
     this.creationSkew = new Histogram({
       name: 'cronjob_controller_job_creation_skew_duration_seconds',
       help: 'Time between when a cronjob is scheduled to be run, and when the corresponding job is created',
       buckets: Array.from({ length: 10 }, (_, exponent) => 2 ** exponent),
-      registers: [deps.metrics],
+      registers: [registry],
     });
-  }
-
-  watch(watches: Watches): void {
     const add = (cronJob: CronJobView): void => watches.queue.add(keyOf(cronJob));
-    this.cronJobs = watches.handler(resources.cronJobs, {
+    watches.handler(resources.cronJobs, {
       onAdd: add,
       onUpdate: (cronJob, old) => {
         const { schedule, timeZone: zone } = cronJob.spec ?? {};
@@ -80,20 +86,12 @@ export class CronJobReconciler implements Reconciler {
       },
       onDelete: add,
     });
-    this.jobs = watches.owned(resources.jobs, resources.cronJobs);
-    this.byController = indexByController(this.jobs);
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const cronJob = this.cronJobs.lister.get(namespace, name);
-    if (cronJob === undefined) {
-      this.statusWrites.forget(key);
-      this.jobWrites.forget(key);
-      return;
-    }
-    const jobs = this.byController.controlledBy(cronJob.metadata?.uid ?? '');
-    if (!this.isCaughtUp(key, jobs)) return { requeueAfterMs: recheckMs };
+  async reconcile(cronJob: Stored<CronJob>): Promise<ReconcileResult | void> {
+    const key = keyOf(cronJob);
+    const jobs = this.jobs.controlledBy(cronJob);
+    if (!this.isCaughtUp(key, cronJob)) return { requeueAfterMs: recheckMs };
 
     const { status: observed, events } = observeJobs(cronJob.status, jobs);
     for (const { type, reason, message } of events) this.recorder.event(cronJob, type, reason, message);
@@ -106,21 +104,24 @@ export class CronJobReconciler implements Reconciler {
     const status = run?.status ?? observed;
     if (!deepEqualSemantic(cronJob.status, status)) {
       const changed = { ...cronJob, status };
-      const written = await this.deps.client.update<CronJob>(resources.cronJobs, changed, { subresource: 'status' });
+      const written = await this.client.update<CronJob>(resources.cronJobs, changed, { subresource: 'status' });
       this.statusWrites.wrote(key, written.metadata?.resourceVersion);
     }
     const failure = run?.error ?? deletionError;
     if (failure !== undefined) throw failure;
-    return due === undefined ? undefined : { requeueAfterMs: due.nextAt + delayMs - this.deps.clock.now() };
+    return due === undefined ? undefined : { requeueAfterMs: due.nextAt + delayMs - this.clock.now() };
+  }
+
+  gone(key: string): void {
+    this.statusWrites.forget(key);
+    this.jobWrites.forget(key);
   }
 
   /** Whether the caches show all that this controller has written for the CronJob. */
-  private isCaughtUp(key: string, jobs: readonly JobView[]): boolean {
-    const isGone = (uid: string): boolean =>
-      !jobs.some(({ metadata }) => metadata?.uid === uid && metadata.deletionTimestamp === undefined);
+  private isCaughtUp(key: string, cronJob: CronJobView): boolean {
     return (
-      this.statusWrites.satisfied(key, { revision: this.cronJobs.revision(), isGone }) &&
-      this.jobWrites.satisfied(key, { revision: this.jobs.revision(), isGone })
+      this.statusWrites.satisfied(key, { revision: this.cronJobs.revision() }) &&
+      this.jobWrites.satisfied(key, this.jobs.viewOf(cronJob))
     );
   }
 
@@ -156,13 +157,13 @@ export class CronJobReconciler implements Reconciler {
   private dueRunOf(cronJob: CronJobView): DueRun {
     const schedule = parseCronSchedule(cronJob.spec?.schedule ?? '');
     const zone = zoneOf(cronJob);
-    return dueRun(cronJob, (after) => nextRun(schedule, after, zone), this.deps.clock.now());
+    return dueRun(cronJob, (after) => nextRun(schedule, after, zone), this.clock.now());
   }
 
   /** 0 for a schedule that is invalid, which `reconcile` reports. */
   private msUntilNextRun(cronJob: CronJobView): number {
     try {
-      return this.dueRunOf(cronJob).nextAt + delayMs - this.deps.clock.now();
+      return this.dueRunOf(cronJob).nextAt + delayMs - this.clock.now();
     } catch {
       return 0;
     }
@@ -172,7 +173,7 @@ export class CronJobReconciler implements Reconciler {
   private async start(key: string, cronJob: CronJobView, status: StatusView, time: number): Promise<Run> {
     const { startingDeadlineSeconds = Infinity, concurrencyPolicy } = cronJob.spec ?? {};
     const { active = [], lastScheduleTime } = status;
-    if (time + startingDeadlineSeconds * 1000 < this.deps.clock.now()) {
+    if (time + startingDeadlineSeconds * 1000 < this.clock.now()) {
       const scheduled = new Date(time).toUTCString().replace('GMT', '+0000');
       this.recorder.event(cronJob, 'Warning', 'MissSchedule', `Missed scheduled time to start a job: ${scheduled}`);
       return { status };
@@ -203,7 +204,7 @@ export class CronJobReconciler implements Reconciler {
   private async createJob(key: string, cronJob: CronJobView, time: number): Promise<JobView | undefined> {
     const wanted = newJob(cronJob, time);
     try {
-      const job = await this.deps.client.create<Job>(resources.jobs, wanted);
+      const job = await this.client.create<Job>(resources.jobs, wanted);
       this.jobWrites.wrote(key, job.metadata?.resourceVersion);
       this.creationSkew.observe((Date.parse(job.metadata?.creationTimestamp ?? '') - time) / 1000);
       this.recorder.event(cronJob, 'Normal', 'SuccessfulCreate', `Created job ${job.metadata?.name}`);
@@ -212,7 +213,7 @@ export class CronJobReconciler implements Reconciler {
       if (hasReason(error, 'AlreadyExists')) {
         // Created before an interruption, and not yet in the status.
         const { namespace = '', name = '' } = wanted.metadata ?? {};
-        const job = await this.deps.client.get<Job>(resources.jobs, { namespace, name });
+        const job = await this.client.get<Job>(resources.jobs, { namespace, name });
         return controllerOf(job)?.uid === cronJob.metadata?.uid ? job : undefined;
       }
       if (!isNamespaceTerminating(error)) {
@@ -229,7 +230,7 @@ export class CronJobReconciler implements Reconciler {
         this.jobWrites.deleting(key, uid);
         const options = { propagationPolicy: 'Background', preconditions: { uid } } as const;
         try {
-          await this.deps.client.delete(resources.jobs, { namespace, name }, options);
+          await this.client.delete(resources.jobs, { namespace, name }, options);
           this.recorder.event(cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
         } catch (error) {
           this.jobWrites.notDeleting(key, uid);

@@ -1,11 +1,17 @@
 import { type DaemonSet, type Node, type Pod, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   type ControlledIndex,
-  type ControllerDependencies,
   type EventRecorder,
+  type Lister,
   Expectations,
-  type Informer,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
+  InjectControlled,
+  InjectLister,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
   PassLimiter,
   PodControl,
   type ReconcileResult,
@@ -17,15 +23,17 @@ import {
   writeStatus,
 } from '#controller';
 import {
+  type Clock,
   type DeepReadonly,
   type KubernetesObject,
+  type Stored,
   controllerOf,
   keyOf,
   labelSelectorMatcher,
-  parseKey,
 } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { RevisionHistory, type RevisionView, watchRevisions } from '#controller/revisions';
+import { type Registry } from '#telemetry';
 import { type DaemonNode, daemonNodes } from './daemon-nodes';
 import { type PodView, type SetView, daemonPod, hashLabel, updatedPods } from './daemon-pod';
 import { countNodes, isSameStatus } from './daemonset-status';
@@ -41,38 +49,34 @@ const burst = 250;
 const recheckMs = 1000;
 
 /** Keeps one pod of a DaemonSet on each eligible node. */
-@Reconciler({ name: 'daemonset' })
-export class DaemonSetReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
+@Reconciler({ for: resources.daemonSets, owns: [resources.pods] })
+export class DaemonSetReconciler implements Reconciler<DaemonSet> {
   private readonly expectations: Expectations;
   private readonly podControl: PodControl;
   private readonly backoff: FailureBackoff;
   private readonly limiter: PassLimiter;
   private readonly skipped: ReturnType<typeof staleSyncSkips>;
   private readonly rules = new WeakMap<SetView, PlacementRule>();
-  private sets!: Informer<DaemonSet>;
-  private nodes!: Informer<Node>;
-  private pods!: Informer<Pod>;
-  private podsByController!: ControlledIndex<Pod>;
-  private history!: RevisionHistory<DaemonSet>;
+  private readonly history: RevisionHistory<DaemonSet>;
 
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {
-    const { client, clock, metrics } = deps;
-    this.recorder = deps.recorder('daemonset-controller');
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('daemonset-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectControlled(resources.pods) private readonly pods: ControlledIndex<Pod>,
+    @InjectLister(resources.daemonSets) private readonly sets: Lister<DaemonSet>,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() watches: Watches,
+  ) {
     this.expectations = new Expectations(clock);
-    this.podControl = new PodControl({ client, recorder: this.recorder, expectations: this.expectations });
+    this.podControl = new PodControl({ client, recorder, expectations: this.expectations });
     this.backoff = new FailureBackoff(clock);
     this.limiter = new PassLimiter(clock);
-    this.skipped = staleSyncSkips(metrics, 'DaemonSet');
-  }
-
-  watch(watches: Watches): void {
-    this.sets = watches.primary(resources.daemonSets);
-    this.nodes = watches.mapped(resources.nodes, (node, old) => this.setsAffectedBy(node, old));
-    this.pods = watches.owned(resources.pods, resources.daemonSets);
-    this.podsByController = indexByController(this.pods);
+    this.skipped = staleSyncSkips(registry, 'DaemonSet');
+    watches.mapped(resources.nodes, (node, old) => this.setsAffectedBy(node, old));
     this.history = new RevisionHistory<DaemonSet>({
-      client: this.deps.client,
+      client,
       ownerResource: resources.daemonSets,
       revisions: indexByController(watchRevisions(watches, resources.daemonSets)),
       hashLabel,
@@ -83,14 +87,8 @@ export class DaemonSetReconciler implements Reconciler {
     watches.mapped(resources.controllerRevisions, (revision) => this.adoptersOf(revision));
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const set = this.sets.lister.get(namespace, name);
-    if (set === undefined) {
-      this.expectations.forget(key);
-      this.limiter.forget(key);
-      return;
-    }
+  async reconcile(set: Stored<DaemonSet>): Promise<ReconcileResult | void> {
+    const key = keyOf(set);
     // The garbage collector deletes or orphans its pods and revisions.
     if (set.metadata?.deletionTimestamp !== undefined) return;
 
@@ -101,18 +99,18 @@ export class DaemonSetReconciler implements Reconciler {
     const recorded = await this.history.of(set);
     const { revision, collisionCount } = await this.history.ensure(set, recorded);
     const hash = hashOf(revision);
-    const isCaughtUp = this.expectations.satisfied(key, this.cacheView(set));
+    const isCaughtUp = this.expectations.satisfied(key, this.pods.viewOf(set));
     if (!isCaughtUp) this.skipped(resources.pods);
     const pods = await this.claimPods(set);
-    const revisions = await mergeRevisions(this.deps.client, revision, recorded, pods);
-    const nodes = daemonNodes(this.nodes.lister.list(), pods, this.placementOf(set));
+    const revisions = await mergeRevisions(this.client, revision, recorded, pods);
+    const nodes = daemonNodes(this.nodes.list(), pods, this.placementOf(set));
     const delays = this.failureDelays(set, nodes);
     const rules: SetRules = {
       allowsSurge: allowsSurge(set.spec?.updateStrategy),
       minReadySeconds: set.spec?.minReadySeconds ?? 0,
       isUpdated: updatedPods(set, hash),
       isBackingOff: (node) => delays.has(node),
-      now: this.deps.clock.now(),
+      now: this.clock.now(),
     };
 
     let error: Error | undefined;
@@ -124,13 +122,18 @@ export class DaemonSetReconciler implements Reconciler {
     const { observedGeneration } = isCaughtUp ? { observedGeneration: set.metadata?.generation } : { ...set.status };
     const status = { ...set.status, ...counts, observedGeneration, ...(collisionCount > 0 ? { collisionCount } : {}) };
     if (!isSameStatus(set.status, status)) {
-      await writeStatus<DaemonSet>(this.deps.client, resources.daemonSets, set, status);
+      await writeStatus<DaemonSet>(this.client, resources.daemonSets, set, status);
     }
     if (error !== undefined) throw error;
 
     const waits = [...delays.values(), ...(recheckInMs === undefined ? [] : [recheckInMs])];
     if (!isCaughtUp) waits.push(recheckMs);
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
+  }
+
+  gone(key: string): void {
+    this.expectations.forget(key);
+    this.limiter.forget(key);
   }
 
   /** Missing and surplus pods come first. The update continues when the cache shows the result. */
@@ -191,31 +194,20 @@ export class DaemonSetReconciler implements Reconciler {
   }
 
   private claimPods(set: SetView): Promise<PodView[]> {
-    const { uid = '', namespace = '' } = set.metadata ?? {};
     const selector = labelSelectorMatcher(set.spec?.selector);
     return adoptOrRelease<Pod, DaemonSet>({
-      client: this.deps.client,
+      client: this.client,
       owner: set,
       ownerResource: resources.daemonSets,
       resource: resources.pods,
-      candidates: [...this.podsByController.controlledBy(uid), ...this.podsByController.orphans(namespace)],
+      candidates: this.pods.candidatesOf(set),
       matches: ({ metadata }) => selector.matches(metadata?.labels),
     });
   }
 
-  private cacheView({ metadata }: SetView) {
-    const present = new Set(
-      this.podsByController
-        .controlledBy(metadata?.uid ?? '')
-        .filter((pod) => pod.metadata?.deletionTimestamp === undefined)
-        .map((pod) => pod.metadata?.uid),
-    );
-    return { revision: this.pods.revision(), isGone: (uid: string) => !present.has(uid) };
-  }
-
   private adoptersOf(object: DeepReadonly<KubernetesObject>): string[] {
     if (controllerOf(object) !== undefined) return [];
-    return this.sets.lister
+    return this.sets
       .list(object.metadata?.namespace)
       .filter(({ spec }) => labelSelectorMatcher(spec?.selector).matches(object.metadata?.labels))
       .map(keyOf);
@@ -229,7 +221,7 @@ export class DaemonSetReconciler implements Reconciler {
       const before = old === undefined ? { shouldRun: false, mayStay: false } : place(old);
       return shouldRun !== before.shouldRun || mayStay !== before.mayStay;
     };
-    return this.sets.lister.list().filter(isAffected).map(keyOf);
+    return this.sets.list().filter(isAffected).map(keyOf);
   }
 
   private placementOf(set: SetView): PlacementRule {

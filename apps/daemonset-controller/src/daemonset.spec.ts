@@ -28,7 +28,7 @@ const agent = (): ObjectBuilder<DaemonSet> =>
 function setUp(...objects: Parameters<FakeCluster['add']>) {
   const cluster = new FakeCluster().add(...objects);
   const dependencies = cluster.dependencies();
-  const run = startReconciler(cluster, new DaemonSetReconciler(dependencies));
+  const run = startReconciler(cluster, DaemonSetReconciler, dependencies);
   const pods = () => cluster.list(resources.pods);
   return {
     cluster,

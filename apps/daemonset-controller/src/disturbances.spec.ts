@@ -118,7 +118,7 @@ class Lab {
   }
 
   private startController() {
-    const run = startReconciler(this.cluster, new DaemonSetReconciler(this.cluster.dependencies()));
+    const run = startReconciler(this.cluster, DaemonSetReconciler);
     run.queue.add(key);
     return run;
   }

@@ -1,18 +1,22 @@
 import { type Deployment, type Pod, type ReplicaSet, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   type ControlledIndex,
-  type ControllerDependencies,
   type EventRecorder,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
+  InjectControlled,
   type Lister,
   type ReconcileResult,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type Watches,
   adoptOrRelease,
   deepEqualSemantic,
-  indexByController,
 } from '#controller';
-import { type DeepReadonly, controllerOf, formatKey, keyOf, labelSelectorMatcher, parseKey } from '#machinery';
+import { type Clock, type DeepReadonly, type Stored, controllerOf, keyOf, labelSelectorMatcher } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { cleanableSets } from './cleanup';
 import { findCondition, newCondition, reasons, withCondition } from './conditions';
@@ -23,27 +27,23 @@ import { type DeploymentView, type Rollout, type SetView, isActive, rolloutOf, s
 import { isRecreate, isScalingEvent, rollingUpdateSteps, scalingSteps } from './scaling';
 
 /** Creates, scales and deletes the ReplicaSets of a Deployment, one step per `reconcile`. */
-@Reconciler({ name: 'deployment', workers: 8 })
-export class DeploymentReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
+@Reconciler({ for: resources.deployments, owns: [resources.replicaSets] })
+export class DeploymentReconciler implements Reconciler<Deployment> {
   private readonly writer: ReplicaSetWriter;
   private readonly newReplicaSet: NewReplicaSet;
-  private deployments!: Lister<Deployment>;
-  private replicaSets!: Lister<ReplicaSet>;
-  private setsByController!: ControlledIndex<ReplicaSet>;
-  private podsByController!: ControlledIndex<Pod>;
 
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {
-    this.recorder = deps.recorder('deployment-controller');
-    this.writer = new ReplicaSetWriter(deps, this.recorder);
-    this.newReplicaSet = new NewReplicaSet(deps, this.recorder, this.writer);
-  }
-
-  watch(watches: Watches): void {
-    this.deployments = watches.primary(resources.deployments).lister;
-    const sets = watches.owned(resources.replicaSets, resources.deployments);
-    this.replicaSets = sets.lister;
-    this.setsByController = indexByController(sets);
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('deployment-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectControlled(resources.replicaSets) private readonly setsByController: ControlledIndex<ReplicaSet>,
+    @InjectControlled(resources.pods) private readonly pods: ControlledIndex<Pod>,
+    @InjectLister(resources.deployments) private readonly deployments: Lister<Deployment>,
+    @InjectLister(resources.replicaSets) private readonly replicaSets: Lister<ReplicaSet>,
+    @InjectWatches() watches: Watches,
+  ) {
+    this.writer = new ReplicaSetWriter(client, recorder);
+    this.newReplicaSet = new NewReplicaSet(client, recorder, clock, this.writer);
     watches.mapped(resources.replicaSets, (set) =>
       controllerOf(set) === undefined ? this.matchingDeployments(set) : [],
     );
@@ -52,27 +52,23 @@ export class DeploymentReconciler implements Reconciler {
       const deployment = this.deploymentOf(pod);
       if (deployment !== undefined && isRecreate(deployment)) watches.queue.add(keyOf(deployment));
     };
-    const pods = watches.handler(resources.pods, {
+    watches.handler(resources.pods, {
       onDelete: podGone,
       onUpdate: (pod, old) => {
         if (isPodTerminal(pod) && !isPodTerminal(old)) podGone(pod);
       },
     });
-    this.podsByController = indexByController(pods);
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const deployment = this.deployments.get(namespace, name);
-    if (deployment === undefined) return;
+  async reconcile(deployment: Stored<Deployment>): Promise<ReconcileResult | void> {
     if (deepEqualSemantic(deployment.spec?.selector, {})) return this.refuse(deployment);
 
-    const rollout = rolloutOf(deployment, await this.claim(deployment, namespace));
+    const rollout = rolloutOf(deployment, await this.claim(deployment));
     this.notePause(rollout);
     const status = await this.advance(rollout);
     await this.writeStatus(deployment, rollout, status);
     const deadlineMs =
-      deployment.spec?.paused === true ? undefined : msUntilDeadline(deployment, status, this.deps.clock.now());
+      deployment.spec?.paused === true ? undefined : msUntilDeadline(deployment, status, this.clock.now());
     // One second later, because the times of conditions are rounded down to seconds.
     return deadlineMs === undefined ? undefined : { requeueAfterMs: deadlineMs + 1000 };
   }
@@ -80,7 +76,7 @@ export class DeploymentReconciler implements Reconciler {
   /** Takes the next step. @returns the status to write */
   private async advance(rollout: Rollout): Promise<StatusView> {
     const { deployment } = rollout;
-    const now = (): number => this.deps.clock.now();
+    const now = (): number => this.clock.now();
     if (deployment.metadata?.deletionTimestamp !== undefined) return countedStatus(rollout, now());
     if (deployment.spec?.paused === true || isScalingEvent(rollout)) {
       await this.newReplicaSet.ensure(rollout, false);
@@ -115,15 +111,13 @@ export class DeploymentReconciler implements Reconciler {
 
   private hasOldPods({ oldSets }: Rollout): boolean {
     if (sum(oldSets, ({ status }) => status?.replicas ?? 0) > 0) return true;
-    return oldSets.some(({ metadata }) =>
-      this.podsByController.controlledBy(metadata?.uid ?? '').some((pod) => !isPodTerminal(pod)),
-    );
+    return oldSets.some((set) => this.pods.controlledBy(set).some((pod) => !isPodTerminal(pod)));
   }
 
   private async cleanUp(rollout: Rollout): Promise<void> {
     for (const { metadata } of cleanableSets(rollout)) {
       const { namespace = '', name = '', uid } = metadata ?? {};
-      await this.deps.client.delete(resources.replicaSets, { namespace, name }, { preconditions: { uid } });
+      await this.client.delete(resources.replicaSets, { namespace, name }, { preconditions: { uid } });
     }
   }
 
@@ -136,7 +130,7 @@ export class DeploymentReconciler implements Reconciler {
     if (current?.reason === reasons.deadlineExceeded) return;
     const isNoted = current?.reason === reasons.paused;
     if ((deployment.spec.paused === true) === isNoted) return;
-    const now = this.deps.clock.now();
+    const now = this.clock.now();
     const condition = isNoted
       ? newCondition('Progressing', 'Unknown', reasons.resumed, 'Deployment is resumed', now)
       : newCondition('Progressing', 'Unknown', reasons.paused, 'Deployment is paused', now);
@@ -147,7 +141,7 @@ export class DeploymentReconciler implements Reconciler {
   private async writeStatus(stored: DeploymentView, rollout: Rollout, status: StatusView): Promise<void> {
     if (isSameStatus(stored.status, status)) return;
     const next: DeploymentView = { ...rollout.deployment, status };
-    await this.deps.client.update<Deployment>(resources.deployments, next, { subresource: 'status' });
+    await this.client.update<Deployment>(resources.deployments, next, { subresource: 'status' });
   }
 
   private async refuse(deployment: DeploymentView): Promise<void> {
@@ -160,20 +154,17 @@ export class DeploymentReconciler implements Reconciler {
     const { generation = 0 } = deployment.metadata ?? {};
     if ((deployment.status?.observedGeneration ?? 0) >= generation) return;
     const next: DeploymentView = { ...deployment, status: { ...deployment.status, observedGeneration: generation } };
-    await this.deps.client.update<Deployment>(resources.deployments, next, { subresource: 'status' });
+    await this.client.update<Deployment>(resources.deployments, next, { subresource: 'status' });
   }
 
-  private claim(deployment: DeploymentView, namespace: string): Promise<SetView[]> {
+  private claim(deployment: DeploymentView): Promise<SetView[]> {
     const selector = labelSelectorMatcher(deployment.spec?.selector);
     return adoptOrRelease<ReplicaSet, Deployment>({
-      client: this.deps.client,
+      client: this.client,
       owner: deployment,
       ownerResource: resources.deployments,
       resource: resources.replicaSets,
-      candidates: [
-        ...this.setsByController.controlledBy(deployment.metadata?.uid ?? ''),
-        ...this.setsByController.orphans(namespace),
-      ],
+      candidates: this.setsByController.candidatesOf(deployment),
       matches: ({ metadata }) => selector.matches(metadata?.labels),
     });
   }
@@ -185,7 +176,7 @@ export class DeploymentReconciler implements Reconciler {
       .filter(
         ({ spec }) => !deepEqualSemantic(spec?.selector, {}) && labelSelectorMatcher(spec?.selector).matches(labels),
       )
-      .map(({ metadata }) => formatKey(namespace, metadata?.name ?? ''));
+      .map(keyOf);
   }
 
   private deploymentOf(pod: DeepReadonly<Pod>): DeploymentView | undefined {

@@ -1,5 +1,4 @@
 import { type Deployment, type ReplicaSet, resources } from '#api';
-import { type Reconciler } from '#controller';
 import { type DeepReadonly } from '#machinery';
 import { FakeCluster, apiError, deployment, pod, startReconciler } from '#testing';
 import { DeploymentReconciler } from './deployment.reconciler';
@@ -9,8 +8,7 @@ const web = () => deployment('web').uid('u-web');
 /** A cluster with the controller and a fake ReplicaSet controller, whose pods become available when the test says so. */
 function setUp(builder = web()) {
   const cluster = new FakeCluster().add(builder);
-  const reconciler: Reconciler = new DeploymentReconciler(cluster.dependencies());
-  const run = startReconciler(cluster, reconciler);
+  const run = startReconciler(cluster, DeploymentReconciler);
   const get = () => cluster.get(resources.deployments, 'default/web')!;
   const sets = () => cluster.list(resources.replicaSets);
   const change = (edit: (object: Deployment) => void) =>

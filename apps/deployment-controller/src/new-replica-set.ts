@@ -1,6 +1,7 @@
 import { type Deployment, resources } from '#api';
-import { type ControllerDependencies, type EventRecorder, deepEqualSemantic } from '#controller';
-import { type DeepReadonly, controllerOf, errorMessage, hasReason } from '#machinery';
+import { type ObjectClient } from '#client';
+import { type EventRecorder, deepEqualSemantic } from '#controller';
+import { type Clock, type DeepReadonly, controllerOf, errorMessage, hasReason } from '#machinery';
 import { type ConditionView, findCondition, newCondition, reasons, withCondition } from './conditions';
 import { hasProgressDeadline } from './deployment-status';
 import { isSameTemplate } from './pod-template';
@@ -12,8 +13,9 @@ import { newSetSize } from './scaling';
 /** Finds or creates the ReplicaSet with the Deployment's template, and maintains revisions. */
 export class NewReplicaSet {
   constructor(
-    private readonly deps: ControllerDependencies,
+    private readonly client: ObjectClient,
     private readonly recorder: EventRecorder,
+    private readonly clock: Clock,
     private readonly writer: ReplicaSetWriter,
   ) {}
 
@@ -74,7 +76,7 @@ export class NewReplicaSet {
   private async resolveCollision(rollout: Rollout, wanted: SetView): Promise<SetView> {
     const { deployment } = rollout;
     const { namespace = '', name = '' } = wanted.metadata ?? {};
-    const existing = await this.deps.client.get(resources.replicaSets, { namespace, name });
+    const existing = await this.client.get(resources.replicaSets, { namespace, name });
     const isOurs = controllerOf(existing)?.uid === deployment.metadata?.uid;
     if (isOurs && isSameTemplate(existing.spec?.template, deployment.spec?.template)) return existing;
     const collisionCount = (deployment.status?.collisionCount ?? 0) + 1;
@@ -102,14 +104,14 @@ export class NewReplicaSet {
     const annotations = { ...deployment.metadata?.annotations, [revisionAnnotation]: revision };
     // The status subresource also accepts annotations, and does not increase the generation.
     const annotated = { ...deployment, metadata: { ...deployment.metadata, annotations } };
-    const updated = await this.deps.client.update<Deployment>(resources.deployments, annotated, {
+    const updated = await this.client.update<Deployment>(resources.deployments, annotated, {
       subresource: 'status',
     });
     rollout.deployment = { ...deployment, metadata: updated.metadata };
   }
 
   private setProgress(rollout: Rollout, status: string, reason: string, message: string): void {
-    const condition: ConditionView = newCondition('Progressing', status, reason, message, this.deps.clock.now());
+    const condition: ConditionView = newCondition('Progressing', status, reason, message, this.clock.now());
     const { deployment } = rollout;
     const conditions = withCondition(deployment.status?.conditions, condition);
     rollout.deployment = { ...deployment, status: { ...deployment.status, conditions } };
@@ -117,6 +119,6 @@ export class NewReplicaSet {
 
   private async writeStatus(rollout: Rollout, status: DeploymentView['status']): Promise<void> {
     const next: DeepReadonly<Deployment> = { ...rollout.deployment, status };
-    await this.deps.client.update<Deployment>(resources.deployments, next, { subresource: 'status' });
+    await this.client.update<Deployment>(resources.deployments, next, { subresource: 'status' });
   }
 }

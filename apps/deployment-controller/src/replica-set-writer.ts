@@ -1,5 +1,6 @@
 import { type ReplicaSet, resources } from '#api';
-import { type ControllerDependencies, type EventRecorder, controllerReference } from '#controller';
+import { type ObjectClient } from '#client';
+import { type EventRecorder, controllerReference } from '#controller';
 import { type DeepReadonly } from '#machinery';
 import { contentHash } from '#controller/revisions';
 import { hashLabel } from './pod-template';
@@ -10,7 +11,7 @@ import { type ScaleStep, rollingUpdateLimits } from './scaling';
 /** Writes ReplicaSets and records scaling events. Updates fail with a conflict if the set has changed since the decision. */
 export class ReplicaSetWriter {
   constructor(
-    private readonly deps: ControllerDependencies,
+    private readonly client: ObjectClient,
     private readonly recorder: EventRecorder,
   ) {}
 
@@ -38,11 +39,11 @@ export class ReplicaSetWriter {
   }
 
   update(set: SetView): Promise<SetView> {
-    return this.deps.client.update<ReplicaSet>(resources.replicaSets, set);
+    return this.client.update<ReplicaSet>(resources.replicaSets, set);
   }
 
   create(set: SetView): Promise<SetView> {
-    return this.deps.client.create<ReplicaSet>(resources.replicaSets, set);
+    return this.client.create<ReplicaSet>(resources.replicaSets, set);
   }
 
   announce(deployment: DeploymentView, set: SetView, from: number, to: number): void {

@@ -20,7 +20,7 @@ const tracked = (name: string) => pod(name).finalizers(trackingFinalizer);
 describe('pods that no job counts', () => {
   const start = (...objects: Parameters<FakeCluster['add']>) => {
     const cluster = new FakeCluster().add(...objects);
-    return { cluster, run: startReconciler(cluster, new OrphanPodReconciler(cluster.dependencies())) };
+    return { cluster, run: startReconciler(cluster, OrphanPodReconciler) };
   };
 
   it('lose their finalizer', async () => {
@@ -53,7 +53,7 @@ describe('finished jobs', () => {
     const cluster = new FakeCluster().add(given);
     const config = { clientAs: () => cluster.client };
     const dependencies = cluster.dependencies();
-    const run = startReconciler(cluster, new FinishedJobReconciler(dependencies, config));
+    const run = startReconciler(cluster, FinishedJobReconciler, { ...dependencies, config });
     return { cluster, run, metrics: dependencies.metrics };
   };
 

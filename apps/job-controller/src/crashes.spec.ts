@@ -119,7 +119,7 @@ class Lab {
       patch: guarded(client.patch),
       delete: guarded(client.delete),
     };
-    return startReconciler(this.cluster, new JobReconciler({ ...this.cluster.dependencies(), client: mortal }));
+    return startReconciler(this.cluster, JobReconciler, { client: mortal });
   }
 }
 

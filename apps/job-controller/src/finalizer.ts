@@ -1,6 +1,6 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { hasReason } from '#machinery';
+import { ignoring } from '#machinery';
 import { type PodView, trackingFinalizer } from './job-pod';
 
 /** @returns the pod as written, or undefined if it no longer exists. Rejects with Conflict if it is not `unchanged`. */
@@ -17,10 +17,5 @@ export async function removeTrackingFinalizer(
       '$deleteFromPrimitiveList/finalizers': [trackingFinalizer],
     },
   };
-  try {
-    return await client.patch<Pod>(resources.pods, { namespace, name }, 'strategic', patch);
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) return undefined;
-    throw error;
-  }
+  return ignoring(client.patch<Pod>(resources.pods, { namespace, name }, 'strategic', patch), 'NotFound');
 }

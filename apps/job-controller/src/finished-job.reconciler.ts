@@ -1,56 +1,36 @@
 import { type Job, resources } from '#api';
 import { type ObjectClient } from '#client';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type Informer,
-  type ReconcileResult,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { type Clock, type DeepReadonly, keyOf, parseKey } from '#machinery';
-import { Histogram } from '#telemetry';
-import { type JobControllerConfig } from './config';
+import { InjectClient, InjectClock, type ReconcileResult, InjectRegistry, Reconciler } from '#controller';
+import { type Clock, type DeepReadonly, type Stored, objectKey } from '#machinery';
+import { type Registry, Histogram } from '#telemetry';
 import { holds } from './outcome';
 
 /** Deletes Jobs `ttlSecondsAfterFinished` after their end, with their pods. */
-@Reconciler({ name: 'ttl_jobs_to_delete', workers: 2 })
-export class FinishedJobReconciler implements Reconciler {
-  private readonly clock: Clock;
-  private readonly client: ObjectClient;
+@Reconciler({ for: resources.jobs, only: (job) => expiryOf(job) !== undefined, name: 'ttl_jobs_to_delete', workers: 2 })
+export class FinishedJobReconciler implements Reconciler<Job> {
   private readonly deletionDuration: Histogram;
-  private jobs!: Informer<Job>;
 
   constructor(
-    @InjectDependencies() { clock, metrics }: ControllerDependencies,
-    @InjectConfig() config: JobControllerConfig,
+    @InjectClient('ttl-after-finished-controller') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectRegistry() registry: Registry,
   ) {
-    this.clock = clock;
     this.deletionDuration = new Histogram({
       name: 'ttl_after_finished_controller_job_deletion_duration_seconds',
       help: 'The time it took to delete the job since it became eligible for deletion',
       buckets: Array.from({ length: 14 }, (_, exponent) => 0.1 * 2 ** exponent),
-      registers: [metrics],
+      registers: [registry],
     });
-    this.client = config.clientAs('ttl-after-finished-controller');
   }
 
-  watch(watches: Watches): void {
-    this.jobs = watches.mapped(resources.jobs, (job) => (expiryOf(job) === undefined ? [] : [keyOf(job)]));
-  }
-
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const job = this.jobs.lister.get(namespace, name);
-    const expiry = job === undefined ? undefined : expiryOf(job);
-    if (job === undefined || expiry === undefined) return;
+  async reconcile(job: Stored<Job>): Promise<ReconcileResult | void> {
+    const expiry = expiryOf(job)!;
     const requeueAfterMs = expiry - this.clock.now();
     if (requeueAfterMs > 0) return { requeueAfterMs };
     // With the version, since the time to live may just have been changed.
     const { uid, resourceVersion } = job.metadata ?? {};
-    const preconditions = { uid: uid ?? '', resourceVersion: resourceVersion ?? '' };
-    await this.client.delete(resources.jobs, { namespace, name }, { propagationPolicy: 'Foreground', preconditions });
+    const preconditions = { uid, resourceVersion };
+    await this.client.delete(resources.jobs, objectKey(job), { propagationPolicy: 'Foreground', preconditions });
     this.deletionDuration.observe((this.clock.now() - expiry) / 1000);
   }
 }

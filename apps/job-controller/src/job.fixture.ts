@@ -50,7 +50,7 @@ export function setUp(...objects: Parameters<FakeCluster['add']>) {
   const start = () => {
     const dependencies = cluster.dependencies();
     ({ metrics } = dependencies);
-    return startReconciler(cluster, new JobReconciler(dependencies));
+    return startReconciler(cluster, JobReconciler, dependencies);
   };
   let run = start();
   const status = () => cluster.get(resources.jobs, 'default/pi')?.status;

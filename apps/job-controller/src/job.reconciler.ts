@@ -1,11 +1,17 @@
 import { type Job, type Pod, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   type ControlledIndex,
-  type ControllerDependencies,
   type EventRecorder,
   Expectations,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
+  InjectControlled,
   type Informer,
+  InjectInformer,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
   PassLimiter,
   PodControl,
   type ReconcileResult,
@@ -13,10 +19,10 @@ import {
   type Watches,
   adoptOrRelease,
   deepEqualSemantic,
-  indexByController,
 } from '#controller';
-import { type DeepReadonly, controllerOf, keyOf, labelSelectorMatcher, parseKey } from '#machinery';
+import { type Clock, type Stored, controllerOf, keyOf, labelSelectorMatcher } from '#machinery';
 import { isPodActive, isPodReady } from '#pods';
+import { type Registry } from '#telemetry';
 import { type Backoff, nextBackoff, noBackoff } from './backoff';
 import { removeTrackingFinalizer } from './finalizer';
 import { type PodView, isTracked, trackingFinalizer } from './job-pod';
@@ -43,33 +49,29 @@ interface Pass {
 }
 
 /** Runs the pods of Jobs until enough have succeeded or too many have failed. */
-@Reconciler({ name: 'job', workers: 8, retryDelayMs: 1000 })
-export class JobReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
+@Reconciler({ for: resources.jobs, owns: [resources.pods], retryDelayMs: 1000 })
+export class JobReconciler implements Reconciler<Job> {
   private readonly podWrites: Expectations;
   private readonly statusWrites: Expectations;
   private readonly podControl: PodControl;
   private readonly metrics: JobMetrics;
   private readonly limiter: PassLimiter;
   private readonly memory = new Map<string, Memory>();
-  private jobs!: Informer<Job>;
-  private pods!: Informer<Pod>;
-  private byController!: ControlledIndex<Pod>;
 
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {
-    this.recorder = deps.recorder('job-controller');
-    this.podWrites = new Expectations(deps.clock);
-    this.statusWrites = new Expectations(deps.clock);
-    const { recorder, podWrites: expectations } = this;
-    this.podControl = new PodControl({ client: deps.client, recorder, expectations });
-    this.metrics = new JobMetrics(deps.metrics);
-    this.limiter = new PassLimiter(deps.clock);
-  }
-
-  watch(watches: Watches): void {
-    this.jobs = watches.primary(resources.jobs);
-    this.pods = watches.owned(resources.pods, resources.jobs);
-    this.byController = indexByController(this.pods);
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('job-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectControlled(resources.pods) private readonly pods: ControlledIndex<Pod>,
+    @InjectInformer(resources.jobs) private readonly jobs: Informer<Job>,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() watches: Watches,
+  ) {
+    this.podWrites = new Expectations(clock);
+    this.statusWrites = new Expectations(clock);
+    this.podControl = new PodControl({ client, recorder, expectations: this.podWrites });
+    this.metrics = new JobMetrics(registry);
+    this.limiter = new PassLimiter(clock);
     // Any job whose selector matches may adopt an orphan.
     watches.mapped(resources.pods, (pod) => (controllerOf(pod) === undefined ? this.matchingJobs(pod) : []));
     const { metrics } = this;
@@ -88,18 +90,17 @@ export class JobReconciler implements Reconciler {
     this.memory.clear();
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const job = this.jobs.lister.get(namespace, name);
-    if (job?.spec === undefined || isManagedElsewhere(job) || isFinished(job.status)) return this.forget(key);
+  async reconcile(job: Stored<Job>): Promise<ReconcileResult | void> {
+    const key = keyOf(job);
+    if (job.spec === undefined || isManagedElsewhere(job) || isFinished(job.status)) return this.gone(key);
     const { uid = '' } = job.metadata ?? {};
-    if (!this.isCaughtUp(key, uid)) return { requeueAfterMs: recheckMs };
+    if (!this.isCaughtUp(key, job)) return { requeueAfterMs: recheckMs };
     const remembered = this.memory.get(key)?.uid === uid ? this.memory.get(key) : undefined;
     const { parallelism = 1, completions = 1 } = job.spec;
     const restMs = this.limiter.restBefore(key, Math.max(parallelism, completions), false);
     if (restMs > 0) return { requeueAfterMs: restMs };
 
-    const startedAt = this.deps.clock.monotonic();
+    const startedAt = this.clock.monotonic();
     const pass: Pass = { action: 'reconciling' };
     let isSuccess = false;
     try {
@@ -107,18 +108,24 @@ export class JobReconciler implements Reconciler {
       isSuccess = true;
       return result;
     } finally {
-      this.metrics.synced(job.spec, pass.action, isSuccess, this.deps.clock.monotonic() - startedAt);
+      this.metrics.synced(job.spec, pass.action, isSuccess, this.clock.monotonic() - startedAt);
     }
+  }
+
+  gone(key: string): void {
+    this.memory.delete(key);
+    this.podWrites.forget(key);
+    this.statusWrites.forget(key);
+    this.limiter.forget(key);
   }
 
   private async sync(
     key: string,
-    job: DeepReadonly<Job>,
+    job: Stored<Job>,
     rememberedBackoff: Backoff | undefined,
     pass: Pass,
   ): Promise<ReconcileResult | void> {
-    const { uid = '', namespace = '' } = job.metadata ?? {};
-    const view = viewJob(job, await this.claim(job, uid, namespace), this.deps.clock.now());
+    const view = viewJob(job, await this.claim(job), this.clock.now());
     const backoff = backoffOf(view, rememberedBackoff);
     const early = earlyOutcome(view);
     const isManaged = early === undefined && !view.isDeleted;
@@ -139,7 +146,7 @@ export class JobReconciler implements Reconciler {
       isManaged,
     });
     await this.write(key, job, view, change);
-    this.memory.set(key, { uid, backoff });
+    this.memory.set(key, { uid: job.metadata.uid, backoff });
     const untracked = await this.untrack(key, change.counted);
     const failure = error ?? untracked.error;
     if (failure !== undefined) throw failure;
@@ -150,12 +157,12 @@ export class JobReconciler implements Reconciler {
   /** Writes the status if it has changed, and then reports what has happened. */
   private async write(
     key: string,
-    job: DeepReadonly<Job>,
+    job: Stored<Job>,
     view: JobView,
     { status, events, failureActions, finished }: StatusChange,
   ): Promise<void> {
     if (!deepEqualSemantic(job.status, status)) {
-      const written = await this.deps.client.update<Job>(resources.jobs, { ...job, status }, { subresource: 'status' });
+      const written = await this.client.update<Job>(resources.jobs, { ...job, status }, { subresource: 'status' });
       this.statusWrites.wrote(key, written.metadata?.resourceVersion);
       this.metrics.statusWritten(view, job.status, status);
     }
@@ -167,7 +174,7 @@ export class JobReconciler implements Reconciler {
   /** Creates or deletes pods. Resolves to the first error. */
   private async carryOut(
     key: string,
-    job: DeepReadonly<Job>,
+    job: Stored<Job>,
     view: JobView,
     { remove, create }: PodPlan,
   ): Promise<Error | undefined> {
@@ -188,7 +195,7 @@ export class JobReconciler implements Reconciler {
   ): Promise<{ readonly pods: readonly PodView[]; readonly error: Error | undefined }> {
     const results = await Promise.allSettled(
       pods.filter(isTracked).map(async (pod) => {
-        const written = await removeTrackingFinalizer(this.deps.client, pod, condition);
+        const written = await removeTrackingFinalizer(this.client, pod, condition);
         this.podWrites.wrote(key, written?.metadata?.resourceVersion);
       }),
     );
@@ -198,26 +205,21 @@ export class JobReconciler implements Reconciler {
   }
 
   /** Whether the caches show all that this controller has written for the job. Otherwise it would create or count pods twice. */
-  private isCaughtUp(key: string, uid: string): boolean {
-    let active: Set<string> | undefined;
-    const isGone = (pod: string): boolean => {
-      active ??= new Set(this.byController.controlledBy(uid).filter(isPodActive).map(uidOf));
-      return !active.has(pod);
-    };
-    const hasStatus = this.statusWrites.satisfied(key, { revision: this.jobs.revision(), isGone });
-    const isCaughtUp = hasStatus && this.podWrites.satisfied(key, { revision: this.pods.revision(), isGone });
+  private isCaughtUp(key: string, job: Stored<Job>): boolean {
+    const hasStatus = this.statusWrites.satisfied(key, { revision: this.jobs.revision() });
+    const isCaughtUp = hasStatus && this.podWrites.satisfied(key, this.pods.viewOf(job, isPodActive));
     if (!isCaughtUp) this.metrics.skipped(hasStatus ? resources.pods : resources.jobs);
     return isCaughtUp;
   }
 
-  private claim(job: DeepReadonly<Job>, uid: string, namespace: string): Promise<PodView[]> {
+  private claim(job: Stored<Job>): Promise<PodView[]> {
     const selector = labelSelectorMatcher(job.spec?.selector);
     return adoptOrRelease<Pod, Job>({
-      client: this.deps.client,
+      client: this.client,
       owner: job,
       ownerResource: resources.jobs,
       resource: resources.pods,
-      candidates: [...this.byController.controlledBy(uid), ...this.byController.orphans(namespace)],
+      candidates: this.pods.candidatesOf(job),
       matches: ({ metadata }) => selector.matches(metadata?.labels),
       finalizer: trackingFinalizer,
     });
@@ -229,13 +231,6 @@ export class JobReconciler implements Reconciler {
       .list(namespace)
       .filter((job) => !isFinished(job.status) && labelSelectorMatcher(job.spec?.selector).matches(labels))
       .map(keyOf);
-  }
-
-  private forget(key: string): void {
-    this.memory.delete(key);
-    this.podWrites.forget(key);
-    this.statusWrites.forget(key);
-    this.limiter.forget(key);
   }
 }
 

@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { Counter } from '#telemetry';
+import { InjectRegistry } from '#controller';
+import { type Registry, Counter } from '#telemetry';
 
 /** What the log service has done since its start. */
 @Injectable()
@@ -9,7 +9,7 @@ export class LogMetrics {
   readonly forwardedLines: Counter<'result'>;
   readonly forwardingFailures: Counter;
 
-  constructor(@InjectDependencies() { metrics }: ControllerDependencies) {
+  constructor(@InjectRegistry() metrics: Registry) {
     this.receivedBytes = new Counter({
       name: 'nestor_logs_received_bytes_total',
       help: 'Size of the logs that nodes have sent and that are stored.',

@@ -2,8 +2,8 @@ import { type Pod, resources } from '#api';
 import {
   type ControlledIndex,
   type ControllerDependencies,
+  type Lister,
   Expectations,
-  type Informer,
   PassLimiter,
   PodControl,
   type ReconcileResult,
@@ -12,8 +12,8 @@ import {
   adoptOrRelease,
   indexByController,
 } from '#controller';
-import { type DeepReadonly, controllerOf, formatKey, keyOf, parseKey } from '#machinery';
-import { isPodActive, isPodTerminating } from '#pods';
+import { type DeepReadonly, type Stored, controllerOf, keyOf } from '#machinery';
+import { isPodActive, isPodTerminal, isPodTerminating } from '#pods';
 import { manageReplicas } from './manage-replicas';
 import { type ReplicaKind, type ReplicaOwner } from './replica-kind';
 import { ReplicaMetrics } from './replica-metrics';
@@ -23,18 +23,18 @@ import { replicaStatus, writeReplicaStatus } from './replica-status';
 const recheckMs = 1000;
 
 /** Creates and deletes pods to match `spec.replicas`. */
-export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Reconciler {
+export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Reconciler<T> {
   private readonly expectations: Expectations;
   private readonly podControl: PodControl;
   private readonly limiter: PassLimiter;
   private readonly metrics: ReplicaMetrics;
-  private owners!: Informer<T>;
-  private pods!: Informer<Pod>;
-  private byController!: ControlledIndex<Pod>;
+  private readonly owners: Lister<T>;
+  private readonly pods: ControlledIndex<Pod>;
 
   constructor(
     private readonly kind: ReplicaKind<T>,
     private readonly deps: ControllerDependencies,
+    watches: Watches,
   ) {
     this.expectations = new Expectations(deps.clock);
     this.limiter = new PassLimiter(deps.clock);
@@ -44,32 +44,25 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
       recorder: deps.recorder(kind.component),
       expectations: this.expectations,
     });
-  }
-
-  watch(watches: Watches): void {
-    const { resource } = this.kind;
-    this.owners = watches.primary(resource);
-    this.pods = watches.owned(resources.pods, resource);
-    this.byController = indexByController(this.pods);
+    this.owners = deps.informers.informer(kind.resource).lister;
+    this.pods = indexByController(deps.informers.informer(resources.pods));
     // Any set whose selector matches may adopt an orphan, including a pod that has just lost its controller.
     watches.mapped(resources.pods, (pod) => (controllerOf(pod) === undefined ? this.matchingOwners(pod) : []));
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const owner = this.owners.lister.get(namespace, name);
-    if (owner === undefined) {
-      this.expectations.forget(key);
-      this.limiter.forget(key);
-      return;
-    }
+  gone(key: string): void {
+    this.expectations.forget(key);
+    this.limiter.forget(key);
+  }
+
+  async reconcile(owner: Stored<T>): Promise<ReconcileResult | void> {
+    const key = keyOf(owner);
     const isSpecChanged = owner.status?.observedGeneration !== owner.metadata?.generation;
     const restMs = this.limiter.restBefore(key, owner.spec?.replicas ?? 1, isSpecChanged);
     if (restMs > 0) return { requeueAfterMs: restMs };
-    const uid = owner.metadata?.uid ?? '';
-    const isCaughtUp = this.expectations.satisfied(key, this.cacheView(uid));
+    const isCaughtUp = this.expectations.satisfied(key, this.pods.viewOf(owner, isPodActive));
     if (!isCaughtUp) this.metrics.skipped(resources.pods);
-    const claimed = await this.claim(owner, uid, namespace);
+    const claimed = await this.claim(owner);
     const active = claimed.filter(isPodActive);
 
     const error =
@@ -80,7 +73,7 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
             metrics: this.metrics,
             owner,
             active,
-            related: () => this.relatedPods(owner, namespace),
+            related: () => this.relatedPods(owner),
             now: this.deps.clock.now(),
           })
         : undefined;
@@ -99,53 +92,34 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
   }
 
-  private cacheView(uid: string) {
-    let active: Set<string> | undefined;
-    return {
-      revision: this.pods.revision(),
-      isGone: (pod: string): boolean => {
-        active ??= new Set(
-          this.byController
-            .controlledBy(uid)
-            .filter(isPodActive)
-            .map(({ metadata }) => metadata?.uid ?? ''),
-        );
-        return !active.has(pod);
-      },
-    };
-  }
-
-  private claim(owner: DeepReadonly<T>, uid: string, namespace: string): Promise<DeepReadonly<Pod>[]> {
+  private claim(owner: Stored<T>): Promise<DeepReadonly<Pod>[]> {
     const selector = this.kind.selector(owner);
     return adoptOrRelease<Pod, T>({
       client: this.deps.client,
       owner,
       ownerResource: this.kind.resource,
       resource: resources.pods,
-      candidates: [
-        ...this.byController.controlledBy(uid),
-        // Orphans that have terminated are not adopted.
-        ...this.byController.orphans(namespace).filter((pod) => isPodActive(pod) || isPodTerminating(pod)),
-      ],
+      // Orphans that have terminated are not adopted.
+      candidates: this.pods.candidatesOf(owner).filter((pod) => !isPodTerminal(pod) || controllerOf(pod) !== undefined),
       matches: ({ metadata }) => selector.matches(metadata?.labels),
     });
   }
 
   /** Pods of all sets with the same controller, since pods of all revisions of a Deployment should spread over nodes. */
-  private relatedPods(owner: DeepReadonly<T>, namespace: string): readonly DeepReadonly<Pod>[] {
+  private relatedPods(owner: Stored<T>): readonly DeepReadonly<Pod>[] {
     const controller = controllerOf(owner)?.uid;
     const siblings =
       controller === undefined
         ? [owner]
-        : this.owners.lister.list(namespace).filter((other) => controllerOf(other)?.uid === controller);
-    return siblings.flatMap(({ metadata }) => this.byController.controlledBy(metadata?.uid ?? ''));
+        : this.owners.list(owner.metadata.namespace).filter((other) => controllerOf(other)?.uid === controller);
+    return siblings.flatMap((sibling) => this.pods.controlledBy(sibling));
   }
 
   private matchingOwners(pod: DeepReadonly<Pod>): string[] {
     const { namespace = '', labels } = pod.metadata ?? {};
-    return this.owners.lister
+    return this.owners
       .list(namespace)
       .filter((owner) => this.kind.selector(owner).matches(labels))
-      .map((owner) => formatKey(namespace, parseKey(keyOf(owner)).name));
+      .map(keyOf);
   }
 }

@@ -9,7 +9,7 @@ const mine = (name: string) => pod(name).labels({ app: 'web' }).ownedBy(web).on(
 function setUp(...objects: Parameters<FakeCluster['add']>) {
   const cluster = new FakeCluster().add(...objects);
   const dependencies = cluster.dependencies();
-  const run = startReconciler(cluster, new ReplicaSetReconciler(dependencies));
+  const run = startReconciler(cluster, ReplicaSetReconciler, dependencies);
   const metrics = () => dependencies.metrics.metrics();
   const status = () => cluster.get(resources.replicaSets, 'default/web')?.status;
   const scale = (replicas: number) =>
@@ -246,10 +246,7 @@ describe('ReplicationController', () => {
       spec: { replicas: 2, selector: { app: 'web' }, template: web.build().spec?.template },
     };
     const cluster = new FakeCluster().add(controller, pod('orphan').labels({ app: 'web' }));
-    const run = startReconciler(
-      cluster,
-      new ReplicationControllerReconciler(cluster.dependencies(), { clientAs: () => cluster.client }),
-    );
+    const run = startReconciler(cluster, ReplicationControllerReconciler);
     await run.settled();
     expect(podWrites(cluster.takeWrites())).toEqual(['patch pods default/orphan', 'create pods default/web-00001']);
     const { status } = cluster.get(resources.replicationControllers, 'default/web')!;

@@ -1,15 +1,23 @@
-import { type ReplicationController } from '#api';
-import { type ControllerDependencies, InjectConfig, InjectDependencies, Reconciler } from '#controller';
-import { type ReplicaSetControllerConfig } from './config';
+import { type ReplicationController, resources } from '#api';
+import { type ObjectClient } from '#client';
+import {
+  type ControllerDependencies,
+  type Watches,
+  InjectClient,
+  InjectDependencies,
+  InjectWatches,
+  Reconciler,
+} from '#controller';
 import { replicationControllerKind } from './replica-kind';
 import { ReplicaReconciler } from './replica.reconciler';
 
-@Reconciler({ name: 'replicationcontroller', workers: 4 })
+@Reconciler({ for: resources.replicationControllers, owns: [resources.pods], workers: 4 })
 export class ReplicationControllerReconciler extends ReplicaReconciler<ReplicationController> {
   constructor(
     @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: ReplicaSetControllerConfig,
+    @InjectWatches() watches: Watches,
+    @InjectClient('replication-controller') client: ObjectClient,
   ) {
-    super(replicationControllerKind, { ...dependencies, client: config.clientAs('replication-controller') });
+    super(replicationControllerKind, { ...dependencies, client }, watches);
   }
 }

@@ -21,7 +21,7 @@ describe('ClusterRole aggregation', () => {
   const start = async (...roles: ClusterRole[]): Promise<void> => {
     cluster = new FakeCluster().add(...roles);
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '' };
-    run = startReconciler(cluster, new ClusterRoleAggregationReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, ClusterRoleAggregationReconciler, { config });
     await run.settled();
   };
   const rulesOf = (name: string): string[] | undefined =>

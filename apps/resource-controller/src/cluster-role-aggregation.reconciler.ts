@@ -1,43 +1,38 @@
 import { type ClusterRole, type PolicyRule, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
   type Lister,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, labelSelectorMatcher } from '#machinery';
-import { type ResourceControllerConfig } from './identities';
+import { type DeepReadonly, type Stored, keyOf, labelSelectorMatcher } from '#machinery';
 
 const FIELD_MANAGER = 'clusterrole-aggregation-controller';
 
-/** Gives each ClusterRole with an `aggregationRule` the rules of the ClusterRoles that it selects. Keys are aggregated roles. */
-@Reconciler({ name: 'ClusterRoleAggregator' })
-export class ClusterRoleAggregationReconciler implements Reconciler {
-  private clusterRoles!: Lister<ClusterRole>;
-
+/** Gives each ClusterRole with an `aggregationRule` the rules of the ClusterRoles that it selects. */
+@Reconciler({ for: resources.clusterRoles, updates: () => false, name: 'ClusterRoleAggregator' })
+export class ClusterRoleAggregationReconciler implements Reconciler<ClusterRole> {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
-    @InjectConfig() private readonly config: ResourceControllerConfig,
-  ) {}
-
-  watch(watches: Watches): void {
-    this.clusterRoles = watches.primary(resources.clusterRoles, () => false).lister;
+    @InjectClient('clusterrole-aggregation-controller') private readonly client: ObjectClient,
+    @InjectLister(resources.clusterRoles) private readonly clusterRoles: Lister<ClusterRole>,
+    @InjectWatches() watches: Watches,
+  ) {
     // Any role may be part of any aggregated one, and there are few roles.
     watches.mapped(resources.clusterRoles, () => this.aggregatedRoles());
   }
 
-  async reconcile(name: string): Promise<void> {
-    const role = this.clusterRoles.get('', name);
-    if (role?.aggregationRule === undefined) return;
+  async reconcile(role: Stored<ClusterRole>): Promise<void> {
+    const { name } = role.metadata;
+    if (role.aggregationRule === undefined) return;
     const rules = this.rulesFor(role);
     if (deepEqualSemantic(rules, role.rules)) return;
     const applied = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name }, rules };
-    const client = this.config.clientAs('clusterrole-aggregation-controller');
     const options = { fieldManager: FIELD_MANAGER, force: true };
-    await client.patch(resources.clusterRoles, { namespace: '', name }, 'apply', applied, options);
+    await this.client.patch(resources.clusterRoles, { namespace: '', name }, 'apply', applied, options);
   }
 
   /** In upstream's order: by selector, then by the role's name. A rule that several roles have comes once. */
@@ -60,6 +55,6 @@ export class ClusterRoleAggregationReconciler implements Reconciler {
     return this.clusterRoles
       .list()
       .filter(({ aggregationRule }) => aggregationRule !== undefined)
-      .map(({ metadata }) => metadata?.name ?? '');
+      .map(keyOf);
   }
 }

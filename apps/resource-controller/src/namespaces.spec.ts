@@ -1,7 +1,6 @@
+import { type Type } from '@nestjs/common';
 import { type Namespace, resources } from '#api';
-import { type ControllerDependencies, type Reconciler } from '#controller';
 import { FakeCluster, startReconciler } from '#testing';
-import { type ResourceControllerConfig } from './identities';
 import { RootCaReconciler } from './root-ca.reconciler';
 import { ServiceAccountReconciler } from './service-account.reconciler';
 
@@ -12,16 +11,14 @@ const namespace = (name: string, phase: string): Namespace => ({
   status: { phase },
 });
 
-type ReconcilerClass = new (dependencies: ControllerDependencies, config: ResourceControllerConfig) => Reconciler;
-
-describe.each<[string, ReconcilerClass, 'serviceAccounts' | 'configMaps', string]>([
+describe.each<[string, Type, 'serviceAccounts' | 'configMaps', string]>([
   ['the default service account', ServiceAccountReconciler, 'serviceAccounts', 'default'],
   ["the cluster's CA", RootCaReconciler, 'configMaps', 'kube-root-ca.crt'],
 ])('%s', (_, Class, resource, name) => {
   it('is created in every active namespace, and recreated after a deletion', async () => {
     const cluster = new FakeCluster().add(namespace('a', 'Active'), namespace('b', 'Terminating'));
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: 'PEM' };
-    const run = startReconciler(cluster, new Class(cluster.dependencies(), config));
+    const run = startReconciler(cluster, Class, { config });
     await run.settled();
     expect(cluster.get(resources[resource] as never, `a/${name}`)).toBeDefined();
     expect(cluster.get(resources[resource] as never, `b/${name}`)).toBeUndefined();
@@ -34,14 +31,13 @@ describe.each<[string, ReconcilerClass, 'serviceAccounts' | 'configMaps', string
 
 it("the cluster's CA is restored after a change", async () => {
   const cluster = new FakeCluster().add(namespace('a', 'Active'));
-  const run = startReconciler(
-    cluster,
-    new RootCaReconciler(cluster.dependencies(), {
+  const run = startReconciler(cluster, RootCaReconciler, {
+    config: {
       clientAs: () => cluster.client,
       recorderAs: cluster.recorder,
       rootCa: 'PEM',
-    }),
-  );
+    },
+  });
   await run.settled();
   cluster.edit(resources.configMaps, 'a/kube-root-ca.crt', (configMap) => (configMap.data = { 'ca.crt': 'FORGED' }));
   await run.settled();

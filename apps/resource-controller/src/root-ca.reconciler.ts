@@ -1,14 +1,16 @@
 import { type ConfigMap, type Namespace, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
+  InjectClient,
   InjectConfig,
-  InjectDependencies,
   type Lister,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { hasReason } from '#machinery';
+import { type Stored, hasReason } from '#machinery';
 import { type ResourceControllerConfig } from './identities';
 import { isNamespaceTerminating } from './namespace/terminating';
 
@@ -18,33 +20,29 @@ const DESCRIPTION_KEY = 'kubernetes.io/description';
 const DESCRIPTION =
   'Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.';
 
-/** Publishes the cluster's CA in every namespace, so that pods can verify the API server (KEP-1205). Keys are namespaces. */
-@Reconciler({ name: 'root-ca-certificate-publisher' })
-export class RootCaReconciler implements Reconciler {
-  private namespaces!: Lister<Namespace>;
-  private configMaps!: Lister<ConfigMap>;
-
+/** Publishes the cluster's CA in every namespace, so that pods can verify the API server (KEP-1205). */
+@Reconciler({
+  for: resources.namespaces,
+  only: ({ status }) => status?.phase === 'Active',
+  name: 'root-ca-certificate-publisher',
+})
+export class RootCaReconciler implements Reconciler<Namespace> {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
+    @InjectClient('root-ca-cert-publisher') private readonly client: ObjectClient,
     @InjectConfig() private readonly config: ResourceControllerConfig,
-  ) {}
-
-  watch(watches: Watches): void {
-    this.namespaces = watches.primary(resources.namespaces).lister;
-    this.configMaps = watches.mapped(resources.configMaps, ({ metadata }) =>
-      metadata?.name === NAME ? [metadata.namespace ?? ''] : [],
-    ).lister;
+    @InjectLister(resources.configMaps) private readonly configMaps: Lister<ConfigMap>,
+    @InjectWatches() watches: Watches,
+  ) {
+    watches.mapped(resources.configMaps, ({ metadata }) => (metadata?.name === NAME ? [metadata.namespace ?? ''] : []));
   }
 
-  async reconcile(namespace: string): Promise<void> {
-    if (this.namespaces.get('', namespace)?.status?.phase !== 'Active') return;
-    const client = this.config.clientAs('root-ca-cert-publisher');
+  async reconcile({ metadata: { name: namespace } }: Stored<Namespace>): Promise<void> {
     const data = { 'ca.crt': this.config.rootCa };
     const current = this.configMaps.get(namespace, NAME);
     if (current === undefined) {
       const metadata = { namespace, name: NAME, annotations: { [DESCRIPTION_KEY]: DESCRIPTION } };
       try {
-        await client.create(resources.configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+        await this.client.create(resources.configMaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
       } catch (error) {
         if (!hasReason(error, 'AlreadyExists') && !isNamespaceTerminating(error)) throw error;
       }
@@ -53,6 +51,6 @@ export class RootCaReconciler implements Reconciler {
     const annotations = current.metadata?.annotations;
     if (deepEqualSemantic(current.data, data) && annotations?.[DESCRIPTION_KEY] === DESCRIPTION) return;
     const metadata = { ...current.metadata, annotations: { ...annotations, [DESCRIPTION_KEY]: DESCRIPTION } };
-    await client.update(resources.configMaps, { ...current, metadata, data });
+    await this.client.update(resources.configMaps, { ...current, metadata, data });
   }
 }

@@ -1,38 +1,25 @@
 import { type ServiceAccount, type Namespace, resources } from '#api';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type Lister,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { hasReason } from '#machinery';
-import { type ResourceControllerConfig } from './identities';
+import { type ObjectClient } from '#client';
+import { InjectClient, type Lister, InjectLister, InjectWatches, Reconciler, type Watches } from '#controller';
+import { type Stored, hasReason } from '#machinery';
 import { isNamespaceTerminating } from './namespace/terminating';
 
 const DEFAULT = 'default';
 
-/** Creates the ServiceAccount `default` in every active namespace. Keys are namespaces. */
-@Reconciler({ name: 'serviceaccount' })
-export class ServiceAccountReconciler implements Reconciler {
-  private namespaces!: Lister<Namespace>;
-  private serviceAccounts!: Lister<ServiceAccount>;
-
+/** Creates the ServiceAccount `default` in every active namespace. */
+@Reconciler({ for: resources.namespaces, only: ({ status }) => status?.phase === 'Active', name: 'serviceaccount' })
+export class ServiceAccountReconciler implements Reconciler<Namespace> {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
-    @InjectConfig() private readonly config: ResourceControllerConfig,
-  ) {}
-
-  watch(watches: Watches): void {
-    this.namespaces = watches.primary(resources.namespaces).lister;
-    this.serviceAccounts = watches.mapped(resources.serviceAccounts, ({ metadata }) =>
+    @InjectClient('service-account-controller') private readonly client: ObjectClient,
+    @InjectLister(resources.serviceAccounts) private readonly serviceAccounts: Lister<ServiceAccount>,
+    @InjectWatches() watches: Watches,
+  ) {
+    watches.mapped(resources.serviceAccounts, ({ metadata }) =>
       metadata?.name === DEFAULT ? [metadata.namespace ?? ''] : [],
-    ).lister;
+    );
   }
 
-  async reconcile(namespace: string): Promise<void> {
-    if (this.namespaces.get('', namespace)?.status?.phase !== 'Active') return;
+  async reconcile({ metadata: { name: namespace } }: Stored<Namespace>): Promise<void> {
     if (this.serviceAccounts.get(namespace, DEFAULT) !== undefined) return;
     try {
       const account: ServiceAccount = {
@@ -40,7 +27,7 @@ export class ServiceAccountReconciler implements Reconciler {
         kind: 'ServiceAccount',
         metadata: { namespace, name: DEFAULT },
       };
-      await this.config.clientAs('service-account-controller').create(resources.serviceAccounts, account);
+      await this.client.create(resources.serviceAccounts, account);
     } catch (error) {
       // The account already exists, or the namespace is terminating.
       if (!hasReason(error, 'AlreadyExists') && !isNamespaceTerminating(error)) throw error;

@@ -1,5 +1,5 @@
+import { type Type } from '@nestjs/common';
 import { type Endpoints, type EndpointSlice, resources, type Service } from '#api';
-import { type Reconciler } from '#controller';
 import {
   FakeCluster,
   apiError,
@@ -18,11 +18,9 @@ import { EndpointSliceReconciler } from './slices/endpointslice.reconciler';
 let run: ReconcilerRun | undefined;
 afterEach(() => run?.stop());
 
-type Kind = new (deps: ReturnType<FakeCluster['dependencies']>, config: ServiceControllerConfig) => Reconciler;
-
-async function start(cluster: FakeCluster, kind: Kind, config: Partial<ServiceControllerConfig> = {}): Promise<void> {
+async function start(cluster: FakeCluster, kind: Type, config: Partial<ServiceControllerConfig> = {}): Promise<void> {
   if (cluster.get(resources.nodes, 'n1') === undefined) cluster.add(node('n1'));
-  run = startReconciler(cluster, new kind(cluster.dependencies(), { clientAs: () => cluster.client, ...config }));
+  run = startReconciler(cluster, kind, { config });
   await run.settled();
 }
 
@@ -207,10 +205,7 @@ describe('EndpointSlices', () => {
   test('creates no duplicate while the cache lacks its last write', async () => {
     const cluster = new FakeCluster().add(service('web'), node('n1'), web(1));
     cluster.informers.informer(resources.endpointSlices);
-    run = startReconciler(
-      cluster,
-      new EndpointSliceReconciler(cluster.dependencies(), { clientAs: () => cluster.client }),
-    );
+    run = startReconciler(cluster, EndpointSliceReconciler);
     cluster.hold();
     await run.settled();
     run.queue.add('default/web');

@@ -8,28 +8,20 @@ const BY_FIRST_TERM = 'services by namespace and first term of the selector';
 
 /** Finds the pods of a Service and the Services of a pod by index, without scanning the namespace. */
 export class ServicePods {
-  private constructor(
-    readonly services: Informer<Service>,
-    readonly pods: Informer<Pod>,
-  ) {}
+  private readonly services: Informer<Service>;
+  private readonly pods: Informer<Pod>;
 
-  /** Enqueues every Service, and for each relevant pod change the Services that select the pod or did before. */
-  static watch(watches: Watches): ServicePods {
-    const services = watches.primary(resources.services);
-    const found: { servicePods?: ServicePods } = {};
-    const pods = watches.mapped(
-      resources.pods,
-      (pod, old) => found.servicePods?.keysFor(pod, old) ?? [],
-      changesEndpoints,
-    );
-    services.addIndex(BY_FIRST_TERM, ({ metadata, spec }) => {
+  /** For each relevant change of a pod, queues the Services that select the pod or did before. */
+  constructor(watches: Watches) {
+    this.services = watches.handler(resources.services, {});
+    this.pods = watches.mapped(resources.pods, (pod, old) => this.keysFor(pod, old), changesEndpoints);
+    this.services.addIndex(BY_FIRST_TERM, ({ metadata, spec }) => {
       const [term] = Object.entries(spec?.selector ?? {});
       return term === undefined ? [] : [indexKey(metadata?.namespace, term)];
     });
-    pods.addIndex(BY_LABEL, ({ metadata }) =>
+    this.pods.addIndex(BY_LABEL, ({ metadata }) =>
       Object.entries(metadata?.labels ?? {}).map((label) => indexKey(metadata?.namespace, label)),
     );
-    return (found.servicePods = new ServicePods(services, pods));
   }
 
   /** Sorted by name, so that the endpoints have a stable order. */

@@ -85,7 +85,7 @@ class Lab {
   }
 
   private startController() {
-    const run = startReconciler(this.cluster, new StatefulSetReconciler(this.cluster.dependencies()));
+    const run = startReconciler(this.cluster, StatefulSetReconciler);
     run.queue.add(key);
     return run;
   }

@@ -1,11 +1,19 @@
 import { type PersistentVolumeClaim, type Pod, type StatefulSet, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   type ControlledIndex,
-  type ControllerDependencies,
+  type EventRecorder,
   Expectations,
   type Informer,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
+  InjectControlled,
   type Lister,
+  InjectInformer,
+  InjectLister,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
   PassLimiter,
   type ReconcileResult,
   Reconciler,
@@ -16,8 +24,9 @@ import {
   staleSyncSkips,
   writeStatus,
 } from '#controller';
-import { controllerOf, keyOf, labelSelectorMatcher, parseKey } from '#machinery';
+import { type Clock, type Stored, controllerOf, keyOf, labelSelectorMatcher } from '#machinery';
 import { RevisionHistory, type RevisionView, watchRevisions } from '#controller/revisions';
+import { type Registry } from '#telemetry';
 import { type ClaimView, isClaimName } from './claims';
 import { nextSteps } from './plan';
 import { PodWriter } from './pod-writer';
@@ -29,54 +38,46 @@ import { type PodView, type SetView, desiredReplicas, ordinalOf, parseOrdinal, r
 const recheckMs = 1000;
 
 /** Creates, replaces and deletes the pods of a StatefulSet in the order of their ordinals. */
-@Reconciler({ name: 'statefulset', workers: 5 })
-export class StatefulSetReconciler implements Reconciler {
+@Reconciler({ for: resources.statefulSets, owns: [resources.pods], workers: 5 })
+export class StatefulSetReconciler implements Reconciler<StatefulSet> {
   /** Writes of pods, by the key of their set. */
   private readonly podWrites: Expectations;
   private readonly statusWrites: Expectations;
   private readonly writer: PodWriter;
   private readonly limiter: PassLimiter;
   private readonly skipped: ReturnType<typeof staleSyncSkips>;
-  private history!: RevisionHistory<StatefulSet>;
-  private sets!: Informer<StatefulSet>;
-  private pods!: Informer<Pod>;
-  private podsByController!: ControlledIndex<Pod>;
-  private claims!: Lister<PersistentVolumeClaim>;
+  private readonly history: RevisionHistory<StatefulSet>;
 
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {
-    this.podWrites = new Expectations(deps.clock);
-    this.statusWrites = new Expectations(deps.clock);
-    this.writer = new PodWriter(deps.client, deps.recorder('statefulset-controller'), this.podWrites);
-    this.limiter = new PassLimiter(deps.clock);
-    this.skipped = staleSyncSkips(deps.metrics, 'StatefulSet');
-  }
-
-  watch(watches: Watches): void {
-    this.sets = watches.primary(resources.statefulSets);
-    this.pods = watches.owned(resources.pods, resources.statefulSets);
-    this.podsByController = indexByController(this.pods);
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('statefulset-controller') recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectControlled(resources.pods) private readonly pods: ControlledIndex<Pod>,
+    @InjectInformer(resources.statefulSets) private readonly sets: Informer<StatefulSet>,
+    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() watches: Watches,
+  ) {
+    this.podWrites = new Expectations(clock);
+    this.statusWrites = new Expectations(clock);
+    this.writer = new PodWriter(client, recorder, this.podWrites);
+    this.limiter = new PassLimiter(clock);
+    this.skipped = staleSyncSkips(registry, 'StatefulSet');
     watches.mapped(resources.pods, (pod) => (controllerOf(pod) === undefined ? this.adopterOf(pod) : []));
     // A pod may wait until its former claim is deleted.
-    this.claims = watches.handler(resources.persistentVolumeClaims, {
+    watches.handler(resources.persistentVolumeClaims, {
       onDelete: (claim) => this.usersOf(claim).forEach((key) => watches.queue.add(key)),
-    }).lister;
+    });
     this.history = new RevisionHistory({
-      client: this.deps.client,
+      client,
       ownerResource: resources.statefulSets,
       revisions: indexByController(watchRevisions(watches, resources.statefulSets)),
       hashLabel: 'controller.kubernetes.io/hash',
     });
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const set = this.sets.lister.get(namespace, name);
-    if (set === undefined) {
-      this.podWrites.forget(key);
-      this.statusWrites.forget(key);
-      this.limiter.forget(key);
-      return;
-    }
+  async reconcile(set: Stored<StatefulSet>): Promise<ReconcileResult | void> {
+    const key = keyOf(set);
     if (!this.isCaughtUp(key, set)) return { requeueAfterMs: recheckMs };
     // With the policy OrderedReady, pods change one after another, and waiting would delay each of them.
     const isUrgent =
@@ -85,6 +86,12 @@ export class StatefulSetReconciler implements Reconciler {
     if (restMs > 0) return { requeueAfterMs: restMs };
     const pods = new Map((await this.claimPods(set)).map((pod) => [ordinalOf(set, pod) ?? 0, pod]));
     return set.metadata?.deletionTimestamp === undefined ? this.advance(set, pods) : this.observe(set, pods);
+  }
+
+  gone(key: string): void {
+    this.podWrites.forget(key);
+    this.statusWrites.forget(key);
+    this.limiter.forget(key);
   }
 
   /** Takes the next steps, and writes the status even if one of them fails. */
@@ -121,7 +128,7 @@ export class StatefulSetReconciler implements Reconciler {
     update: RevisionView,
   ): Situation {
     const claim = (name: string): ClaimView | undefined => this.claims.get(set.metadata?.namespace ?? '', name);
-    return { set, pods, current, update, claim, now: this.deps.clock.now() };
+    return { set, pods, current, update, claim, now: this.clock.now() };
   }
 
   /** Rejects with the first error, after which no further phase begins. */
@@ -134,38 +141,26 @@ export class StatefulSetReconciler implements Reconciler {
 
   private async writeStatus(set: SetView, status: StatusView): Promise<void> {
     if (isSameStatus(set.status, status)) return;
-    const written = await writeStatus<StatefulSet>(this.deps.client, resources.statefulSets, set, status);
+    const written = await writeStatus<StatefulSet>(this.client, resources.statefulSets, set, status);
     this.statusWrites.wrote(keyOf(set), written.metadata?.resourceVersion);
   }
 
   /** Whether the caches show all writes for the set. Older ones could lead to a pod with the wrong revision. */
-  private isCaughtUp(key: string, { metadata }: SetView): boolean {
-    let remaining: Set<string | undefined> | undefined;
-    const isGone = (uid: string): boolean => {
-      remaining ??= new Set(
-        this.podsByController
-          .controlledBy(metadata?.uid ?? '')
-          .filter((pod) => pod.metadata?.deletionTimestamp === undefined)
-          .map((pod) => pod.metadata?.uid),
-      );
-      return !remaining.has(uid);
-    };
-    const hasPods = this.podWrites.satisfied(key, { revision: this.pods.revision(), isGone });
-    const isCaughtUp =
-      hasPods && this.statusWrites.satisfied(key, { revision: this.sets.revision(), isGone: () => true });
+  private isCaughtUp(key: string, set: SetView): boolean {
+    const hasPods = this.podWrites.satisfied(key, this.pods.viewOf(set));
+    const isCaughtUp = hasPods && this.statusWrites.satisfied(key, { revision: this.sets.revision() });
     if (!isCaughtUp) this.skipped(hasPods ? resources.statefulSets : resources.pods);
     return isCaughtUp;
   }
 
   private claimPods(set: SetView): Promise<PodView[]> {
     const selector = labelSelectorMatcher(set.spec?.selector);
-    const { uid = '', namespace = '' } = set.metadata ?? {};
     return adoptOrRelease<Pod, StatefulSet>({
-      client: this.deps.client,
+      client: this.client,
       owner: set,
       ownerResource: resources.statefulSets,
       resource: resources.pods,
-      candidates: [...this.podsByController.controlledBy(uid), ...this.podsByController.orphans(namespace)],
+      candidates: this.pods.candidatesOf(set),
       matches: (pod) => selector.matches(pod.metadata?.labels) && ordinalOf(set, pod) !== undefined,
     });
   }

@@ -8,7 +8,7 @@ function setUp(...objects: Parameters<FakeCluster['add']>) {
   const cluster = new FakeCluster().add(...objects);
   cluster.hasGracefulPods = true;
   const dependencies = cluster.dependencies();
-  const run = startReconciler(cluster, new StatefulSetReconciler(dependencies));
+  const run = startReconciler(cluster, StatefulSetReconciler, dependencies);
   const metrics = () => dependencies.metrics.metrics();
   const podNames = () => cluster.list(resources.pods).map(({ metadata }) => metadata?.name);
   const revisionOf = (name: string) =>
@@ -299,7 +299,7 @@ describe('with outdated caches', () => {
     const { cluster, runPods } = setUp(web().replicas(2));
     cluster.hold();
     for (let restarts = 0; restarts < 3; restarts++) {
-      const restarted = startReconciler(cluster, new StatefulSetReconciler(cluster.dependencies()));
+      const restarted = startReconciler(cluster, StatefulSetReconciler);
       await restarted.settled().catch(() => undefined);
       restarted.stop();
     }

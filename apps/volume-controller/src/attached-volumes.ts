@@ -1,6 +1,6 @@
 import { type Node, resources, type VolumeAttachment } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring } from '#machinery';
 import { isAttachmentOf } from '#volumes';
 
 type NodeView = DeepReadonly<Node>;
@@ -46,10 +46,5 @@ export async function withdrawVolume(
 }
 
 async function findNode(client: ObjectClient, name: string): Promise<NodeView | undefined> {
-  try {
-    return await client.get(resources.nodes, { namespace: '', name });
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) return undefined;
-    throw error;
-  }
+  return ignoring(client.get(resources.nodes, { namespace: '', name }), 'NotFound');
 }

@@ -26,7 +26,7 @@ describe('attachments of CSI volumes', () => {
       spec: { volumeName: 'pv' },
     } as never);
     const config = { clientAs: () => cluster.client };
-    run = startReconciler(cluster, new AttachmentReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, AttachmentReconciler, { config });
   });
   afterEach(() => run.stop());
 

@@ -9,20 +9,21 @@ import {
 } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Lister,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type Clock, type DeepReadonly, formatKey, hasReason } from '#machinery';
+import { type Clock, type DeepReadonly, type Stored, formatKey, ignoring } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { attachmentName, claimNameOf, isAttachmentOf, uniqueVolumeName } from '#volumes';
 import { announceVolume, withdrawVolume } from './attached-volumes';
-import { type VolumeControllerConfig } from './config';
 import { type VolumeView } from './volume-binder';
 
 type PodView = DeepReadonly<Pod>;
@@ -39,53 +40,44 @@ const BY_VOLUME = 'volume';
 
 /**
  * Asks the drivers of CSI volumes, by VolumeAttachments, to attach each volume to the nodes whose pods use it, and tells the nodes when that is done.
- * A volume is detached when its node no longer has it in `status.volumesInUse`. The keys are names of PersistentVolumes.
+ * A volume is detached when its node no longer has it in `status.volumesInUse`.
  */
-@Reconciler({ name: 'attachments' })
-export class AttachmentReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
-  private readonly clock: Clock;
-  private volumes!: Lister<PersistentVolume>;
-  private claims!: Lister<PersistentVolumeClaim>;
-  private pods!: Lister<Pod>;
-  private nodes!: Lister<Node>;
-  private drivers!: Lister<CSIDriver>;
-  private attachments!: Lister<VolumeAttachment>;
+@Reconciler({ for: resources.persistentVolumes, only: ({ spec }) => spec?.csi !== undefined, name: 'attachments' })
+export class AttachmentReconciler implements Reconciler<PersistentVolume> {
   /** When a volume was no longer needed on its node, by name of the attachment. */
   private readonly unneededSince = new Map<string, number>();
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: VolumeControllerConfig,
+    @InjectClient('attachdetach-controller') private readonly client: ObjectClient,
+    @InjectRecorder('attachdetach-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.persistentVolumes) private readonly volumes: Lister<PersistentVolume>,
+    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
+    @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+    @InjectLister(resources.volumeAttachments) private readonly attachments: Lister<VolumeAttachment>,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectLister(resources.csiDrivers) private readonly drivers: Lister<CSIDriver>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('attachdetach-controller');
-    this.recorder = dependencies.recorder('attachdetach-controller');
-    this.clock = dependencies.clock;
-  }
-
-  watch(watches: Watches): void {
-    const volumes = watches.mapped(resources.persistentVolumes, (volume) => csiNames([volume]));
-    volumes.addIndex(BY_CLAIM, ({ spec }) => [formatKey(spec?.claimRef?.namespace ?? '', spec?.claimRef?.name ?? '')]);
-    this.volumes = volumes.lister;
-    this.claims = watches.mapped(
+    watches
+      .handler(resources.persistentVolumes, {})
+      .addIndex(BY_CLAIM, ({ spec }) => [formatKey(spec?.claimRef?.namespace ?? '', spec?.claimRef?.name ?? '')]);
+    watches.mapped(
       resources.persistentVolumeClaims,
       ({ spec }) => csiNames([this.volumes.get('', spec?.volumeName ?? '')]),
       isNewlyBound,
-    ).lister;
-    const pods = watches.mapped(
-      resources.pods,
-      (pod) => csiNames(claimKeys(pod).flatMap((key) => this.volumes.byIndex(BY_CLAIM, key))),
-      (pod, old) => usesVolumes(pod) !== usesVolumes(old),
     );
-    pods.addIndex(BY_CLAIM, claimKeys);
-    this.pods = pods.lister;
-    const attachments = watches.mapped(resources.volumeAttachments, ({ spec }) => [
-      spec.source.persistentVolumeName ?? '',
-    ]);
-    attachments.addIndex(BY_VOLUME, ({ spec }) => [spec.source.persistentVolumeName ?? '']);
-    this.attachments = attachments.lister;
-    this.nodes = watches.mapped(
+    watches
+      .mapped(
+        resources.pods,
+        (pod) => csiNames(claimKeys(pod).flatMap((key) => this.volumes.byIndex(BY_CLAIM, key))),
+        (pod, old) => usesVolumes(pod) !== usesVolumes(old),
+      )
+      .addIndex(BY_CLAIM, claimKeys);
+    watches
+      .mapped(resources.volumeAttachments, ({ spec }) => [spec.source.persistentVolumeName ?? ''])
+      .addIndex(BY_VOLUME, ({ spec }) => [spec.source.persistentVolumeName ?? '']);
+    watches.mapped(
       resources.nodes,
       ({ metadata }) =>
         this.attachments
@@ -93,18 +85,25 @@ export class AttachmentReconciler implements Reconciler {
           .filter(({ spec }) => spec.nodeName === metadata?.name)
           .map(({ spec }) => spec.source.persistentVolumeName ?? ''),
       (node, old) => JSON.stringify(node.status?.volumesInUse) !== JSON.stringify(old.status?.volumesInUse),
-    ).lister;
-    this.drivers = watches.mapped(resources.csiDrivers, ({ metadata }) =>
+    );
+    watches.mapped(resources.csiDrivers, ({ metadata }) =>
       csiNames(this.volumes.list().filter(({ spec }) => spec?.csi?.driver === metadata?.name)),
-    ).lister;
+    );
   }
 
   lead(): void {
     this.unneededSince.clear();
   }
 
-  async reconcile(name: string): Promise<ReconcileResult | void> {
-    const volume = this.volumes.get('', name);
+  reconcile(volume: Stored<PersistentVolume>): Promise<ReconcileResult | void> {
+    return this.sync(volume.metadata.name, volume);
+  }
+
+  gone(name: string): Promise<ReconcileResult | void> {
+    return this.sync(name, undefined);
+  }
+
+  private async sync(name: string, volume: VolumeView | undefined): Promise<ReconcileResult | void> {
     const users = volume === undefined ? [] : this.usersOf(volume);
     const existing = this.attachments.byIndex(BY_VOLUME, name).filter(isOurs);
     let waitMs = Infinity;
@@ -154,11 +153,7 @@ export class AttachmentReconciler implements Reconciler {
       metadata: { name: attachmentName(spec!.csi!, nodeName) },
       spec: { attacher: spec!.csi!.driver, nodeName, source: { persistentVolumeName: name } },
     };
-    try {
-      await this.client.create(resources.volumeAttachments, attachment);
-    } catch (error) {
-      if (!hasReason(error, 'AlreadyExists')) throw error;
-    }
+    await ignoring(this.client.create(resources.volumeAttachments, attachment), 'AlreadyExists');
   }
 
   /**
@@ -214,11 +209,10 @@ export class AttachmentReconciler implements Reconciler {
     };
     if (!(await withdrawVolume(this.client, attachment, isReleased))) return waitMs;
     this.unneededSince.delete(name);
-    try {
-      await this.client.delete(resources.volumeAttachments, { namespace: '', name }, { preconditions: { uid } });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    await ignoring(
+      this.client.delete(resources.volumeAttachments, { namespace: '', name }, { preconditions: { uid } }),
+      'NotFound',
+    );
     return Infinity;
   }
 }

@@ -1,14 +1,19 @@
 import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources, type StorageClass } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
   type Informer,
-  InjectDependencies,
+  type Lister,
+  InjectClient,
+  InjectInformer,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, formatKey, keyOf, parseKey } from '#machinery';
+import { type DeepReadonly, type Stored, formatKey, keyOf } from '#machinery';
 import { isPodTerminal } from '#pods';
 import {
   choosesStorageClass,
@@ -31,36 +36,27 @@ const BY_VOLUME = 'volume-name';
 const RESYNC_MS = 15_000;
 
 /** Finds a volume for each PersistentVolumeClaim, and detects claims that have lost theirs. One at a time, so that no two claims get one volume. */
-@Reconciler({ name: 'claims', workers: 1 })
-export class ClaimReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
-  private claims!: Informer<PersistentVolumeClaim>;
-  private volumes!: Informer<PersistentVolume>;
-  private classes!: Informer<StorageClass>;
-  private pods!: Informer<Pod>;
-
+@Reconciler({ for: resources.persistentVolumeClaims, name: 'claims', workers: 1 })
+export class ClaimReconciler implements Reconciler<PersistentVolumeClaim> {
   constructor(
-    @InjectDependencies() private readonly deps: ControllerDependencies,
     private readonly binder: VolumeBinder,
     private readonly localVolumes: LocalVolumes,
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('persistentvolume-controller') private readonly recorder: EventRecorder,
+    @InjectInformer(resources.persistentVolumeClaims) private readonly claims: Informer<PersistentVolumeClaim>,
+    @InjectLister(resources.persistentVolumes) private readonly volumes: Lister<PersistentVolume>,
+    @InjectLister(resources.storageClasses) private readonly classes: Lister<StorageClass>,
+    @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.recorder = deps.recorder('persistentvolume-controller');
-  }
-
-  watch(watches: Watches): void {
-    this.claims = watches.primary(resources.persistentVolumeClaims);
     this.claims.addIndex(BY_VOLUME, ({ spec }) => [spec?.volumeName ?? '']);
-    this.volumes = watches.mapped(resources.persistentVolumes, (volume) => this.claimsFor(volume));
-    this.classes = watches.mapped(resources.storageClasses, ({ metadata }) =>
+    watches.mapped(resources.persistentVolumes, (volume) => this.claimsFor(volume));
+    watches.mapped(resources.storageClasses, ({ metadata }) =>
       this.unboundClaims((claim) => !choosesStorageClass(claim) || storageClassOf(claim) === metadata?.name),
     );
-    this.pods = this.deps.informers.informer(resources.pods);
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const claim = this.claims.lister.get(namespace, name);
-    if (claim === undefined) return;
+  async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<ReconcileResult | void> {
     if (claim.metadata?.annotations?.[volumeAnnotations.bindCompleted] !== undefined) return this.checkBinding(claim);
     const volumeName = claim.spec?.volumeName ?? '';
     await (volumeName === '' ? this.findVolume(claim) : this.bindTo(volumeName, claim));
@@ -87,7 +83,7 @@ export class ClaimReconciler implements Reconciler {
         'ClaimLost',
         'Bound claim has lost reference to PersistentVolume. Data on the volume is lost!',
       );
-    const volume = this.volumes.lister.get('', volumeName);
+    const volume = this.volumes.get('', volumeName);
     if (volume === undefined)
       return this.lose(claim, 'ClaimLost', 'Bound claim has lost its PersistentVolume. Data on the volume is lost!');
     const { claimRef } = volume.spec ?? {};
@@ -104,7 +100,7 @@ export class ClaimReconciler implements Reconciler {
 
   /** For a claim whose user has chosen the volume. */
   private async bindTo(name: string, claim: ClaimView): Promise<void> {
-    const volume = this.volumes.lister.get('', name);
+    const volume = this.volumes.get('', name);
     if (volume !== undefined && isVolumeOf(volume, claim)) return this.binder.bind(volume, claim);
     if (volume?.spec?.claimRef !== undefined) {
       this.recorder.event(claim, 'Warning', 'FailedBinding', `volume "${name}" already bound to a different claim.`);
@@ -117,9 +113,9 @@ export class ClaimReconciler implements Reconciler {
   }
 
   private async findVolume(claim: ClaimView): Promise<void> {
-    const storageClass = this.classes.lister.get('', storageClassOf(claim));
+    const storageClass = this.classes.get('', storageClassOf(claim));
     const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
-    const volume = findVolume(claim, this.volumes.lister.list(), { isDelayed });
+    const volume = findVolume(claim, this.volumes.list(), { isDelayed });
     if (volume !== undefined) return this.binder.bind(volume, claim);
     if (await this.chooseDefaultClass(claim)) return;
     if (isDelayed && claim.metadata?.annotations?.[volumeAnnotations.selectedNode] === undefined) {
@@ -137,17 +133,17 @@ export class ClaimReconciler implements Reconciler {
   /** Gives a claim that was created without a default class the one that exists now (KEP-3333). */
   private async chooseDefaultClass(claim: ClaimView): Promise<boolean> {
     if (choosesStorageClass(claim)) return false;
-    const storageClassName = defaultStorageClass(this.classes.lister.list())?.metadata?.name;
+    const storageClassName = defaultStorageClass(this.classes.list())?.metadata?.name;
     if (storageClassName === undefined) return false;
     const spec = { ...claim.spec, storageClassName };
-    await this.deps.client.update(resources.persistentVolumeClaims, { ...claim, spec });
+    await this.client.update(resources.persistentVolumeClaims, { ...claim, spec });
     return true;
   }
 
   private unscheduledPods({ metadata }: ClaimView): string[] {
     const uses = (pod: DeepReadonly<Pod>): boolean =>
       (pod.spec?.volumes ?? []).some((volume) => claimNameOf(pod, volume) === metadata?.name);
-    return this.pods.lister
+    return this.pods
       .list(metadata?.namespace)
       .filter((pod) => !isPodTerminal(pod) && !pod.spec?.nodeName && uses(pod))
       .map((pod) => pod.metadata?.name ?? '');
@@ -177,7 +173,7 @@ export class ClaimReconciler implements Reconciler {
     const known = claim.metadata?.annotations;
     if (known?.[storageProvisioner] === provisioner && known[betaStorageProvisioner] === provisioner) return;
     const annotations = { ...known, [storageProvisioner]: provisioner, [betaStorageProvisioner]: provisioner };
-    await this.deps.client.update(resources.persistentVolumeClaims, {
+    await this.client.update(resources.persistentVolumeClaims, {
       ...claim,
       metadata: { ...claim.metadata, annotations },
     });

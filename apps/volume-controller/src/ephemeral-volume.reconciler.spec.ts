@@ -14,7 +14,7 @@ describe('generic ephemeral volumes', () => {
       user.with((object) => (object.spec!.volumes = [{ name: 'scratch', ephemeral: { volumeClaimTemplate } }])),
     );
     const config = { clientAs: () => cluster.client };
-    run = startReconciler(cluster, new EphemeralVolumeReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, EphemeralVolumeReconciler, { config });
   });
   afterEach(() => run.stop());
 

@@ -1,53 +1,48 @@
 import { type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectConfig,
-  InjectDependencies,
+  type Informer,
+  InjectClient,
   type Lister,
+  InjectInformer,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, errorMessage, formatKey, hasReason, keyOf, parseKey } from '#machinery';
+import { type DeepReadonly, type Stored, errorMessage, formatKey, hasReason, keyOf, objectKey } from '#machinery';
 import { claimNameOf, isClaimOf } from '#volumes';
-import { type VolumeControllerConfig } from './config';
 
 /** The index of pods by the claims of their ephemeral volumes. */
 const BY_CLAIM = 'ephemeral-claim';
 
-/** Creates the claims of generic ephemeral volumes (KEP-1698). The pod owns them, so the garbage collector deletes them. */
-@Reconciler({ name: 'ephemeral_volume' })
-export class EphemeralVolumeReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
-  private pods!: Lister<Pod>;
-  private claims!: Lister<PersistentVolumeClaim>;
-
+/** Creates the claims of generic ephemeral volumes (KEP-1698). The pod owns them, so the garbage collector deletes them. The volumes of a pod do not change. */
+@Reconciler({
+  for: resources.pods,
+  only: (pod) => claimsOf(pod).length > 0,
+  updates: () => false,
+  name: 'ephemeral_volume',
+})
+export class EphemeralVolumeReconciler implements Reconciler<Pod> {
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: VolumeControllerConfig,
+    @InjectClient('ephemeral-volume-controller') private readonly client: ObjectClient,
+    @InjectRecorder('ephemeral_volume') private readonly recorder: EventRecorder,
+    @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
+    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('ephemeral-volume-controller');
-    this.recorder = dependencies.recorder('ephemeral_volume');
-  }
-
-  watch(watches: Watches): void {
-    // The volumes of a pod do not change.
-    const never = (): boolean => false;
-    const pods = watches.mapped(resources.pods, (pod) => (claimsOf(pod).length > 0 ? [keyOf(pod)] : []), never);
-    pods.addIndex(BY_CLAIM, claimsOf);
-    this.pods = pods.lister;
+    this.pods.addIndex(BY_CLAIM, claimsOf);
     // Replaces deleted claims.
     const usersOf = (claim: DeepReadonly<PersistentVolumeClaim>): string[] =>
-      this.pods.byIndex(BY_CLAIM, keyOf(claim)).map(keyOf);
-    this.claims = watches.mapped(resources.persistentVolumeClaims, usersOf, never).lister;
+      this.pods.lister.byIndex(BY_CLAIM, keyOf(claim)).map(keyOf);
+    watches.mapped(resources.persistentVolumeClaims, usersOf, () => false);
   }
 
-  async reconcile(key: string): Promise<void> {
-    const { namespace, name } = parseKey(key);
-    const pod = this.pods.get(namespace, name);
-    if (pod === undefined || pod.metadata?.deletionTimestamp !== undefined) return;
+  async reconcile(pod: Stored<Pod>): Promise<void> {
+    const { namespace, name } = objectKey(pod);
+    if (pod.metadata?.deletionTimestamp !== undefined) return;
     for (const volume of pod.spec?.volumes ?? []) {
       const claimName = claimNameOf(pod, volume) ?? '';
       if (volume.ephemeral === undefined) continue;

@@ -20,7 +20,7 @@ describe('the expansion of a volume', () => {
       spec: { capacity: { storage: '1Gi' }, claimRef: { uid: 'claim' }, local: { path: '/disk' } },
     };
     cluster = new FakeCluster().add(claim, volume);
-    run = startReconciler(cluster, new ExpandReconciler(cluster.dependencies()));
+    run = startReconciler(cluster, ExpandReconciler);
   };
   afterEach(() => run.stop());
 

@@ -1,13 +1,7 @@
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
-import {
-  type ControllerDependencies,
-  type EventRecorder,
-  InjectDependencies,
-  type Lister,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { compareQuantities, type DeepReadonly, parseKey, parseQuantity } from '#machinery';
+import { type ObjectClient } from '#client';
+import { type EventRecorder, InjectClient, type Lister, InjectLister, InjectRecorder, Reconciler } from '#controller';
+import { type Stored, compareQuantities, type DeepReadonly, parseQuantity } from '#machinery';
 import { localPath } from '#volumes';
 import { isLocalVolume } from './local-path/local-volume';
 import { type ClaimView, type VolumeView } from './volume-binder';
@@ -16,30 +10,21 @@ import { type ClaimView, type VolumeView } from './volume-binder';
  * Expands volumes when their claims ask for more storage. Those of `local-path` have the size of the node's disk, so only the objects change. All
  * others are left to external controllers.
  */
-@Reconciler({ name: 'volume_expand' })
-export class ExpandReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
-  private readonly localRecorder: EventRecorder;
-  private claims!: Lister<PersistentVolumeClaim>;
-  private volumes!: Lister<PersistentVolume>;
+@Reconciler({
+  for: resources.persistentVolumeClaims,
+  updates: (claim, old) => requested(claim) !== requested(old),
+  name: 'volume_expand',
+})
+export class ExpandReconciler implements Reconciler<PersistentVolumeClaim> {
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('volume_expand') private readonly recorder: EventRecorder,
+    @InjectRecorder(localPath.provisioner) private readonly localRecorder: EventRecorder,
+    @InjectLister(resources.persistentVolumes) private readonly volumes: Lister<PersistentVolume>,
+  ) {}
 
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {
-    this.recorder = deps.recorder('volume_expand');
-    this.localRecorder = deps.recorder(localPath.provisioner);
-  }
-
-  watch(watches: Watches): void {
-    this.claims = watches.primary(
-      resources.persistentVolumeClaims,
-      (claim, old) => requested(claim) !== requested(old),
-    ).lister;
-    this.volumes = this.deps.informers.informer(resources.persistentVolumes).lister;
-  }
-
-  async reconcile(key: string): Promise<void> {
-    const { namespace, name } = parseKey(key);
-    const claim = this.claims.get(namespace, name);
-    if (claim?.status?.phase !== 'Bound' || !isSmaller(claim.status.capacity?.storage, requested(claim))) return;
+  async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<void> {
+    if (claim.status?.phase !== 'Bound' || !isSmaller(claim.status.capacity?.storage, requested(claim))) return;
     const volume = this.volumes.get('', claim.spec?.volumeName ?? '');
     if (volume?.spec?.claimRef?.uid !== claim.metadata?.uid || volume === undefined) return;
     if (isLocalVolume(volume)) return this.expand(claim, volume);
@@ -48,7 +33,7 @@ export class ExpandReconciler implements Reconciler {
   }
 
   private async expand(claim: ClaimView, volume: VolumeView): Promise<void> {
-    const { client } = this.deps;
+    const { client } = this;
     const capacity = { storage: requested(claim) };
     if (isSmaller(volume.spec?.capacity?.storage, capacity.storage)) {
       await client.update(resources.persistentVolumes, { ...volume, spec: { ...volume.spec, capacity } });

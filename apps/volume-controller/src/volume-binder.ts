@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
-import { type ControllerDependencies, deepEqualSemantic, InjectDependencies } from '#controller';
+import { type ObjectClient } from '#client';
+import { type Informer, deepEqualSemantic, InjectClient, InjectInformer } from '#controller';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { volumeAnnotations, volumeBoundTo } from '#volumes';
 
@@ -13,7 +14,11 @@ export type VolumeView = DeepReadonly<PersistentVolume>;
  */
 @Injectable()
 export class VolumeBinder {
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {}
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectInformer(resources.persistentVolumes) private readonly volumes: Informer<PersistentVolume>,
+    @InjectInformer(resources.persistentVolumeClaims) private readonly claims: Informer<PersistentVolumeClaim>,
+  ) {}
 
   /**
    * Binds a volume and a claim to each other. The volume comes first: after a crash between the writes, it is found again as the one that belongs to
@@ -21,14 +26,11 @@ export class VolumeBinder {
    */
   async bind(volume: VolumeView, claim: ClaimView): Promise<void> {
     const bound = volumeBoundTo(volume, claim);
-    const saved = bound === volume ? volume : await this.deps.client.update(resources.persistentVolumes, bound);
+    const saved = bound === volume ? volume : await this.client.update(resources.persistentVolumes, bound);
     const final = await this.setVolumePhase(saved, 'Bound');
     const named = await this.nameVolume(claim, final.metadata?.name ?? '');
     const done = await this.setClaimPhase(named, 'Bound', final);
-    await Promise.all([
-      this.deps.informers.informer(resources.persistentVolumes).waitFor(revisionOf(final)),
-      this.deps.informers.informer(resources.persistentVolumeClaims).waitFor(revisionOf(done)),
-    ]);
+    await Promise.all([this.volumes.waitFor(revisionOf(final)), this.claims.waitFor(revisionOf(done))]);
   }
 
   /** Makes a volume available again. One that a user has reserved stays reserved for its claim. */
@@ -40,21 +42,21 @@ export class VolumeBinder {
       isOurs === undefined
         ? { ...volume, spec: { ...spec, claimRef: reservation } }
         : { ...volume, metadata: { ...volume.metadata, annotations }, spec };
-    await this.setVolumePhase(await this.deps.client.update(resources.persistentVolumes, free), 'Available');
+    await this.setVolumePhase(await this.client.update(resources.persistentVolumes, free), 'Available');
   }
 
   async setVolumePhase(volume: VolumeView, phase: string, message?: string): Promise<VolumeView> {
     if (volume.status?.phase === phase) return volume;
     const { message: _message, ...status } = volume.status ?? {};
     const next = { ...volume, status: { ...status, phase, ...(message === undefined ? {} : { message }) } };
-    return this.deps.client.update(resources.persistentVolumes, next, { subresource: 'status' });
+    return this.client.update(resources.persistentVolumes, next, { subresource: 'status' });
   }
 
   /** @param volume the volume that the claim is bound to, which determines its capacity and access modes */
   async setClaimPhase(claim: ClaimView, phase: string, volume?: VolumeView): Promise<ClaimView> {
     const status = claimStatus(claim, phase, volume);
     if (deepEqualSemantic(status, claim.status)) return claim;
-    return this.deps.client.update(resources.persistentVolumeClaims, { ...claim, status }, { subresource: 'status' });
+    return this.client.update(resources.persistentVolumeClaims, { ...claim, status }, { subresource: 'status' });
   }
 
   private async nameVolume(claim: ClaimView, volumeName: string): Promise<ClaimView> {
@@ -63,7 +65,7 @@ export class VolumeBinder {
     const known = claim.metadata?.annotations;
     if (isNamed && known?.[bindCompleted] !== undefined) return claim;
     const annotations = { ...known, [bindCompleted]: 'yes', ...(isNamed ? {} : { [boundByController]: 'yes' }) };
-    return this.deps.client.update(resources.persistentVolumeClaims, {
+    return this.client.update(resources.persistentVolumeClaims, {
       ...claim,
       metadata: { ...claim.metadata, annotations },
       spec: { ...claim.spec, volumeName },

@@ -1,8 +1,6 @@
 import { type Node, type PersistentVolume, type PersistentVolumeClaim, resources, type StorageClass } from '#api';
 import { FakeCluster, pod, type ReconcilerRun, startReconciler } from '#testing';
 import { ClaimReconciler } from './claim.reconciler';
-import { LocalVolumes } from './local-path/local-volumes';
-import { VolumeBinder } from './volume-binder';
 import { VolumeReconciler } from './volume.reconciler';
 
 const claim = (change: Partial<PersistentVolumeClaim> = {}): PersistentVolumeClaim => ({
@@ -43,14 +41,7 @@ describe('binding of volumes and claims', () => {
   let runs: ReconcilerRun[];
   beforeEach(() => {
     cluster = new FakeCluster();
-    const dependencies = cluster.dependencies();
-    const binder = new VolumeBinder(dependencies);
-    const config = { clientAs: () => cluster.client };
-    const localVolumes = new LocalVolumes(dependencies, config);
-    runs = [
-      startReconciler(cluster, new VolumeReconciler(dependencies, binder, localVolumes)),
-      startReconciler(cluster, new ClaimReconciler(dependencies, binder, localVolumes)),
-    ];
+    runs = [startReconciler(cluster, VolumeReconciler), startReconciler(cluster, ClaimReconciler)];
   });
   afterEach(() => runs.forEach((run) => run.stop()));
 

@@ -1,49 +1,45 @@
 import { type Node, type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectDependencies,
+  type Informer,
+  InjectClient,
   type Lister,
+  InjectInformer,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, type Stored, ignoring, keyOf } from '#machinery';
 import { hasOtherVolumeMode, localPath, volumeAnnotations } from '#volumes';
 import { isLocalVolume } from './local-path/local-volume';
 import { LocalVolumes } from './local-path/local-volumes';
 import { type ClaimView, VolumeBinder, type VolumeView } from './volume-binder';
 
 /** Keeps the phase of each PersistentVolume, and reclaims volumes whose claim is deleted. */
-@Reconciler({ name: 'volumes', workers: 1 })
-export class VolumeReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
-  private volumes!: Lister<PersistentVolume>;
-  private claims!: Lister<PersistentVolumeClaim>;
-
+@Reconciler({ for: resources.persistentVolumes, name: 'volumes', workers: 1 })
+export class VolumeReconciler implements Reconciler<PersistentVolume> {
   constructor(
-    @InjectDependencies() private readonly deps: ControllerDependencies,
     private readonly binder: VolumeBinder,
     private readonly localVolumes: LocalVolumes,
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('persistentvolume-controller') private readonly recorder: EventRecorder,
+    @InjectInformer(resources.persistentVolumes) private readonly volumes: Informer<PersistentVolume>,
+    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.recorder = deps.recorder('persistentvolume-controller');
-  }
-
-  watch(watches: Watches): void {
-    const volumes = watches.primary(resources.persistentVolumes);
-    volumes.addIndex('claim', ({ spec }) => [`${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`]);
-    this.volumes = volumes.lister;
-    this.claims = watches.mapped(resources.persistentVolumeClaims, ({ metadata }) =>
-      this.volumes
-        .byIndex('claim', `${metadata?.namespace}/${metadata?.name}`)
-        .map((volume) => volume.metadata?.name ?? ''),
-    ).lister;
+    this.volumes.addIndex('claim', ({ spec }) => [`${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`]);
+    watches.mapped(resources.persistentVolumeClaims, ({ metadata }) =>
+      this.volumes.lister.byIndex('claim', `${metadata?.namespace}/${metadata?.name}`).map(keyOf),
+    );
     // A node that answers, or leaves the cluster.
     watches.mapped(resources.nodes, (node) => removedVolumes(node));
   }
 
-  async reconcile(name: string): Promise<void> {
-    const volume = this.volumes.get('', name);
-    if (volume === undefined) return this.localVolumes.forget(name);
+  async reconcile(volume: Stored<PersistentVolume>): Promise<void> {
+    const { name } = volume.metadata;
     if (!volume.spec?.claimRef?.uid) {
       await this.binder.setVolumePhase(volume, 'Available');
       return;
@@ -57,18 +53,17 @@ export class VolumeReconciler implements Reconciler {
     // Otherwise the claim is about to be bound, which ClaimReconciler does.
   }
 
+  gone(name: string): Promise<void> {
+    return this.localVolumes.forget(name);
+  }
+
   /** The claim that the volume is bound to. Asks the API before it says that there is none, because data may be deleted then. */
   private async claimOf(volume: VolumeView): Promise<ClaimView | undefined> {
     const { namespace = '', name = '', uid } = volume.spec?.claimRef ?? {};
     const cached = this.claims.get(namespace, name);
     if (cached?.metadata?.uid === uid) return cached;
-    try {
-      const claim = await this.deps.client.get(resources.persistentVolumeClaims, { namespace, name });
-      return claim.metadata?.uid === uid ? claim : undefined;
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) return undefined;
-      throw error;
-    }
+    const claim = await ignoring(this.client.get(resources.persistentVolumeClaims, { namespace, name }), 'NotFound');
+    return claim?.metadata?.uid === uid ? claim : undefined;
   }
 
   /** The claim is bound to another volume. */
@@ -117,7 +112,7 @@ export class VolumeReconciler implements Reconciler {
     } else if (metadata?.deletionTimestamp === undefined) {
       // The directory stays: upstream's controller removes it on its own host, which is not the node that has the data.
       const preconditions = { uid: metadata?.uid };
-      await this.deps.client.delete(resources.persistentVolumes, { namespace: '', name }, { preconditions });
+      await this.client.delete(resources.persistentVolumes, { namespace: '', name }, { preconditions });
     }
   }
 

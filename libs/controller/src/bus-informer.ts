@@ -14,6 +14,7 @@ import {
   type Clock,
   type DeepReadonly,
   type KubernetesObject,
+  type Stored,
   type Timer,
   deepFreeze,
   delay,
@@ -111,7 +112,7 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
     return this.cache.addHandler(handler, only);
   }
 
-  addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void {
+  addIndex(name: string, values: (object: Stored<T>) => readonly string[]): void {
     this.cache.addIndex(name, values);
   }
 

@@ -1,25 +1,35 @@
-import { type DeepReadonly, type KubernetesObject, controllerOf } from '#machinery';
-import { type Informer, type Lister } from './informer';
+import { type DeepReadonly, type KubernetesObject, type Stored, controllerOf } from '#machinery';
+import { type CacheView } from './expectations';
+import { type Informer } from './informer';
 
 const indexName = 'controller';
 const orphanPrefix = 'orphan in ';
 
-/** Finds objects by their controller, and orphans by namespace, without scanning the cache. */
+type Owner = DeepReadonly<KubernetesObject>;
+
+/** Finds objects by their controller without scanning the cache. */
 export interface ControlledIndex<T> {
-  /** Objects with a controller reference to this UID. */
-  controlledBy(uid: string): readonly DeepReadonly<T>[];
-  /** Objects without a controller. */
-  orphans(namespace: string): readonly DeepReadonly<T>[];
+  /** Objects with a controller reference to the owner's UID. */
+  controlledBy(owner: Owner): readonly Stored<T>[];
+  /** These objects, and the orphans in the owner's namespace: the candidates for `adoptOrRelease`. */
+  candidatesOf(owner: Owner): readonly Stored<T>[];
+  /** The owner's objects for `Expectations`. @param isPresent default: whether the object is not being deleted */
+  viewOf(owner: Owner, isPresent?: (object: Stored<T>) => boolean): CacheView;
 }
 
 /** Adds the index to a shared informer, unless it has it already. */
 export function indexByController<T extends KubernetesObject>(informer: Informer<T>): ControlledIndex<T> {
-  const lister: Lister<T> = informer.lister;
-  informer.addIndex(indexName, (object) => [
-    controllerOf(object)?.uid ?? `${orphanPrefix}${object.metadata?.namespace ?? ''}`,
-  ]);
+  const { lister } = informer;
+  const orphanOf = ({ metadata }: Owner): string => `${orphanPrefix}${metadata?.namespace ?? ''}`;
+  informer.addIndex(indexName, (object) => [controllerOf(object)?.uid ?? orphanOf(object)]);
+  const controlledBy = ({ metadata }: Owner): readonly Stored<T>[] => lister.byIndex(indexName, metadata?.uid ?? '');
   return {
-    controlledBy: (uid) => lister.byIndex(indexName, uid),
-    orphans: (namespace) => lister.byIndex(indexName, `${orphanPrefix}${namespace}`),
+    controlledBy,
+    candidatesOf: (owner) => [...controlledBy(owner), ...lister.byIndex(indexName, orphanOf(owner))],
+    viewOf(owner, isPresent = ({ metadata }) => metadata.deletionTimestamp === undefined) {
+      let present: Set<string> | undefined;
+      const uids = (): string[] => controlledBy(owner).flatMap((one) => (isPresent(one) ? one.metadata.uid : []));
+      return { revision: informer.revision(), isGone: (uid) => !(present ??= new Set(uids())).has(uid) };
+    },
   };
 }

@@ -3,10 +3,10 @@ import { type ObjectClient } from '#client';
 import {
   type DeepReadonly,
   type KubernetesObject,
-  type ObjectKey,
   type OwnerReference,
   controllerOf,
-  hasReason,
+  ignoring,
+  objectKey,
 } from '#machinery';
 
 /** The controller reference for objects that `owner` creates or adopts. */
@@ -80,13 +80,8 @@ async function adopt<T extends KubernetesObject, O extends KubernetesObject>(
   const reference = controllerReference(ownerResource, owner);
   const finalizers = finalizer === undefined ? {} : { finalizers: [finalizer] };
   const patch = { metadata: { ownerReferences: [reference], uid: object.metadata?.uid, ...finalizers } };
-  try {
-    return await client.patch(resource, keyOfObject(object), 'strategic', patch);
-  } catch (error) {
-    // Deleted, or recreated under the same name: then the patch has the wrong UID.
-    if (hasReason(error, 'NotFound')) return undefined;
-    throw error;
-  }
+  // Deleted, or recreated under the same name: then the patch has the wrong UID.
+  return ignoring(client.patch(resource, objectKey(object), 'strategic', patch), 'NotFound');
 }
 
 async function release<T extends KubernetesObject, O extends KubernetesObject>(
@@ -100,12 +95,8 @@ async function release<T extends KubernetesObject, O extends KubernetesObject>(
       ...(finalizer === undefined ? {} : { '$deleteFromPrimitiveList/finalizers': [finalizer] }),
     },
   };
-  try {
-    await client.patch(resource, keyOfObject(object), 'strategic', patch);
-  } catch (error) {
-    // Invalid: the reference has been removed already, or the object has been recreated.
-    if (!hasReason(error, 'NotFound', 'Invalid')) throw error;
-  }
+  // Invalid: the reference has been removed already, or the object has been recreated.
+  await ignoring(client.patch(resource, objectKey(object), 'strategic', patch), 'NotFound', 'Invalid');
   return undefined;
 }
 
@@ -114,7 +105,7 @@ async function assertNotDeleted<T extends KubernetesObject, O extends Kubernetes
   ownerResource,
   owner,
 }: ClaimOptions<T, O>): Promise<void> {
-  const fresh = await client.get(ownerResource, keyOfObject(owner));
+  const fresh = await client.get(ownerResource, objectKey(owner));
   const name = `${owner.metadata?.namespace}/${owner.metadata?.name}`;
   if (fresh.metadata?.uid !== owner.metadata?.uid) {
     throw new Error(
@@ -124,8 +115,4 @@ async function assertNotDeleted<T extends KubernetesObject, O extends Kubernetes
   if (fresh.metadata?.deletionTimestamp !== undefined) {
     throw new Error(`${name} has just been deleted at ${fresh.metadata.deletionTimestamp}`);
   }
-}
-
-function keyOfObject(object: DeepReadonly<KubernetesObject>): ObjectKey {
-  return { namespace: object.metadata?.namespace ?? '', name: object.metadata?.name ?? '' };
 }

@@ -10,8 +10,8 @@ interface Expectation {
 export interface CacheView {
   /** The store revision that the cache has reached. */
   readonly revision: number;
-  /** Whether the cache shows the object as deleted or being deleted. */
-  isGone(uid: string): boolean;
+  /** Whether the cache shows the object as deleted or being deleted. Not needed without `deleting`. */
+  isGone?(uid: string): boolean;
 }
 
 /**
@@ -47,7 +47,7 @@ export class Expectations {
   satisfied(key: string, cache: CacheView): boolean {
     const expectation = this.byKey.get(key);
     if (expectation === undefined) return true;
-    for (const uid of expectation.deleting) if (cache.isGone(uid)) expectation.deleting.delete(uid);
+    for (const uid of expectation.deleting) if (cache.isGone?.(uid)) expectation.deleting.delete(uid);
     const isSatisfied = expectation.revision <= cache.revision && expectation.deleting.size === 0;
     if (!isSatisfied && this.clock.monotonic() - expectation.since < this.ttlMs) return false;
     this.byKey.delete(key);

@@ -1,21 +1,21 @@
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type KubernetesObject, type Stored } from '#machinery';
 import { type Resource } from '#api';
 import { type Projection } from './projection';
 
 /** Reads an informer's cache synchronously. Objects may be out of date and must not be modified. */
 export interface Lister<T> {
-  get(namespace: string, name: string): DeepReadonly<T> | undefined;
+  get(namespace: string, name: string): Stored<T> | undefined;
   /** All objects, or those of one namespace. Order is unspecified. */
-  list(namespace?: string): readonly DeepReadonly<T>[];
+  list(namespace?: string): readonly Stored<T>[];
   /** Objects for which the named index function returned `value`. */
-  byIndex(index: string, value: string): readonly DeepReadonly<T>[];
+  byIndex(index: string, value: string): readonly Stored<T>[];
 }
 
 /** Level-triggered notifications: intermediate states may be skipped, the last state is always delivered. Must not throw. */
 export interface InformerHandler<T> {
-  onAdd?(object: DeepReadonly<T>): void;
-  onUpdate?(object: DeepReadonly<T>, old: DeepReadonly<T>): void;
-  onDelete?(object: DeepReadonly<T>): void;
+  onAdd?(object: Stored<T>): void;
+  onUpdate?(object: Stored<T>, old: Stored<T>): void;
+  onDelete?(object: Stored<T>): void;
 }
 
 /** Selects the objects that `byIndex(index, value)` returns. */
@@ -41,7 +41,7 @@ export interface Informer<T extends KubernetesObject> {
    */
   addHandler(handler: InformerHandler<T>, only?: Selection): () => void;
   /** Adds an index, at any time. @param values returns the values under which `byIndex` finds an object */
-  addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void;
+  addIndex(name: string, values: (object: Stored<T>) => readonly string[]): void;
 }
 
 /** Shared informers, one per resource and selector. They start on first use and stop with the factory. */

@@ -1,5 +1,5 @@
 import { type Pod, type Resource } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type Stored } from '#machinery';
 import { type Informer, type InformerHandler, type Lister, type Selection } from './informer';
 
 const index = 'node';
@@ -23,7 +23,7 @@ export class NodePodsInformer implements Informer<Pod> {
   ) {
     this.selection = { index, value: node };
     all.addIndex(index, ({ spec }) => (spec?.nodeName === undefined || spec.nodeName === '' ? [] : [spec.nodeName]));
-    const isHere = (pod: DeepReadonly<Pod>): boolean => pod.spec?.nodeName === node;
+    const isHere = (pod: Stored<Pod>): boolean => pod.spec?.nodeName === node;
     this.lister = {
       get: (namespace, name) => {
         const pod = all.lister.get(namespace, name);
@@ -57,7 +57,7 @@ export class NodePodsInformer implements Informer<Pod> {
     return this.all.addHandler(handler, this.selection);
   }
 
-  addIndex(name: string, values: (pod: DeepReadonly<Pod>) => readonly string[]): void {
+  addIndex(name: string, values: (pod: Stored<Pod>) => readonly string[]): void {
     this.all.addIndex(name, values);
   }
 }

@@ -1,4 +1,4 @@
-import { type DeepReadonly, type KubernetesObject, keyOf } from '#machinery';
+import { type DeepReadonly, type KubernetesObject, type Stored, keyOf } from '#machinery';
 import { type InformerHandler, type Lister, type Selection } from './informer';
 
 export type CacheChange<T> =
@@ -6,24 +6,24 @@ export type CacheChange<T> =
   | { readonly type: 'delete'; readonly object: DeepReadonly<T> };
 
 interface Index<T> {
-  readonly values: (object: DeepReadonly<T>) => readonly string[];
-  readonly buckets: Map<string, Map<string, DeepReadonly<T>>>;
+  readonly values: (object: Stored<T>) => readonly string[];
+  readonly buckets: Map<string, Map<string, Stored<T>>>;
   /** Handlers for the objects of one value. */
   readonly handlers: Map<string, Set<InformerHandler<T>>>;
 }
 
 /** `old` is absent for an addition, `object` for a deletion. */
 interface Notification<T> {
-  readonly old?: DeepReadonly<T>;
-  readonly object?: DeepReadonly<T>;
+  readonly old?: Stored<T>;
+  readonly object?: Stored<T>;
 }
 
 const none: readonly never[] = Object.freeze([]);
 
 /** An informer's objects, indexes and handlers, without any I/O. */
 export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
-  private readonly objects = new Map<string, DeepReadonly<T>>();
-  private readonly namespaces = new Map<string, Map<string, DeepReadonly<T>>>();
+  private readonly objects = new Map<string, Stored<T>>();
+  private readonly namespaces = new Map<string, Map<string, Stored<T>>>();
   private readonly indexes = new Map<string, Index<T>>();
   private readonly handlers = new Set<InformerHandler<T>>();
 
@@ -34,16 +34,16 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     return this.objects.size;
   }
 
-  get(namespace: string, name: string): DeepReadonly<T> | undefined {
+  get(namespace: string, name: string): Stored<T> | undefined {
     return this.objects.get(namespace === '' ? name : `${namespace}/${name}`);
   }
 
-  list(namespace?: string): readonly DeepReadonly<T>[] {
+  list(namespace?: string): readonly Stored<T>[] {
     const objects = namespace === undefined ? this.objects : this.namespaces.get(namespace);
     return objects === undefined ? [] : [...objects.values()];
   }
 
-  byIndex(name: string, value: string): readonly DeepReadonly<T>[] {
+  byIndex(name: string, value: string): readonly Stored<T>[] {
     const index = this.indexes.get(name);
     if (index === undefined) throw new Error(`no index ${name}`);
     const bucket = index.buckets.get(value);
@@ -51,10 +51,10 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
   }
 
   /** Does nothing if there is an index of that name. */
-  addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void {
+  addIndex(name: string, values: (object: Stored<T>) => readonly string[]): void {
     if (this.indexes.has(name)) return;
     // An object for which the function throws is left out of this index. It must not keep the others out of the cache.
-    const contained = (object: DeepReadonly<T>): readonly string[] => {
+    const contained = (object: Stored<T>): readonly string[] => {
       try {
         return values(object);
       } catch (error) {
@@ -84,7 +84,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
    */
   apply(changes: readonly CacheChange<T>[]): void {
     const notifications: Notification<T>[] = [];
-    for (const { type, object } of changes) {
+    for (const { type, object } of changes as readonly { type: string; object: Stored<T> }[]) {
       const key = keyOf(object);
       const old = this.objects.get(key);
       if (type === 'set') {
@@ -119,7 +119,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     ]);
   }
 
-  private put(key: string, object: DeepReadonly<T>, old: DeepReadonly<T> | undefined): void {
+  private put(key: string, object: Stored<T>, old: Stored<T> | undefined): void {
     this.objects.set(key, object);
     bucketOf(this.namespaces, object.metadata?.namespace ?? '').set(key, object);
     for (const index of this.indexes.values()) {
@@ -131,7 +131,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
     }
   }
 
-  private remove(key: string, old: DeepReadonly<T>): void {
+  private remove(key: string, old: Stored<T>): void {
     this.objects.delete(key);
     const namespace = old.metadata?.namespace ?? '';
     const bucket = this.namespaces.get(namespace);
@@ -170,11 +170,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
   }
 }
 
-function tell<T>(
-  handler: InformerHandler<T>,
-  old: DeepReadonly<T> | undefined,
-  object: DeepReadonly<T> | undefined,
-): void {
+function tell<T>(handler: InformerHandler<T>, old: Stored<T> | undefined, object: Stored<T> | undefined): void {
   if (object === undefined) {
     if (old !== undefined) handler.onDelete?.(old);
   } else if (old === undefined) handler.onAdd?.(object);
@@ -196,7 +192,7 @@ function bucketOf<V>(buckets: Map<string, Map<string, V>>, value: string): Map<s
   return bucket;
 }
 
-function insert<T>(index: Index<T>, key: string, object: DeepReadonly<T>, values: readonly string[]): void {
+function insert<T>(index: Index<T>, key: string, object: Stored<T>, values: readonly string[]): void {
   for (const value of values) bucketOf(index.buckets, value).set(key, object);
 }
 

@@ -1,50 +1,134 @@
 import { Injectable, SetMetadata, applyDecorators } from '@nestjs/common';
 import 'reflect-metadata';
-import { type Watches } from './watches';
+import { type Resource } from '#api';
+import { type KubernetesObject, type Stored, keyOf, parseKey } from '#machinery';
+import { type InformerFactory } from './informer';
+import { type KeySink, type UpdateFilter, Watches } from './watches';
 
 /** The result of a successful `reconcile`. */
 export interface ReconcileResult {
-  /** Reconcile the key again after this many milliseconds, even if nothing changes. */
+  /** Reconcile again after this many milliseconds, even if nothing changes. */
   readonly requeueAfterMs?: number;
 }
 
+/** A failure that a retry cannot cure. It is logged, and the object is reconciled again with its next change. */
+export class TerminalError extends Error {}
+
 /**
- * One step of a control loop. It gets a key, not an event: it reads the caches, compares them with the spec and writes the difference.
- * A key is never reconciled concurrently, and bursts of events collapse into one call. If `reconcile` rejects, the error is logged and the
- * key retried with exponential backoff and jitter; `Conflict` and `NotFound` from the API are retried without a warning.
+ * One step of a control loop: it compares an object's state with its spec, and writes the difference. An object is never reconciled
+ * concurrently, and bursts of events collapse into one call. If a call rejects, the error is logged and the call retried with exponential
+ * backoff and jitter; `Conflict` and `NotFound` from the API are retried without a warning, a `TerminalError` is not retried.
  */
-export interface Reconciler {
-  /**
-   * Maps objects to keys. Called once, before the first `reconcile`. The functions given here run synchronously in the informer, so they
-   * should only compute keys.
-   */
-  watch?(watches: Watches): void;
+export interface Reconciler<T> {
   /**
    * Called each time this replica becomes leader, before the first `reconcile` of the term. Discard what the reconciler remembers of its own
    * writes, because another replica may have acted since. State that watch handlers maintain stays valid: they also run while not leading.
    * @param signal aborts when the term ends
    */
   lead?(signal: AbortSignal): void;
+  /** @param object from the cache: frozen, and possibly out of date @param signal aborts when the term ends */
+  reconcile(object: Stored<T>, signal: AbortSignal): Promise<ReconcileResult | void>;
+  /**
+   * Called in place of `reconcile` if the cache has no such object, or `only` rejects it. Deletions that no leader saw are not reported,
+   * so work that must not be missed needs a finalizer.
+   * @param key `namespace/name`, or `name`
+   */
+  gone?(key: string): Promise<ReconcileResult | void> | void;
+}
+
+/** A `Reconciler` whose work is not one object of one resource. Its watches choose what its keys mean. */
+export interface KeyReconciler extends Pick<Reconciler<unknown>, 'lead'> {
   reconcile(key: string, signal: AbortSignal): Promise<ReconcileResult | void>;
 }
 
-export interface ReconcilerOptions {
-  /** Name of its queue, in logs and metrics: `replicaset`. */
+export interface QueueOptions {
+  /** Name of the queue, in logs and metrics. */
   readonly name: string;
-  /** How many keys are reconciled concurrently. Default 8. */
+  /** How many calls run concurrently. Default 8. */
   readonly workers?: number;
   /** Delay of the first retry after an error, which doubles with each further one. Default 5 ms. */
   readonly retryDelayMs?: number;
 }
 
+/** `name` defaults to the kind in lower case. */
+export interface ReconcilerOptions<T extends KubernetesObject> extends Partial<QueueOptions> {
+  /** Each change of an object of this resource queues the object. */
+  readonly for: Resource<T>;
+  /** Each change of an object of these resources queues its controller. */
+  readonly owns?: readonly Resource<KubernetesObject>[];
+  /** Restricts the reconciler to some objects of `for`. */
+  readonly only?: (object: Stored<T>) => boolean;
+  /** Restricts the updates of `for` that queue the object. */
+  readonly updates?: UpdateFilter<T>;
+  /** Changes of `for` queue nothing, because the reconciler's own watch decides when. */
+  readonly hasOwnWatch?: boolean;
+}
+
+export interface KeyReconcilerOptions extends QueueOptions {
+  /** Queued at the start of each term. */
+  readonly keys?: readonly string[];
+}
+
+type Options = KeyReconcilerOptions & Partial<ReconcilerOptions<KubernetesObject>>;
+
 const OPTIONS = Symbol('reconciler options');
 
 /** Marks a Nest provider as a reconciler. `startController` gives it a queue and workers, and runs it while this replica leads. */
-export function Reconciler(options: ReconcilerOptions): ClassDecorator {
+export function Reconciler<T extends KubernetesObject>(
+  options: ReconcilerOptions<T>,
+): (target: new (...parameters: never[]) => Reconciler<T>) => void {
+  return KeyReconciler({ name: options.for.kind.toLowerCase(), ...options });
+}
+
+/** As `Reconciler`, for periodic work, work on many objects at once, and resources that are known only at run time. */
+export function KeyReconciler(options: KeyReconcilerOptions): ClassDecorator {
   return applyDecorators(Injectable(), SetMetadata(OPTIONS, options));
 }
 
 /** The options that a class was decorated with, if it is a reconciler. */
-export function reconcilerOptions(target: object): ReconcilerOptions | undefined {
-  return Reflect.getMetadata(OPTIONS, target) as ReconcilerOptions | undefined;
+export function reconcilerOptions(target: object): Options | undefined {
+  return Reflect.getMetadata(OPTIONS, target) as Options | undefined;
+}
+
+/** Connects a reconciler's class to informers and a queue. */
+export class ReconcilerBinding {
+  readonly options: Options;
+  /** Has the relations of the decorator. The reconciler's constructor may add more. */
+  readonly watches: Watches;
+
+  constructor(
+    type: { readonly name: string },
+    private readonly informers: InformerFactory,
+    queue: KeySink,
+  ) {
+    const options = reconcilerOptions(type);
+    if (options === undefined) throw new TypeError(`${type.name} has no @Reconciler or @KeyReconciler`);
+    this.options = options;
+    this.watches = new Watches(informers, queue);
+    const { for: resource, owns = [], only, updates, hasOwnWatch = false } = options;
+    if (resource === undefined) return;
+    if (!hasOwnWatch) this.watches.mapped(resource, (object) => (only?.(object) === false ? [] : [keyOf(object)]), updates);
+    for (const owned of owns) this.watches.owned(owned, resource);
+  }
+
+  /** Starts the watches. @returns the reconciler as the workers call it */
+  start(instance: unknown): Required<KeyReconciler> {
+    const { for: resource, only, keys = [] } = this.options;
+    const reconciler = instance as Reconciler<KubernetesObject>;
+    const lister = resource && this.informers.informer(resource).lister;
+    this.watches.start();
+    return {
+      lead: (signal) => {
+        reconciler.lead?.(signal);
+        for (const key of keys) this.watches.queue.add(key);
+      },
+      reconcile: async (key, signal) => {
+        if (lister === undefined) return (instance as KeyReconciler).reconcile(key, signal);
+        const { namespace, name } = parseKey(key);
+        const object = lister.get(namespace, name);
+        const isGone = object === undefined || only?.(object) === false;
+        return isGone ? reconciler.gone?.(key) : reconciler.reconcile(object, signal);
+      },
+    };
+  }
 }

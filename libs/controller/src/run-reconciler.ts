@@ -1,11 +1,11 @@
 import { setMaxListeners } from 'node:events';
 import { hasReason } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type Reconciler } from './reconciler';
+import { type KeyReconciler, TerminalError } from './reconciler';
 import { type WorkQueue } from './work-queue';
 
 export interface ReconcilerRun {
-  readonly reconciler: Reconciler;
+  readonly reconciler: KeyReconciler;
   readonly queue: WorkQueue;
   readonly workers: number;
   readonly logger: Logger;
@@ -33,6 +33,10 @@ async function reconcileOnce(run: ReconcilerRun, key: string, signal: AbortSigna
     queue.forget(key);
     if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs);
   } catch (error) {
+    if (error instanceof TerminalError) {
+      logger.warn({ key, err: error }, 'reconciling failed, and is not retried');
+      return queue.forget(key);
+    }
     if (hasReason(error, 'Conflict', 'NotFound')) logger.debug({ key, error }, 'stale cache, reconciling again');
     else if (!signal.aborted)
       logger.warn({ key, err: error, failures: queue.failuresOf(key) + 1 }, 'reconciling failed');

@@ -1,33 +1,33 @@
 import { Module } from '@nestjs/common';
-import { type ConfigMap, resources } from '#api';
-import { parseKey } from '#machinery';
+import { type ConfigMap, type Namespace, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type Stored } from '#machinery';
 import { FakeCluster, apiError, settle } from '#testing';
 import {
   type InformerFactory,
-  type ControllerDependencies,
-  InjectDependencies,
+  InjectClient,
   type Lister,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
   startController,
+  TerminalError,
 } from '../index';
 
-/** The example of README.md. */
-@Reconciler({ name: 'copy', workers: 4 })
-class CopyReconciler implements Reconciler {
-  private configMaps!: Lister<ConfigMap>;
-
-  constructor(@InjectDependencies() private readonly deps: ControllerDependencies) {}
-
-  watch(watches: Watches): void {
-    this.configMaps = watches.primary(resources.configMaps).lister;
-    watches.mapped(resources.namespaces, (namespace) => [`${namespace.metadata?.name}/shared`]);
+@Reconciler({ for: resources.namespaces, name: 'copy', workers: 4 })
+class CopyReconciler implements Reconciler<Namespace> {
+  constructor(
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectLister(resources.configMaps) private readonly configMaps: Lister<ConfigMap>,
+    @InjectWatches() watches: Watches,
+  ) {
+    watches.mapped(resources.configMaps, ({ metadata }) => [metadata.namespace ?? '']);
   }
 
-  async reconcile(key: string): Promise<void> {
-    const { namespace, name } = parseKey(key);
-    if (name !== 'shared' || this.configMaps.get(namespace, name) !== undefined) return;
-    await this.deps.client.create(resources.configMaps, { metadata: { namespace, name } });
+  async reconcile({ metadata: { name: namespace } }: Stored<Namespace>): Promise<void> {
+    if (this.configMaps.get(namespace, 'shared') !== undefined) return;
+    await this.client.create(resources.configMaps, { metadata: { namespace, name: 'shared' } });
   }
 }
 
@@ -73,12 +73,8 @@ describe('startController', () => {
 
   it('delays the first retry by retryDelayMs', async () => {
     let calls = 0;
-    @Reconciler({ name: 'slow', retryDelayMs: 1000 })
-    class FailingReconciler implements Reconciler {
-      watch(watches: Watches): void {
-        watches.primary(resources.namespaces);
-      }
-
+    @Reconciler({ for: resources.namespaces, retryDelayMs: 1000 })
+    class FailingReconciler {
       reconcile(): Promise<void> {
         calls++;
         return Promise.reject(new Error('no'));
@@ -94,6 +90,40 @@ describe('startController', () => {
     expect(calls).toBe(1);
     await cluster.clock.advance(500);
     expect(calls).toBe(2);
+    await component.stop();
+  });
+
+  it('does not retry a TerminalError, and reports objects that are deleted or rejected by `only` as gone', async () => {
+    const calls: string[] = [];
+    @Reconciler({ for: resources.namespaces, only: ({ metadata }) => metadata.labels === undefined })
+    class RefusingReconciler implements Reconciler<Namespace> {
+      constructor(@InjectWatches() watches: Watches) {
+        watches.mapped(resources.configMaps, ({ metadata }) => [metadata.name]);
+      }
+
+      reconcile({ metadata }: Stored<Namespace>): Promise<void> {
+        calls.push(metadata.name);
+        return Promise.reject(new TerminalError('invalid'));
+      }
+
+      gone(key: string): void {
+        calls.push(`gone ${key}`);
+      }
+    }
+    @Module({ providers: [RefusingReconciler] })
+    class RefusingModule {}
+    const labelled = { ...namespace('b'), metadata: { name: 'b', labels: { x: 'y' } } };
+    const cluster = new FakeCluster().add(namespace('a'), labelled);
+    const dependencies = cluster.dependencies();
+    const component = await startController({ name: 'refusing', module: RefusingModule, dependencies });
+    await settle();
+    await cluster.clock.advance(60_000);
+    expect(calls).toEqual(['a']);
+    cluster.remove(resources.namespaces, 'a');
+    await cluster.client.create(resources.configMaps, { metadata: { namespace: 'x', name: 'b' } });
+    await settle();
+    expect(calls).toEqual(['a', 'gone a', 'gone b']);
+    expect(await dependencies.metrics.metrics()).toContain('workqueue_adds_total{name="namespace"} 3');
     await component.stop();
   });
 

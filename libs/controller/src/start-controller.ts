@@ -3,15 +3,15 @@ import { type AbstractHttpAdapter, DiscoveryService, NestFactory } from '@nestjs
 import { type Resource } from '#api';
 import { type Clock, type KubernetesObject, asError } from '#machinery';
 import { type RunningComponent } from '#telemetry';
-import { ControllerModule } from './controller.module';
 import { type ControllerDependencies } from './dependencies';
 import { type Informer, type InformerFactory } from './informer';
-import { type Reconciler, type ReconcilerOptions, reconcilerOptions } from './reconciler';
+import { ControllerModule } from './injection';
+import { type KeyReconciler, ReconcilerBinding, reconcilerOptions } from './reconciler';
 import { runReconciler } from './run-reconciler';
 import { Supervisor } from './supervisor';
-import { Watches } from './watches';
+import { type Watches } from './watches';
 import { WorkQueue } from './work-queue';
-import { workQueueMetrics } from './work-queue-metrics';
+import { type WorkQueueMetrics, workQueueMetrics } from './work-queue-metrics';
 
 export interface ControllerOptions {
   /** `replicaset-controller`: in logs and as the component's name. */
@@ -32,13 +32,19 @@ export interface ControllerOptions {
  * and its informers have synced. Resolves without waiting for leadership or synced informers.
  */
 export async function startController(options: ControllerOptions): Promise<RunningComponent> {
-  const { dependencies, name } = options;
-  const informers = new TrackedInformers(dependencies.informers);
-  const root = ControllerModule.root(options.module, { ...dependencies, informers }, options.config ?? {});
-  const context = await createContext(root, options.httpAdapter);
-  const parts = findReconcilers(context).map(({ reconciler, settings }) =>
-    connect(reconciler, settings, dependencies, informers),
-  );
+  const { name } = options;
+  const informers = new TrackedInformers(options.dependencies.informers);
+  const dependencies = { ...options.dependencies, informers };
+  const loops = new Map<Type<unknown>, ControlLoop>();
+  const loopOf = (type: Type<unknown>): ControlLoop =>
+    loops.get(type) ?? loops.set(type, new ControlLoop(type, dependencies)).get(type)!;
+  const watchesOf = (type: Type<unknown>): Watches => loopOf(type).binding.watches;
+  const sources = { dependencies, config: options.config ?? {}, watchesOf };
+  const context = await createContext(ControllerModule.root(options.module, sources), options.httpAdapter);
+  const parts = findReconcilers(context).map(({ type, instance }) => {
+    const loop = loopOf(type);
+    return { loop, reconciler: loop.binding.start(instance) };
+  });
 
   const supervisor = new Supervisor(dependencies);
   const leading = dependencies.elector.run(async (signal, since) => {
@@ -48,7 +54,11 @@ export async function startController(options: ControllerOptions): Promise<Runni
     dependencies.logger.info({ controller: name }, 'leading');
     // A server without reconcilers would otherwise give up its lease, and acquire it again at once.
     if (parts.length === 0) await untilAborted(new Promise(() => undefined), signal);
-    await Promise.all(parts.map((part) => supervisor.run(`controller ${part.name}`, signal, part.lead)));
+    await Promise.all(
+      parts.map(({ loop, reconciler }) =>
+        supervisor.run(`controller ${loop.binding.options.name}`, signal, (term) => loop.lead(reconciler, term)),
+      ),
+    );
   });
   leading.catch((error: unknown) =>
     dependencies.logger.error({ controller: name, err: error }, 'leader election ended'),
@@ -56,15 +66,15 @@ export async function startController(options: ControllerOptions): Promise<Runni
 
   let stopped: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
-    for (const { watches } of parts) watches.close();
+    for (const { loop } of parts) loop.binding.watches.close();
     const ended = Promise.allSettled([dependencies.elector.stop(), leading]);
     if (!(await atMost(dependencies.clock, options.stopTimeoutMs ?? 5000, ended))) {
       dependencies.logger.warn({ controller: name }, 'stopped although a reconcile call has not returned');
     }
-    for (const { close } of parts) close();
+    for (const { loop } of parts) loop.close();
     await context.close();
   };
-  const isIdle = (): boolean => parts.every((part) => part.isIdle());
+  const isIdle = (): boolean => parts.every(({ loop }) => loop.isIdle);
   return { name, isIdle, problems: () => supervisor.problems(), stop: () => (stopped ??= stop()) };
 }
 
@@ -78,59 +88,53 @@ async function createContext(
   return application.init();
 }
 
-interface Part {
-  readonly name: string;
-  readonly watches: Watches;
-  /** Runs the reconciler until the signal aborts and the last call has returned. */
-  readonly lead: (signal: AbortSignal) => Promise<void>;
-  readonly close: () => void;
-  readonly isIdle: () => boolean;
-}
+/** The queue and the workers of one reconciler. A standby replica has no queue, only its informers. */
+class ControlLoop {
+  readonly binding: ReconcilerBinding;
+  private readonly metrics: WorkQueueMetrics;
+  private queue: WorkQueue | undefined;
 
-/**
- * Connects one reconciler to its informers. Each term starts with a new queue that has the keys of all objects, as after a process start.
- * A standby replica has no queue, only its informers.
- */
-function connect(
-  reconciler: Reconciler,
-  settings: ReconcilerOptions,
-  dependencies: ControllerDependencies,
-  informers: InformerFactory,
-): Part {
-  const { clock, random, logger } = dependencies;
-  const metrics = workQueueMetrics(dependencies.metrics, settings.name);
-  let queue: WorkQueue | undefined;
-  const watches = new Watches(informers, {
-    add: (key) => queue?.add(key),
-    addAfter: (key, milliseconds) => queue?.addAfter(key, milliseconds),
-  });
-  reconciler.watch?.(watches);
-  const close = (): void => {
-    queue?.close();
-    queue = undefined;
-  };
-  const lead = async (signal: AbortSignal): Promise<void> => {
+  constructor(
+    type: Type<unknown>,
+    private readonly dependencies: ControllerDependencies,
+  ) {
+    this.binding = new ReconcilerBinding(type, dependencies.informers, {
+      add: (key) => this.queue?.add(key),
+      addAfter: (key, milliseconds) => this.queue?.addAfter(key, milliseconds),
+    });
+    this.metrics = workQueueMetrics(dependencies.metrics, this.binding.options.name);
+  }
+
+  get isIdle(): boolean {
+    return this.queue?.idle ?? true;
+  }
+
+  /** Runs until the signal aborts and the last call has returned. Each term starts with the keys of all objects, as after a process start. */
+  async lead(reconciler: Required<KeyReconciler>, signal: AbortSignal): Promise<void> {
+    const { clock, random, logger } = this.dependencies;
+    const { name, workers = 8, retryDelayMs } = this.binding.options;
     // A run that has thrown leaves its queue.
-    close();
-    const own = (queue = new WorkQueue({ clock, random, metrics, baseDelayMs: settings.retryDelayMs }));
-    reconciler.lead?.(signal);
-    watches.replay();
-    const { workers = 8, name } = settings;
-    await runReconciler({ reconciler, queue: own, workers, logger: logger.child({ controller: name }) }, signal);
-    close();
-  };
-  return { name: settings.name, watches, lead, close, isIdle: () => queue?.idle ?? true };
+    this.close();
+    const queue = (this.queue = new WorkQueue({ clock, random, metrics: this.metrics, baseDelayMs: retryDelayMs }));
+    reconciler.lead(signal);
+    this.binding.watches.replay();
+    await runReconciler({ reconciler, queue, workers, logger: logger.child({ controller: name }) }, signal);
+    this.close();
+  }
+
+  close(): void {
+    this.queue?.close();
+    this.queue = undefined;
+  }
 }
 
-function findReconcilers(
-  context: INestApplicationContext,
-): { readonly reconciler: Reconciler; readonly settings: ReconcilerOptions }[] {
+function findReconcilers(context: INestApplicationContext): { type: Type<unknown>; instance: unknown }[] {
   return context
     .get(DiscoveryService)
     .getProviders()
     .flatMap(({ instance, metatype }: { instance?: unknown; metatype?: unknown }) => {
-      const settings = typeof metatype === 'function' ? reconcilerOptions(metatype) : undefined;
-      return settings === undefined || instance === undefined ? [] : [{ reconciler: instance as Reconciler, settings }];
+      const isReconciler = typeof metatype === 'function' && reconcilerOptions(metatype) !== undefined;
+      return isReconciler && instance !== undefined ? [{ type: metatype as Type<unknown>, instance }] : [];
     });
 }
 

@@ -1,5 +1,5 @@
-import { type Resource } from '#api';
-import { type DeepReadonly, type KubernetesObject, controllerOf, formatKey, keyOf } from '#machinery';
+import { type Resource, parseGroupVersion } from '#api';
+import { type KubernetesObject, type Stored, controllerOf, formatKey } from '#machinery';
 import { type Informer, type InformerFactory, type InformerHandler } from './informer';
 
 /** The part of a work queue that watches need. */
@@ -8,18 +8,21 @@ export interface KeySink {
   addAfter(key: string, milliseconds: number): void;
 }
 
-type KeyFunction<T> = (object: DeepReadonly<T>, old?: DeepReadonly<T>) => Iterable<string>;
+type KeyFunction<T> = (object: Stored<T>, old?: Stored<T>) => Iterable<string>;
 
 /** Whether an update leads to a `reconcile`. Additions and deletions always do. */
-export type UpdateFilter<T> = (object: DeepReadonly<T>, old: DeepReadonly<T>) => boolean;
+export type UpdateFilter<T> = (object: Stored<T>, old: Stored<T>) => boolean;
 
 /**
- * Maps objects to keys, as controller-runtime's For, Owns and Watches do. Each method starts an informer and returns it for its lister and
- * indexes.
+ * Maps changes of objects to the keys that a reconciler must look at, as controller-runtime's Owns and Watches do. Each method returns the
+ * resource's informer. The functions run synchronously in the informer, on replicas that do not lead too, so they should only compute keys.
+ * None is called before the reconciler's constructor has returned.
  */
 export class Watches {
   private readonly removals: (() => void)[] = [];
   private readonly replays: (() => void)[] = [];
+  /** Handlers that wait for `start`. */
+  private waiting: (() => void)[] | undefined = [];
   private readonly parts = new Set<TemporaryWatches>();
 
   constructor(
@@ -28,11 +31,6 @@ export class Watches {
     readonly queue: KeySink,
   ) {}
 
-  /** The reconciler's own kind: an object leads to its own key. */
-  primary<T extends KubernetesObject>(resource: Resource<T>, matters?: UpdateFilter<T>): Informer<T> {
-    return this.mapped(resource, (object) => [keyOf(object)], matters);
-  }
-
   /**
    * Objects with a controller reference to an `owner` kind lead to the key of that controller. An update that changes the reference leads to
    * both the old and the new controller.
@@ -40,19 +38,15 @@ export class Watches {
   owned<T extends KubernetesObject>(
     resource: Resource<T>,
     owner: { readonly kind: string; readonly group: string },
-    matters?: UpdateFilter<T>,
   ): Informer<T> {
-    const keyOfOwner = (object: DeepReadonly<T>): string | undefined => {
+    const keyOfOwner = (object: Stored<T>): string | undefined => {
       const reference = controllerOf(object);
-      return reference?.kind === owner.kind && groupOf(reference.apiVersion) === owner.group
+      return reference?.kind === owner.kind && parseGroupVersion(reference.apiVersion).group === owner.group
         ? formatKey(object.metadata?.namespace ?? '', reference.name)
         : undefined;
     };
-    return this.mapped(
-      resource,
-      (object, old) =>
-        [keyOfOwner(object), old === undefined ? undefined : keyOfOwner(old)].filter((key) => key !== undefined),
-      matters,
+    return this.mapped(resource, (object, old) =>
+      [keyOfOwner(object), old === undefined ? undefined : keyOfOwner(old)].filter((key) => key !== undefined),
     );
   }
 
@@ -62,28 +56,25 @@ export class Watches {
     keys: KeyFunction<T>,
     matters: UpdateFilter<T> = () => true,
   ): Informer<T> {
-    const informer = this.informers.informer(resource);
     const addAll = (found: Iterable<string>): void => {
       for (const key of found) this.queue.add(key);
     };
-    this.replays.push(() => informer.lister.list().forEach((object) => addAll(keys(object))));
-    this.removals.push(
-      informer.addHandler({
-        onAdd: (object) => addAll(keys(object)),
-        onUpdate: (object, old) => {
-          if (matters(object, old)) addAll(keys(object, old));
-        },
-        onDelete: (object) => addAll(keys(object)),
-      }),
-    );
-    return informer;
+    return this.handler(resource, {
+      onAdd: (object) => addAll(keys(object)),
+      onUpdate: (object, old) => {
+        if (matters(object, old)) addAll(keys(object, old));
+      },
+      onDelete: (object) => addAll(keys(object)),
+    });
   }
 
   /** For reconcilers that must tell additions, updates and deletions apart. The handler adds keys to `queue` itself. */
   handler<T extends KubernetesObject>(resource: Resource<T>, handler: InformerHandler<T>): Informer<T> {
     const informer = this.informers.informer(resource);
     this.replays.push(() => informer.lister.list().forEach((object) => handler.onAdd?.(object)));
-    this.removals.push(informer.addHandler(handler));
+    const add = (): void => void this.removals.push(informer.addHandler(handler));
+    if (this.waiting === undefined) add();
+    else this.waiting.push(add);
     return informer;
   }
 
@@ -91,6 +82,7 @@ export class Watches {
   temporary(): TemporaryWatches {
     const informers = this.informers.temporary();
     const watches = new Watches(informers, this.queue);
+    watches.start();
     const part: TemporaryWatches = {
       watches,
       stop: () => {
@@ -101,6 +93,13 @@ export class Watches {
     };
     this.parts.add(part);
     return part;
+  }
+
+  /** Adds the handlers to their informers. Existing objects arrive as additions. */
+  start(): void {
+    const { waiting = [] } = this;
+    this.waiting = undefined;
+    for (const add of waiting) add();
   }
 
   /** Handles every object as if it had just been added. Called at the start of a term. */
@@ -120,9 +119,4 @@ export interface TemporaryWatches {
   readonly watches: Watches;
   /** Removes the handlers, and stops the informers that only these watches use. */
   stop(): Promise<void>;
-}
-
-function groupOf(apiVersion: string): string {
-  const slash = apiVersion.indexOf('/');
-  return slash < 0 ? '' : apiVersion.slice(0, slash);
 }

@@ -55,10 +55,19 @@ export interface KubernetesObject {
   metadata?: ObjectMeta;
 }
 
+/** An object as the API returns it, with the metadata that the server guarantees. */
+export type Stored<T> = DeepReadonly<T> & {
+  readonly metadata: DeepReadonly<ObjectMeta & { name: string; uid: string; resourceVersion: string }>;
+};
+
 /** Identifies one object of a kind. `namespace` is '' for cluster-scoped objects. */
 export interface ObjectKey {
   readonly namespace: string;
   readonly name: string;
+}
+
+export function objectKey({ metadata }: DeepReadonly<KubernetesObject>): ObjectKey {
+  return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' };
 }
 
 /** `namespace/name`, or `name` for cluster-scoped objects: the form used in queues, caches and logs. */

@@ -69,3 +69,13 @@ export class ApiError extends Error {
 export function hasReason(error: unknown, ...reasons: StatusReason[]): error is ApiError {
   return error instanceof ApiError && reasons.includes(error.reason);
 }
+
+/** The result of a request, or undefined if the API rejects it for one of these reasons. */
+export async function ignoring<T>(request: Promise<T>, ...reasons: StatusReason[]): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (hasReason(error, ...reasons)) return undefined;
+    throw error;
+  }
+}

@@ -45,7 +45,7 @@ export interface Write {
  *
  * ```ts
  * const cluster = new FakeCluster().add(replicaSet('web').replicas(2));
- * await new ReplicaSetReconciler(cluster.dependencies()).reconcile('default/web', signal);
+ * await startReconciler(cluster, ReplicaSetReconciler).settled();
  * expect(cluster.takeWrites()).toEqual(['create pods default/web-00001', …]);
  * ```
  */

@@ -1,7 +1,7 @@
 import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { type Pod, resources } from '#api';
-import { type ControllerDependencies, InjectDependencies, type Lister } from '#controller';
-import { type Timer } from '#machinery';
+import { InjectClock, type Lister, InjectLister } from '#controller';
+import { type Clock, type Timer } from '#machinery';
 import { UsageService } from '../usage/usage.service';
 import { UsageHistory, type WorkloadHistory } from './usage-history';
 
@@ -12,15 +12,13 @@ const intervalMs = 60_000;
 @Injectable()
 export class UsageHistoryService implements OnApplicationBootstrap, OnApplicationShutdown {
   private readonly history = new UsageHistory();
-  private readonly pods: Lister<Pod>;
   private timer: Timer | undefined;
 
   constructor(
     private readonly usage: UsageService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-  ) {
-    this.pods = dependencies.informers.informer(resources.pods).lister;
-  }
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+  ) {}
 
   onApplicationBootstrap(): void {
     this.schedule();
@@ -37,7 +35,7 @@ export class UsageHistoryService implements OnApplicationBootstrap, OnApplicatio
   }
 
   private schedule(): void {
-    this.timer = this.dependencies.clock.setTimer(intervalMs, () => {
+    this.timer = this.clock.setTimer(intervalMs, () => {
       this.observe();
       this.schedule();
     });
@@ -48,6 +46,6 @@ export class UsageHistoryService implements OnApplicationBootstrap, OnApplicatio
       const { namespace = '', name = '', uid = '' } = metadata ?? {};
       return this.usage.pod({ namespace, name, uid, node: spec?.nodeName ?? '' });
     };
-    this.history.observe(this.pods.list(), usageOf, this.dependencies.clock.monotonic());
+    this.history.observe(this.pods.list(), usageOf, this.clock.monotonic());
   }
 }

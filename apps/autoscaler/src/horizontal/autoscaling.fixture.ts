@@ -99,9 +99,13 @@ export class AutoscalingLab {
   private start() {
     const dependencies = this.cluster.dependencies();
     const client: ObjectClient = { ...dependencies.client, raw: (call) => this.raw(call) };
-    const usage = new UsageService({ bus: this.bus }, dependencies);
+    const usage = new UsageService(dependencies.clock, { bus: this.bus });
     usage.onModuleInit();
-    return startReconciler(this.cluster, new HorizontalReconciler({ ...dependencies, client }, usage));
+    return startReconciler(this.cluster, HorizontalReconciler, {
+      ...dependencies,
+      client,
+      providers: [[UsageService, usage]],
+    });
   }
 
   private read(path: string, query: string): Answer {

@@ -1,16 +1,21 @@
 import { type V2HorizontalPodAutoscaler, resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectDependencies,
-  type Informer,
+  InjectClient,
+  InjectClock,
   type ReconcileResult,
+  InjectLogger,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
   Reconciler,
   type Watches,
   deepEqualSemantic,
   writeStatus,
 } from '#controller';
-import { type DeepReadonly, errorMessage, keyOf, parseKey } from '#machinery';
+import { type Clock, type DeepReadonly, type Stored, errorMessage, keyOf, objectKey, parseKey } from '#machinery';
+import { type Logger, type Registry } from '#telemetry';
 import { UsageService } from '../usage/usage.service';
 import { AutoscalerStatus } from './autoscaler-status';
 import { Autoscaling } from './autoscaling';
@@ -30,32 +35,30 @@ type AutoscalerView = DeepReadonly<V2HorizontalPodAutoscaler>;
 const syncPeriodMs = 15_000;
 
 /** Runs each HorizontalPodAutoscaler once in a sync period, whether it has changed or not. */
-@Reconciler({ name: 'horizontalpodautoscaler', workers: 5 })
-export class HorizontalReconciler implements Reconciler {
-  private readonly recorder: EventRecorder;
+@Reconciler({ for: resources.horizontalPodAutoscalers, hasOwnWatch: true, workers: 5 })
+export class HorizontalReconciler implements Reconciler<V2HorizontalPodAutoscaler> {
   private readonly metrics: HorizontalMetrics;
   private readonly owners = new SelectorOwners();
-  private autoscalers!: Informer<V2HorizontalPodAutoscaler>;
-  private autoscaling!: Autoscaling;
+  private readonly autoscaling: Autoscaling;
 
   constructor(
-    @InjectDependencies() private readonly deps: ControllerDependencies,
     private readonly usage: UsageService,
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('horizontal-pod-autoscaler') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLogger() private readonly logger: Logger,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() watches: Watches,
   ) {
-    this.recorder = deps.recorder('horizontal-pod-autoscaler');
-    this.metrics = new HorizontalMetrics(deps.metrics, () => this.autoscalers.lister.list().length);
-  }
-
-  watch(watches: Watches): void {
-    const { recorder, metrics, owners } = this;
-    const { client, clock } = this.deps;
     const add = (autoscaler: AutoscalerView): void => watches.queue.addAfter(keyOf(autoscaler), syncPeriodMs);
-    this.autoscalers = watches.handler(resources.horizontalPodAutoscalers, {
+    const { lister: autoscalers } = watches.handler(resources.horizontalPodAutoscalers, {
       onAdd: add,
       onUpdate: add,
       // Its history remains until the next pass, in case it is only replaced.
-      onDelete: (autoscaler) => owners.delete(keyOf(autoscaler)),
+      onDelete: (autoscaler) => this.owners.delete(keyOf(autoscaler)),
     });
+    this.metrics = new HorizontalMetrics(registry, () => autoscalers.list().length);
+    const { metrics, owners } = this;
     const pods = new SelectedPods(watches.handler(resources.pods, {}));
     const discovery = new Discovery(client, clock);
     const api = new MetricsApi(client, discovery);
@@ -70,15 +73,10 @@ export class HorizontalReconciler implements Reconciler {
     this.owners.clear();
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const autoscaler = this.autoscalers.lister.get(namespace, name);
-    if (autoscaler === undefined) {
-      this.autoscaling.forget(key);
-      this.metrics.forget(namespace, name);
-      return;
-    }
-    const { clock, logger } = this.deps;
+  async reconcile(autoscaler: Stored<V2HorizontalPodAutoscaler>): Promise<ReconcileResult | void> {
+    const key = keyOf(autoscaler);
+    const { namespace, name } = objectKey(autoscaler);
+    const { clock, logger } = this;
     const started = clock.monotonic();
     const status = new AutoscalerStatus(autoscaler.status, clock.now());
     const { action, failure } = await this.autoscaling.run(autoscaler, status);
@@ -91,11 +89,17 @@ export class HorizontalReconciler implements Reconciler {
     return { requeueAfterMs: syncPeriodMs };
   }
 
+  gone(key: string): void {
+    const { namespace, name } = parseKey(key);
+    this.autoscaling.forget(key);
+    this.metrics.forget(namespace, name);
+  }
+
   /** @returns the error, if there is one */
   private async write(autoscaler: AutoscalerView, status: AutoscalerView['status'] & object): Promise<unknown> {
     if (deepEqualSemantic(autoscaler.status, status)) return undefined;
     try {
-      await writeStatus(this.deps.client, resources.horizontalPodAutoscalers, autoscaler, status);
+      await writeStatus(this.client, resources.horizontalPodAutoscalers, autoscaler, status);
       return undefined;
     } catch (error) {
       this.recorder.event(autoscaler, 'Warning', 'FailedUpdateStatus', errorMessage(error));

@@ -2,8 +2,8 @@ import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nest
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { type BusSubscription, type Message } from '#bus';
-import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
-import { serviceUnavailable } from '#machinery';
+import { InjectClock, InjectConfig } from '#controller';
+import { type Clock, serviceUnavailable } from '#machinery';
 import { processMetricsSubject, type ProcessReport, processReportSubject } from '#bus/usage';
 import { type AutoscalerConfig } from '../config';
 
@@ -37,8 +37,8 @@ export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
   private subscription: BusSubscription | undefined;
 
   constructor(
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() private readonly config: AutoscalerConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {}
 
   onModuleInit(): void {
@@ -50,7 +50,7 @@ export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
   }
 
   list(): readonly SeparateProcess[] {
-    const now = this.dependencies.clock.monotonic();
+    const now = this.clock.monotonic();
     for (const [id, { heardAt }] of this.known) if (now - heardAt > silentMs) this.known.delete(id);
     return [...this.known.values()];
   }
@@ -79,7 +79,7 @@ export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
         end();
         resolve(metrics);
       };
-      const timer = this.dependencies.clock.setTimer(answerMs, () => {
+      const timer = this.clock.setTimer(answerMs, () => {
         end();
         reject(serviceUnavailable(`${id} does not answer within ${answerMs / 1000} s`));
       });
@@ -93,7 +93,7 @@ export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
     if (typeof user !== 'string' || processReportSubject(user) !== subject) return;
     const id = `${user.slice(user.indexOf(':') + 1)}@${instance}`;
     if (!this.known.has(id) && this.known.size >= mostProcesses) return;
-    this.known.set(id, { id, user, job, instance, heardAt: this.dependencies.clock.monotonic() });
+    this.known.set(id, { id, user, job, instance, heardAt: this.clock.monotonic() });
     if (metrics !== undefined) for (const receive of [...(this.waiting.get(id) ?? [])]) receive(metrics);
   }
 }

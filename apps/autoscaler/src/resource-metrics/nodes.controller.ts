@@ -1,7 +1,7 @@
 import { Controller, Get, Headers, Param, Query } from '@nestjs/common';
 import { type Node, resources } from '#api';
-import { type ControllerDependencies, InjectDependencies, type Lister } from '#controller';
-import { type DeepReadonly, notFound } from '#machinery';
+import { InjectClock, type Lister, InjectLister } from '#controller';
+import { type Clock, type DeepReadonly, notFound } from '#machinery';
 import { UsageService } from '../usage/usage.service';
 import { apiVersion, nodeMetrics } from './metrics-objects';
 import { represent } from './representation';
@@ -11,14 +11,11 @@ import { type Measured } from './table';
 /** NodeMetrics of `metrics.k8s.io`. */
 @Controller(`apis/${apiVersion}/nodes`)
 export class NodesController {
-  private readonly nodes: Lister<Node>;
-
   constructor(
     private readonly usage: UsageService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-  ) {
-    this.nodes = dependencies.informers.informer(resources.nodes).lister;
-  }
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+  ) {}
 
   @Get()
   list(
@@ -49,7 +46,7 @@ export class NodesController {
   private measure(node: DeepReadonly<Node>): Measured | undefined {
     const rate = this.usage.node(node.metadata?.name ?? '');
     if (rate === undefined) return undefined;
-    return { object: nodeMetrics(node, rate, this.dependencies.clock.now()), usage: [rate] };
+    return { object: nodeMetrics(node, rate, this.clock.now()), usage: [rate] };
   }
 }
 

@@ -1,7 +1,7 @@
 import { Controller, Get, Headers, Param, Query } from '@nestjs/common';
 import { type Pod, resources } from '#api';
-import { type ControllerDependencies, InjectDependencies, type Lister } from '#controller';
-import { type DeepReadonly, keyOf, notFound } from '#machinery';
+import { InjectClock, type Lister, InjectLister } from '#controller';
+import { type Clock, type DeepReadonly, keyOf, notFound } from '#machinery';
 import { UsageService } from '../usage/usage.service';
 import { apiVersion, podMetrics } from './metrics-objects';
 import { represent } from './representation';
@@ -11,14 +11,11 @@ import { type Measured } from './table';
 /** PodMetrics of `metrics.k8s.io`. Pods without metrics are left out. */
 @Controller(`apis/${apiVersion}`)
 export class PodsController {
-  private readonly pods: Lister<Pod>;
-
   constructor(
     private readonly usage: UsageService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-  ) {
-    this.pods = dependencies.informers.informer(resources.pods).lister;
-  }
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+  ) {}
 
   @Get(['pods', 'namespaces/:namespace/pods'])
   list(
@@ -58,6 +55,6 @@ export class PodsController {
     const { name = '', namespace = '', uid = '' } = pod.metadata ?? {};
     const usage = this.usage.pod({ name, namespace, uid, node: pod.spec?.nodeName ?? '' });
     if (usage === undefined) return undefined;
-    return { object: podMetrics(pod, usage, this.dependencies.clock.now()), usage: usage.containers };
+    return { object: podMetrics(pod, usage, this.clock.now()), usage: usage.containers };
   }
 }

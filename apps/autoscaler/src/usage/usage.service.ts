@@ -1,7 +1,8 @@
 import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { type BusSubscription, type Message } from '#bus';
-import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
+import { InjectClock, InjectConfig } from '#controller';
 import { type UsageReport, usageSubject } from '#bus/usage';
+import { type Clock } from '#machinery';
 import { type AutoscalerConfig } from '../config';
 import { type UsageRate } from './usage-rate';
 import { type PodReference, type PodUsage, UsageStore } from './usage-store';
@@ -13,8 +14,8 @@ export class UsageService implements OnModuleInit, OnApplicationShutdown {
   private subscription: BusSubscription | undefined;
 
   constructor(
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() private readonly config: AutoscalerConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {}
 
   onModuleInit(): void {
@@ -27,17 +28,17 @@ export class UsageService implements OnModuleInit, OnApplicationShutdown {
 
   /** @returns undefined if the node has not reported twice, or not for some time */
   node(name: string): UsageRate | undefined {
-    return this.store.node(name, this.dependencies.clock.monotonic());
+    return this.store.node(name, this.clock.monotonic());
   }
 
   /** @returns undefined as for nodes, and for pods that have just started */
   pod(pod: PodReference): PodUsage | undefined {
-    return this.store.pod(pod, this.dependencies.clock.monotonic());
+    return this.store.pod(pod, this.clock.monotonic());
   }
 
   private receive({ subject, payload }: Message): void {
     const report = payload as UsageReport;
     // A node may only publish on its own subject, and cannot speak for others.
-    if (usageSubject(report.node) === subject) this.store.add(report, this.dependencies.clock.monotonic());
+    if (usageSubject(report.node) === subject) this.store.add(report, this.clock.monotonic());
   }
 }

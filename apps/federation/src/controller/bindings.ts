@@ -1,7 +1,7 @@
 import { findKind, parseGroupVersion } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic, type Informer, type Watches, writeStatus } from '#controller';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring } from '#machinery';
 import { clusterResourceBindings, resourceBindings } from '../api/resources';
 import { type ResourceBinding } from '../api/types';
 import { type Claim } from '../placement/choose-policy';
@@ -92,11 +92,7 @@ export class Bindings {
 
   async remove({ metadata, spec }: BindingView): Promise<void> {
     const { informer, key } = this.locate(spec.resource);
-    try {
-      await this.client.delete(informer.resource, key, { preconditions: { uid: metadata?.uid } });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    await ignoring(this.client.delete(informer.resource, key, { preconditions: { uid: metadata?.uid } }), 'NotFound');
   }
 
   private async apply(reference: ObjectReference, next: Pick<BindingView, 'metadata' | 'spec'>): Promise<void> {

@@ -2,6 +2,7 @@ import { resources } from '#api';
 import { clusterFinalizer, clusters } from '#api/federation';
 import { type ReconcilerRun, startReconciler } from '#testing';
 import { resourceBindings } from '../api/resources';
+import { MembersService } from '../members/members.service';
 import { FakeFederation } from '../testing/fake-federation';
 import { ClusterReconciler } from './cluster.reconciler';
 
@@ -27,7 +28,7 @@ describe('a member cluster', () => {
     federation = new FakeFederation();
     await federation.join('east');
     const { control } = federation;
-    run = startReconciler(control, new ClusterReconciler(federation, config, control.dependencies()));
+    run = startReconciler(control, ClusterReconciler, { providers: [[MembersService, federation]], config });
     await run.settled();
   });
   afterEach(() => run.stop());

@@ -1,14 +1,20 @@
 import { Inject } from '@nestjs/common';
 import { resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
+  type EventRecorder,
   deepEqualSemantic,
+  InjectClient,
+  InjectClock,
   InjectConfig,
-  InjectDependencies,
   type Lister,
+  InjectLogger,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type ReconcileResult,
   type Watches,
+  removeFinalizer,
   writeStatus,
 } from '#controller';
 import {
@@ -19,7 +25,8 @@ import {
   type Condition,
   memberAccount,
 } from '#api/federation';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type Clock, type DeepReadonly, type Stored, hasFinalizer, ignoring } from '#machinery';
+import { type Logger } from '#telemetry';
 import { clusterResourceBindings, resourceBindings } from '../api/resources';
 import { type ResourceBinding } from '../api/types';
 import { type FederationConfig } from '../config';
@@ -55,43 +62,40 @@ interface Checks {
 }
 
 /** Checks the health of each member cluster, and keeps its status and its taints up to date. */
-@Reconciler({ name: 'federation_cluster' })
-export class ClusterReconciler implements Reconciler {
-  private clusters!: Lister<Cluster>;
-  private bindings!: readonly Lister<ResourceBinding>[];
+@Reconciler({ for: clusters, updates: isChanged, name: 'federation_cluster' })
+export class ClusterReconciler implements Reconciler<Cluster> {
+  private readonly bindings: readonly Lister<ResourceBinding>[];
   private readonly checks = new Map<string, Checks>();
 
   constructor(
     @Inject(MembersService) private readonly members: Members,
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectRecorder('federation') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLogger() private readonly logger: Logger,
     @InjectConfig() private readonly config: FederationConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-  ) {}
-
-  watch(watches: Watches): void {
-    const isOther = ({ metadata }: ClusterView, old: ClusterView): boolean =>
-      metadata?.generation !== old.metadata?.generation ||
-      metadata?.deletionTimestamp !== old.metadata?.deletionTimestamp;
-    this.clusters = watches.primary(clusters, isOther).lister;
-    this.bindings = [resourceBindings, clusterResourceBindings].map((each) => watches.mapped(each, () => []).lister);
+    @InjectWatches() watches: Watches,
+  ) {
+    this.bindings = [resourceBindings, clusterResourceBindings].map((each) => watches.handler(each, {}).lister);
   }
 
   lead(): void {
     this.checks.clear();
   }
 
-  async reconcile(name: string): Promise<ReconcileResult | void> {
-    const cluster = this.clusters.get('', name);
-    if (cluster === undefined) {
-      this.checks.delete(name);
-      return this.members.disconnect(name);
-    }
+  async reconcile(cluster: Stored<Cluster>): Promise<ReconcileResult | void> {
     await this.check(cluster);
     if (cluster.metadata?.deletionTimestamp !== undefined) return this.release(cluster);
     return { requeueAfterMs: this.config.statusIntervalMs };
   }
 
+  gone(name: string): void {
+    this.checks.delete(name);
+    this.members.disconnect(name);
+  }
+
   private async check(cluster: ClusterView): Promise<void> {
-    const { clock, client } = this.dependencies;
+    const { clock, client } = this;
     const name = cluster.metadata?.name ?? '';
     const health = await this.probe(cluster);
     const known = this.checks.get(name);
@@ -114,7 +118,7 @@ export class ClusterReconciler implements Reconciler {
     if (taints.length === (cluster.spec.taints ?? []).length) return;
     const { resourceVersion } = written.metadata ?? {};
     await client.patch(clusters, { namespace: '', name }, 'merge', { metadata: { resourceVersion }, spec: { taints } });
-    if (!isReady) this.dependencies.recorder('federation').event(cluster, 'Warning', health.reason, health.message);
+    if (!isReady) this.recorder.event(cluster, 'Warning', health.reason, health.message);
   }
 
   /** Asks once, without the retries of a client, since the thresholds decide about failures. */
@@ -129,10 +133,7 @@ export class ClusterReconciler implements Reconciler {
         ? { ...unhealthy, message: 'the cluster rejects the credentials of the federation' }
         : unhealthy;
     } catch (error) {
-      this.dependencies.logger.debug(
-        { err: error, cluster: cluster.metadata?.name },
-        'a member cluster does not answer',
-      );
+      this.logger.debug({ err: error, cluster: cluster.metadata?.name }, 'a member cluster does not answer');
       return unreachable;
     }
   }
@@ -145,7 +146,7 @@ export class ClusterReconciler implements Reconciler {
     } catch (error) {
       // The health of a cluster does not depend on it.
       const name = cluster.metadata?.name;
-      this.dependencies.logger.warn({ err: error, cluster: name }, 'cannot measure the resources of a member cluster');
+      this.logger.warn({ err: error, cluster: name }, 'cannot measure the resources of a member cluster');
       return {};
     }
   }
@@ -154,15 +155,13 @@ export class ClusterReconciler implements Reconciler {
   private async release(cluster: ClusterView): Promise<ReconcileResult | void> {
     const { metadata, spec, status } = cluster;
     const name = metadata?.name ?? '';
-    if (metadata?.finalizers?.includes(clusterFinalizer) !== true) return;
+    if (!hasFinalizer(cluster, clusterFinalizer)) return;
     const isReady = isTrue(status?.conditions, 'Ready');
     if (isReady && this.hasCopies(name)) return { requeueAfterMs: drainPollMs };
     if (isReady) await this.revoke(cluster);
-    const { client } = this.dependencies;
-    if (spec.secretRef !== undefined) await ignoreMissing(client.delete(resources.secrets, spec.secretRef));
-    const finalizers = metadata.finalizers.filter((each) => each !== clusterFinalizer);
-    const patch = { metadata: { resourceVersion: metadata.resourceVersion, finalizers } };
-    await client.patch(clusters, { namespace: '', name }, 'merge', patch);
+    const { client } = this;
+    if (spec.secretRef !== undefined) await ignoring(client.delete(resources.secrets, spec.secretRef), 'NotFound');
+    await removeFinalizer(client, clusters, cluster, clusterFinalizer);
   }
 
   private hasCopies(name: string): boolean {
@@ -181,8 +180,14 @@ export class ClusterReconciler implements Reconciler {
   private async revoke(cluster: ClusterView): Promise<void> {
     const { client } = await this.members.connect(cluster);
     const key = { namespace: '', name: memberAccount(cluster.metadata?.name ?? '') };
-    await ignoreMissing(client.delete(resources.clusterRoleBindings, key, { propagationPolicy: 'Background' }));
+    await ignoring(client.delete(resources.clusterRoleBindings, key, { propagationPolicy: 'Background' }), 'NotFound');
   }
+}
+
+function isChanged({ metadata }: ClusterView, old: ClusterView): boolean {
+  return (
+    metadata?.generation !== old.metadata?.generation || metadata?.deletionTimestamp !== old.metadata?.deletionTimestamp
+  );
 }
 
 async function summarize(client: MemberView['client']): Promise<ReturnType<ClusterSummary['result']>> {
@@ -190,12 +195,4 @@ async function summarize(client: MemberView['client']): Promise<ReturnType<Clust
   await client.list(resources.nodes, { keep: (node) => (summary.addNode(node), {}) });
   await client.list(resources.pods, { keep: (pod) => (summary.addPod(pod), {}) });
   return summary.result();
-}
-
-async function ignoreMissing(deletion: Promise<void>): Promise<void> {
-  try {
-    await deletion;
-  } catch (error) {
-    if (!hasReason(error, 'NotFound')) throw error;
-  }
 }

@@ -3,7 +3,7 @@ import { type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { type Cluster } from '#api/federation';
-import { ApiError, type DeepReadonly, hasReason, type KubernetesObject, type ObjectKey } from '#machinery';
+import { ApiError, type DeepReadonly, hasReason, type KubernetesObject, type ObjectKey, ignoring } from '#machinery';
 import { serviceDefinitions } from '../api/definitions';
 import { installDefinitions } from '../api/install-definitions';
 import { rulesOf } from '../kinds/kind-rules';
@@ -46,7 +46,7 @@ export class CopiesService {
     const rules = rulesOf(manifest);
     const retains = rules.retain !== undefined && rules.retains?.(manifest) !== false;
     const mayConflict = !this.own.has(id) && !overwrites;
-    const observed = retains || mayConflict ? await find(member.client, resource, key) : undefined;
+    const observed = retains || mayConflict ? await ignoring(member.client.get(resource, key), 'NotFound') : undefined;
     if (mayConflict && observed !== undefined && observed.metadata?.labels?.[managedLabel] !== 'true') {
       throw new Error(
         `${resource.kind} ${key.name} exists on the cluster already; with conflictResolution: Overwrite the policy takes it over`,
@@ -86,19 +86,6 @@ export class CopiesService {
 
 function idOf({ metadata }: ClusterView, { plural, group }: Resource<KubernetesObject>, key: ObjectKey): string {
   return [metadata?.name, plural, group, key.namespace, key.name].join('|');
-}
-
-async function find(
-  client: ObjectClient,
-  resource: Resource<KubernetesObject>,
-  key: ObjectKey,
-): Promise<Copy | undefined> {
-  try {
-    return await client.get(resource, key);
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) return undefined;
-    throw error;
-  }
 }
 
 /** Creates the namespace if the member does not have it. It stays when the copies are deleted. */

@@ -1,13 +1,9 @@
 import { type Resource } from '#api';
-import {
-  type ControllerDependencies,
-  deepEqualSemantic,
-  type Lister,
-  type ReconcileResult,
-  writeStatus,
-} from '#controller';
+import { type ObjectClient } from '#client';
+import { type EventRecorder, deepEqualSemantic, type Lister, type ReconcileResult, writeStatus } from '#controller';
 import { type Cluster } from '#api/federation';
-import { type DeepReadonly, errorMessage, hasReason, type KubernetesObject } from '#machinery';
+import { type Clock, type DeepReadonly, errorMessage, type KubernetesObject, ignoring } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type OverridePolicy, type ResourceBinding } from '../api/types';
 import { rulesOf } from '../kinds/kind-rules';
 import { manifestFor } from '../overrides/manifest';
@@ -33,7 +29,10 @@ export interface PlacerOptions {
   readonly copies: CopiesService;
   readonly bindings: Bindings;
   readonly clusters: Lister<Cluster>;
-  readonly dependencies: ControllerDependencies;
+  readonly client: ObjectClient;
+  readonly recorder: EventRecorder;
+  readonly clock: Clock;
+  readonly logger: Logger;
   /** Called when a copy has changed on its cluster. */
   readonly onChange: (reference: ObjectReference) => void;
 }
@@ -58,7 +57,7 @@ export class Placer {
 
   async place(options: PlaceOptions): Promise<ReconcileResult> {
     const { reference, template, policy } = options;
-    const { bindings, dependencies, clusters } = this.options;
+    const { bindings, clock, clusters } = this.options;
     if (rulesOf(template).isFinished?.(template) === true) return this.expire(options);
     const { suspension } = policy.spec;
     if (suspension?.dispatching === true) return {};
@@ -73,7 +72,7 @@ export class Placer {
     }
     const binding = bindings.get(reference);
     const known: Placed = binding === undefined ? { counts: new Map(), leaving: new Set() } : placedOf(binding);
-    const now = dependencies.clock.now();
+    const now = clock.now();
     const demand = demandOf(template);
     // A new cluster is a candidate as soon as its health is known.
     const candidates = clusters.list().filter(({ status }) => status?.conditions !== undefined);
@@ -110,26 +109,25 @@ export class Placer {
 
   /** Notes that no policy selects a template any more. Its copies stay as they are, as in Karmada, so that a new policy can take them over. */
   async leaveInPlace(binding: DeepReadonly<ResourceBinding>): Promise<void> {
-    const { bindings, dependencies } = this.options;
+    const { bindings, clock } = this.options;
     const message = 'no policy selects the template: its copies are not updated, and stay until it is deleted';
     const condition = { type: 'Scheduled', status: 'False', reason: 'NoPolicy', message } as const;
-    const conditions = withCondition(binding.status?.conditions, condition, dependencies.clock.now());
+    const conditions = withCondition(binding.status?.conditions, condition, clock.now());
     await bindings.writeStatus(binding.spec.resource, { ...binding.status, conditions } as ResourceBinding['status']);
   }
 
   /** Deletes a finished template when its time to live is over. The federation runs no controller of Jobs that would. */
   private async expire({ reference, resource, template }: PlaceOptions): Promise<ReconcileResult> {
-    const { client, clock } = this.options.dependencies;
+    const { client, clock } = this.options;
     const expiresAt = rulesOf(template).expiresAt?.(template);
     if (expiresAt === undefined) return {};
     if (expiresAt > clock.now()) return { requeueAfterMs: Math.min(expiresAt - clock.now(), longestWaitMs) };
     const { uid, resourceVersion } = template.metadata ?? {};
-    try {
-      const key = { namespace: reference.namespace ?? '', name: reference.name };
-      await client.delete(resource, key, { propagationPolicy: 'Background', preconditions: { uid, resourceVersion } });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    const key = { namespace: reference.namespace ?? '', name: reference.name };
+    await ignoring(
+      client.delete(resource, key, { propagationPolicy: 'Background', preconditions: { uid, resourceVersion } }),
+      'NotFound',
+    );
     return {};
   }
 
@@ -192,7 +190,7 @@ export class Placer {
     resource: Resource<KubernetesObject>,
     names: ReadonlySet<string>,
   ): Promise<{ readonly left: ReadonlySet<string>; readonly hasFailed: boolean }> {
-    const { copies, clusters, dependencies } = this.options;
+    const { copies, clusters, logger } = this.options;
     const left = new Set<string>();
     let hasFailed = false;
     const removeFrom = async (clusterName: string): Promise<void> => {
@@ -204,7 +202,7 @@ export class Placer {
           return await copies.remove(cluster, resource, { namespace, name });
       } catch (error) {
         hasFailed = true;
-        dependencies.logger.warn({ err: error, cluster: clusterName, name }, 'cannot delete a copy yet');
+        logger.warn({ err: error, cluster: clusterName, name }, 'cannot delete a copy yet');
       }
       left.add(clusterName);
     };
@@ -227,8 +225,8 @@ export class Placer {
     { copies, errors }: Outcome,
     { problem }: Schedule,
   ): Promise<void> {
-    const { bindings, dependencies } = this.options;
-    const now = dependencies.clock.now();
+    const { bindings, clock } = this.options;
+    const now = clock.now();
     const old = bindings.get(reference)?.status?.conditions;
     const scheduled = withCondition(
       old,
@@ -264,12 +262,12 @@ export class Placer {
     const status = aggregateStatus({ template, copies, isComplete: copies.size > 0 && copies.size === counts.size });
     const known = (template as { readonly status?: unknown }).status;
     if (status !== undefined && !deepEqualSemantic(known, status)) {
-      await writeStatus(dependencies.client, resource, template, status);
+      await writeStatus(this.options.client, resource, template, status);
     }
   }
 
   private report(template: Template, reason: string, message: string): void {
-    this.options.dependencies.recorder('federation').event(template, 'Warning', reason, message);
+    this.options.recorder.event(template, 'Warning', reason, message);
   }
 }
 

@@ -3,8 +3,8 @@ import { formatTime } from '#machinery';
 import { deployment, type FakeCluster, type ReconcilerRun, startReconciler } from '#testing';
 import { propagationPolicies, resourceBindings } from '../api/resources';
 import { type PropagationSpec } from '../api/types';
+import { MembersService } from '../members/members.service';
 import { FakeFederation } from '../testing/fake-federation';
-import { CopiesService } from './copies.service';
 import { PropagationReconciler } from './propagation.reconciler';
 
 const key = 'default/web';
@@ -32,10 +32,10 @@ describe('a Deployment with a policy', () => {
     });
   const start = (): ReconcilerRun => {
     const dependencies = federation.control.dependencies();
-    return startReconciler(
-      federation.control,
-      new PropagationReconciler(new CopiesService(federation, dependencies), dependencies),
-    );
+    return startReconciler(federation.control, PropagationReconciler, {
+      providers: [[MembersService, federation]],
+      ...dependencies,
+    });
   };
   beforeEach(async () => {
     federation = new FakeFederation();

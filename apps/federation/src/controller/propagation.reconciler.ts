@@ -1,14 +1,21 @@
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
+  type EventRecorder,
   deepEqualSemantic,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Lister,
-  Reconciler,
+  InjectLister,
+  InjectLogger,
+  InjectRecorder,
+  InjectWatches,
+  KeyReconciler,
   type ReconcileResult,
   type Watches,
 } from '#controller';
 import { type Cluster, clusters } from '#api/federation';
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Logger } from '#telemetry';
 import {
   clusterOverridePolicies,
   clusterPropagationPolicies,
@@ -42,27 +49,26 @@ type Override = DeepReadonly<OverridePolicy>;
 const collectMs = 50;
 
 /** Places the objects that propagation policies select on member clusters. Its keys name templates. */
-@Reconciler({ name: 'federation_propagation', workers: 16, retryDelayMs: 500 })
-export class PropagationReconciler implements Reconciler {
-  private policies!: readonly Lister<PropagationPolicy>[];
-  private overrides!: readonly Lister<OverridePolicy>[];
-  private clusters!: Lister<Cluster>;
-  private bindings!: Bindings;
-  private templates!: Templates;
-  private placer!: Placer;
-  private enqueue!: (key: string) => void;
+@KeyReconciler({ name: 'federation_propagation', workers: 16, retryDelayMs: 500 })
+export class PropagationReconciler implements KeyReconciler {
+  private readonly policies: readonly Lister<PropagationPolicy>[];
+  private readonly overrides: readonly Lister<OverridePolicy>[];
+  private readonly bindings: Bindings;
+  private readonly templates: Templates;
+  private readonly placer: Placer;
   /** Whether the kinds of all bindings are watched. The bindings are only known when a term has begun. */
   private hasFollowedBindings = false;
 
   constructor(
     private readonly copies: CopiesService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-  ) {}
-
-  watch(watches: Watches): void {
-    this.policies = [];
-    this.enqueue = (key) => watches.queue.add(key);
-    this.bindings = new Bindings(watches, this.dependencies.client);
+    @InjectClient() client: ObjectClient,
+    @InjectRecorder('federation') private readonly recorder: EventRecorder,
+    @InjectClock() clock: Clock,
+    @InjectLogger() logger: Logger,
+    @InjectLister(clusters) private readonly clusterLister: Lister<Cluster>,
+    @InjectWatches() private readonly watches: Watches,
+  ) {
+    this.bindings = new Bindings(watches, client);
     this.templates = new Templates(watches, () => {
       const all = this.listPolicies();
       // The copies of a template without a policy are still deleted with it.
@@ -88,12 +94,15 @@ export class PropagationReconciler implements Reconciler {
       (each) => watches.mapped(each, ofPolicy).lister,
     );
     this.overrides = [overridePolicies, clusterOverridePolicies].map((each) => watches.mapped(each, ofOverride).lister);
-    this.clusters = watches.mapped(clusters, () => this.allKeys(), affectsPlacement).lister;
+    watches.mapped(clusters, () => this.allKeys(), affectsPlacement);
     this.placer = new Placer({
       copies: this.copies,
       bindings: this.bindings,
-      clusters: this.clusters,
-      dependencies: this.dependencies,
+      clusters: this.clusterLister,
+      client,
+      recorder,
+      clock,
+      logger,
       onChange: (reference) => watches.queue.addAfter(formatReference(reference), collectMs),
     });
   }
@@ -116,7 +125,7 @@ export class PropagationReconciler implements Reconciler {
       const overrides = this.overrides.flatMap((lister) => lister.list());
       const result = await this.placer.place({ reference, resource: kind.resource, template, policy, overrides });
       const hasMoved = !deepEqualSemantic(clusterNames(binding), clusterNames(this.bindings.get(reference)));
-      if (hasMoved) this.templates.dependencyKeys(template).forEach(this.enqueue);
+      if (hasMoved) this.templates.dependencyKeys(template).forEach((other) => this.watches.queue.add(other));
       return result;
     }
     if (binding === undefined) return;
@@ -163,7 +172,7 @@ export class PropagationReconciler implements Reconciler {
   private reportSelectors(policy: Policy | Override): void {
     for (const error of selectorErrors(policy.spec)) {
       const message = `a label selector is invalid, and selects nothing: ${error}`;
-      this.dependencies.recorder('federation').event(policy, 'Warning', 'InvalidSelector', message);
+      this.recorder.event(policy, 'Warning', 'InvalidSelector', message);
     }
   }
 

@@ -2,6 +2,7 @@ import { type Node, resources, type Service } from '#api';
 import { type FakeCluster, type ReconcilerRun, startReconciler } from '#testing';
 import { resourceBindings, serviceImports } from '../api/resources';
 import { type ServiceImport } from '../api/types';
+import { MembersService } from '../members/members.service';
 import { FakeFederation } from '../testing/fake-federation';
 import { ServiceImportReconciler } from './service-import.reconciler';
 
@@ -47,10 +48,7 @@ describe('imported Services', () => {
     await federation.control.client.create(serviceImports, web);
     await place('ServiceExport', 'east');
     await place('ServiceImport', 'west');
-    run = startReconciler(
-      federation.control,
-      new ServiceImportReconciler(federation, federation.control.dependencies()),
-    );
+    run = startReconciler(federation.control, ServiceImportReconciler, { providers: [[MembersService, federation]] });
     await run.settled();
   });
   afterEach(() => run.stop());

@@ -1,19 +1,34 @@
 import { Inject } from '@nestjs/common';
-import { type Resource, resources } from '#api';
+import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Lister,
+  InjectLister,
+  InjectLogger,
+  InjectWatches,
   Reconciler,
   type ReconcileResult,
   type Watches,
   writeStatus,
 } from '#controller';
 import { type Cluster, clusters } from '#api/federation';
-import { type DeepReadonly, formatKey, hasReason, type KubernetesObject, type ObjectKey, parseKey } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  type Stored,
+  formatKey,
+  hasReason,
+  type ObjectKey,
+  ignoring,
+  keyOf,
+  objectKey,
+  parseKey,
+} from '#machinery';
 import { serviceNameLabel } from '#network';
+import { type Logger } from '#telemetry';
 import { resourceBindings, serviceImports } from '../api/resources';
 import { type ResourceBinding, type ServiceImport } from '../api/types';
 import { isTrue, withCondition } from '../controller/conditions';
@@ -31,39 +46,35 @@ const maxNodes = 50;
  * Lets clusters with a ServiceImport reach the endpoints of the clusters with a ServiceExport of the same name. Propagation policies decide which
  * clusters have them. Its keys name ServiceImports.
  */
-@Reconciler({ name: 'federation_services', workers: 4, retryDelayMs: 500 })
-export class ServiceImportReconciler implements Reconciler {
-  private imports!: Lister<ServiceImport>;
-  private bindings!: Lister<ResourceBinding>;
-  private clusters!: Lister<Cluster>;
-  private enqueue!: (key: string) => void;
+@Reconciler({ for: serviceImports, name: 'federation_services', workers: 4, retryDelayMs: 500 })
+export class ServiceImportReconciler implements Reconciler<ServiceImport> {
   /** The clusters whose EndpointSlices are watched, by key. */
   private readonly followed = new Map<string, readonly DeepReadonly<Cluster>[]>();
 
   constructor(
     @Inject(MembersService) private readonly members: Members,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-  ) {}
-
-  watch(watches: Watches): void {
-    this.enqueue = (key) => watches.queue.add(key);
-    this.imports = watches.primary(serviceImports).lister;
-    this.bindings = watches.mapped(resourceBindings, ({ spec: { resource } }) =>
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLogger() private readonly logger: Logger,
+    @InjectLister(serviceImports) private readonly imports: Lister<ServiceImport>,
+    @InjectLister(resourceBindings) private readonly bindings: Lister<ResourceBinding>,
+    @InjectLister(clusters) private readonly clusterLister: Lister<Cluster>,
+    @InjectWatches() private readonly watches: Watches,
+  ) {
+    watches.mapped(resourceBindings, ({ spec: { resource } }) =>
       resource.apiVersion.startsWith('multicluster.x-k8s.io/')
         ? [formatKey(resource.namespace ?? '', resource.name)]
         : [],
-    ).lister;
-    const all = (): string[] =>
-      this.imports.list().map(({ metadata }) => formatKey(metadata?.namespace ?? '', metadata?.name ?? ''));
-    this.clusters = watches.mapped(clusters, all, (cluster, old) => isReady(cluster) !== isReady(old)).lister;
+    );
+    const all = (): string[] => this.imports.list().map(keyOf);
+    watches.mapped(clusters, all, (cluster, old) => isReady(cluster) !== isReady(old));
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const object = this.imports.get(namespace, name);
-    const exporters = object === undefined ? [] : this.clustersWith('ServiceExport', { namespace, name });
+  async reconcile(object: Stored<ServiceImport>): Promise<ReconcileResult | void> {
+    const key = keyOf(object);
+    const { namespace, name } = objectKey(object);
+    const exporters = this.clustersWith('ServiceExport', { namespace, name });
     await this.follow(key, exporters);
-    if (object === undefined) return;
     const sources = new Map<string, ExportedEndpoints>();
     /** Exporting clusters that did not answer. Endpoints that were imported from them are kept. */
     const silent = new Set<string>();
@@ -95,12 +106,16 @@ export class ServiceImportReconciler implements Reconciler {
       // While clusters do not answer, the reason may be unknown.
       conditions: hasFailed
         ? (object.status?.conditions ?? [])
-        : withCondition(object.status?.conditions, ready, this.dependencies.clock.now()),
+        : withCondition(object.status?.conditions, ready, this.clock.now()),
     };
     if (!deepEqualSemantic(object.status, status)) {
-      await writeStatus(this.dependencies.client, serviceImports, object, status);
+      await writeStatus(this.client, serviceImports, object, status);
     }
     return hasFailed ? { requeueAfterMs: retryMs } : undefined;
+  }
+
+  gone(key: string): Promise<void> {
+    return this.follow(key, []);
   }
 
   /** The clusters that are ready and have a copy of the object. */
@@ -109,7 +124,7 @@ export class ServiceImportReconciler implements Reconciler {
       .list(namespace)
       .find(({ spec }) => spec.resource.kind === kind && spec.resource.name === name);
     return (binding?.spec.clusters ?? [])
-      .map((placed) => this.clusters.get('', placed.name))
+      .map((placed) => this.clusterLister.get('', placed.name))
       .filter((cluster) => cluster !== undefined)
       .filter(isReady);
   }
@@ -124,10 +139,14 @@ export class ServiceImportReconciler implements Reconciler {
     const { items: slices } = await client.list(resources.endpointSlices, endpointsOf({ namespace, name }));
     // Clients of a headless Service need the addresses of the pods themselves.
     const service =
-      object.spec.type === 'Headless' ? undefined : await find(client, resources.services, { namespace, name });
+      object.spec.type === 'Headless'
+        ? undefined
+        : await ignoring(client.get(resources.services, { namespace, name }), 'NotFound');
     if (!isExposed(service)) return { slices, arePods: true };
     const names = nodesWithEndpoints(slices).slice(0, maxNodes);
-    const found = await Promise.all(names.map((node) => find(client, resources.nodes, { namespace: '', name: node })));
+    const found = await Promise.all(
+      names.map((node) => ignoring(client.get(resources.nodes, { namespace: '', name: node }), 'NotFound')),
+    );
     // A node may be deleted before its pods.
     const nodes = found.filter((node) => node !== undefined);
     return { slices: entrances(service, slices, nodes), arePods: false };
@@ -148,11 +167,14 @@ export class ServiceImportReconciler implements Reconciler {
       void (await this.attempt(cluster.metadata?.name ?? '', async () => act(await this.members.connect(cluster))));
     for (const cluster of exporters) {
       await each(cluster, (member) => {
-        for (const [resource, selection] of followed) member.follow(resource, () => this.enqueue(key), selection);
+        for (const [resource, selection] of followed)
+          member.follow(resource, () => this.watches.queue.add(key), selection);
       });
     }
     // The connections to clusters that have left the federation are closed, and their watches with them.
-    for (const cluster of former.filter(({ metadata }) => this.clusters.get('', metadata?.name ?? '') !== undefined)) {
+    for (const cluster of former.filter(
+      ({ metadata }) => this.clusterLister.get('', metadata?.name ?? '') !== undefined,
+    )) {
       await each(cluster, (member) => {
         for (const [resource, selection] of followed) member.unfollow(resource, selection);
       });
@@ -165,7 +187,7 @@ export class ServiceImportReconciler implements Reconciler {
       return await action();
     } catch (error) {
       if (!hasReason(error, 'NotFound')) {
-        this.dependencies.logger.warn({ err: error, cluster }, 'cannot connect the Services of a member cluster yet');
+        this.logger.warn({ err: error, cluster }, 'cannot connect the Services of a member cluster yet');
       }
       return undefined;
     }
@@ -174,20 +196,6 @@ export class ServiceImportReconciler implements Reconciler {
 
 function endpointsOf({ namespace, name }: ObjectKey): { readonly namespace: string; readonly labelSelector: string } {
   return { namespace, labelSelector: `${serviceNameLabel}=${name}` };
-}
-
-/** @returns undefined if the object does not exist */
-async function find<T extends KubernetesObject>(
-  client: ObjectClient,
-  resource: Resource<T>,
-  key: ObjectKey,
-): Promise<DeepReadonly<T> | undefined> {
-  try {
-    return await client.get(resource, key);
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) return undefined;
-    throw error;
-  }
 }
 
 /** Creates and updates the derived Service and its endpoints on a cluster. */

@@ -1,13 +1,14 @@
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
-  InjectDependencies,
-  type KeySink,
-  Reconciler,
+  InjectClient,
+  InjectClock,
+  InjectWatches,
+  KeyReconciler,
   type Watches,
   writeStatus,
 } from '#controller';
-import { type DeepReadonly, formatTime, hasReason, type KubernetesObject } from '#machinery';
+import { type Clock, type DeepReadonly, formatTime, hasReason, type KubernetesObject, ignoring } from '#machinery';
 import { conditionOf, ignoredFieldsCondition, presentFields } from '../rules/gateway/conditions';
 import { gatewayController } from '../rules/gateway/gateway-rules';
 import { supportedFeatures } from '../rules/gateway/supported-features';
@@ -29,23 +30,20 @@ const plurals = {
 } as const;
 
 /** Writes the status of GatewayClasses, Gateways, routes and policies, and creates the GatewayClass `nestor` once the Gateway API is installed. */
-@Reconciler({ name: 'gateway_status' })
-export class GatewayStatusReconciler implements Reconciler {
-  private queue!: KeySink;
+@KeyReconciler({ name: 'gateway_status' })
+export class GatewayStatusReconciler implements KeyReconciler {
   private hasClass = false;
 
   constructor(
     private readonly routing: RoutingService,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectWatches() private readonly watches: Watches,
   ) {}
-
-  watch({ queue }: Watches): void {
-    this.queue = queue;
-  }
 
   lead(): void {
     this.hasClass = false;
-    this.routing.watchStatuses((key) => this.queue.add(key));
+    this.routing.watchStatuses((key) => this.watches.queue.add(key));
   }
 
   /** @param key `GatewayClass/name`, or `Gateway/namespace/name` and the like for routes */
@@ -62,15 +60,15 @@ export class GatewayStatusReconciler implements Reconciler {
     const wanted =
       kind === 'GatewayClass' ? classStatus(object as DeepReadonly<GatewayClass>) : this.statusOf(key, object);
     if (wanted === undefined) return;
-    const status = withTimes(wanted, object.status, formatTime(this.dependencies.clock.now())) as object;
+    const status = withTimes(wanted, object.status, formatTime(this.clock.now())) as object;
     if (deepEqualSemantic(status, object.status)) return;
     try {
-      await writeStatus<KubernetesObject>(this.dependencies.client, resource, object, status);
+      await writeStatus<KubernetesObject>(this.client, resource, object, status);
     } catch (error) {
       if (!hasReason(error, 'Invalid') || !('supportedFeatures' in status)) throw error;
       // Older definitions have another type for this field.
       const { supportedFeatures: _, ...others } = status;
-      await writeStatus<KubernetesObject>(this.dependencies.client, resource, object, others);
+      await writeStatus<KubernetesObject>(this.client, resource, object, others);
     }
   }
 
@@ -89,17 +87,16 @@ export class GatewayStatusReconciler implements Reconciler {
     if (this.hasClass || resource === undefined) return;
     this.hasClass = true;
     const metadata = { name: ownClass };
-    try {
-      const spec = { controllerName: gatewayController };
-      await this.dependencies.client.create(resource, {
+    const spec = { controllerName: gatewayController };
+    await ignoring(
+      this.client.create(resource, {
         apiVersion: `${resource.group}/${resource.version}`,
         kind: 'GatewayClass',
         metadata,
         spec,
-      });
-    } catch (error) {
-      if (!hasReason(error, 'AlreadyExists')) throw error;
-    }
+      }),
+      'AlreadyExists',
+    );
   }
 }
 

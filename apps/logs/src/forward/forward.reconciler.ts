@@ -1,12 +1,6 @@
 import { type OnApplicationShutdown } from '@nestjs/common';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  Reconciler,
-  type ReconcileResult,
-  type Watches,
-} from '#controller';
+import { InjectConfig, InjectLogger, KeyReconciler, type ReconcileResult } from '#controller';
+import { type Logger } from '#telemetry';
 import { type LogsConfig } from '../config';
 import { LogMetrics } from '../log-metrics';
 import { toEntries } from '../search/entry';
@@ -20,27 +14,18 @@ const pollMs = 1000;
  * Sends stored lines to another system, in one replica at a time. The database has the number of the next line, so that none is missing after a
  * failure of either side. If the system is down for longer than lines are kept, those that were removed are missing.
  */
-@Reconciler({ name: 'log_forwarding', workers: 1, retryDelayMs: 500 })
-export class ForwardReconciler implements Reconciler, OnApplicationShutdown {
+@KeyReconciler({ name: 'log_forwarding', workers: 1, retryDelayMs: 500, keys: ['lines'] })
+export class ForwardReconciler implements KeyReconciler, OnApplicationShutdown {
   private readonly blocks: BlockReader;
   private readonly sources: Sources;
-  private watches: Watches | undefined;
 
   constructor(
     private readonly metrics: LogMetrics,
+    @InjectLogger() private readonly logger: Logger,
     @InjectConfig() private readonly config: LogsConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {
     this.blocks = new BlockReader(config.database.source);
     this.sources = new Sources(config.database.source);
-  }
-
-  watch(watches: Watches): void {
-    this.watches = watches;
-  }
-
-  lead(): void {
-    if (this.config.forward !== undefined) this.watches?.queue.add('lines');
   }
 
   onApplicationShutdown(): void {
@@ -70,7 +55,7 @@ export class ForwardReconciler implements Reconciler, OnApplicationShutdown {
         } catch (error) {
           this.metrics.forwardingFailures.inc();
           if (error instanceof Unavailable && error.retryAfterMs !== undefined) {
-            this.dependencies.logger.warn({ reason: error.message }, 'lines cannot be forwarded now, and are kept');
+            this.logger.warn({ reason: error.message }, 'lines cannot be forwarded now, and are kept');
             return { requeueAfterMs: error.retryAfterMs };
           }
           throw error;
@@ -85,7 +70,7 @@ export class ForwardReconciler implements Reconciler, OnApplicationShutdown {
   private report(refused: readonly string[]): void {
     if (refused.length === 0) return;
     this.metrics.forwardedLines.inc({ result: 'refused' }, refused.length);
-    const { logger } = this.dependencies;
+    const { logger } = this;
     logger.warn({ count: refused.length, reason: refused[0]?.slice(0, 500) }, 'forwarded lines were refused');
   }
 

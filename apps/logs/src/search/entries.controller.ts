@@ -1,7 +1,8 @@
 import { Controller, Get, Param, Query, Req, Res } from '@nestjs/common';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { Readable } from 'node:stream';
-import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
+import { InjectClock, InjectConfig } from '#controller';
+import { type Clock } from '#machinery';
 import { type LogsConfig } from '../config';
 import { BlockReader } from '../storage/block-reader';
 import { apiVersion, formatMicroseconds, toEntries } from './entry';
@@ -25,8 +26,8 @@ export class EntriesController {
 
   constructor(
     private readonly access: LogAccess,
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() config: LogsConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {
     this.blocks = new BlockReader(config.database.source);
     this.sources = new Sources(config.database.source);
@@ -52,7 +53,7 @@ export class EntriesController {
     @Param('namespace') namespace?: string,
   ): Promise<object> {
     await this.access.check(raw, namespace);
-    const { clock } = this.dependencies;
+    const { clock } = this;
     const now = clock.now();
     const { query, sources, since, until = now * 1000 } = selectionOf(parameters, namespace, now);
     const search = {
@@ -69,7 +70,7 @@ export class EntriesController {
   }
 
   private async list(parameters: Parameters, namespace: string | undefined): Promise<object> {
-    const { clock } = this.dependencies;
+    const { clock } = this;
     const { query, sources, since, until } = selectionOf(parameters, namespace, clock.now());
     const token = textOf(parameters, 'continue');
     const after = token === undefined ? undefined : readToken(token);
@@ -95,7 +96,7 @@ export class EntriesController {
 
   /** Sends lines that are stored from now on, or after `resourceVersion`, as events of a watch. */
   private async follow(reply: FastifyReply, parameters: Parameters, namespace: string | undefined): Promise<void> {
-    const { clock } = this.dependencies;
+    const { clock } = this;
     const selection = selectionOf(parameters, namespace, clock.now());
     const now = await this.blocks.nextNumber();
     const from = countOf(parameters, 'resourceVersion', now, now);

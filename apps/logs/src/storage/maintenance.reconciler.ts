@@ -1,11 +1,6 @@
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  Reconciler,
-  type ReconcileResult,
-  type Watches,
-} from '#controller';
+import { InjectClock, InjectConfig, InjectLogger, KeyReconciler, type ReconcileResult } from '#controller';
+import { type Clock } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type LogsConfig } from '../config';
 import { BlockReader } from './block-reader';
 import { mergeBlocks } from './merge-blocks';
@@ -16,34 +11,26 @@ const intervalMs = 60_000;
 const partitionsInSpace = 10;
 
 /** Begins partitions, removes old ones and merges small blocks, in one replica at a time. */
-@Reconciler({ name: 'log_maintenance', workers: 1 })
-export class MaintenanceReconciler implements Reconciler {
+@KeyReconciler({ name: 'log_maintenance', workers: 1, keys: ['blocks'] })
+export class MaintenanceReconciler implements KeyReconciler {
   private readonly partitions: Partitions;
   private readonly blocks: BlockReader;
-  private watches: Watches | undefined;
   /** Lines before this one are merged. */
   private merged = 0;
   /** The next line at the time of the last call. */
   private seen = 0;
 
   constructor(
+    @InjectClock() private readonly clock: Clock,
+    @InjectLogger() private readonly logger: Logger,
     @InjectConfig() private readonly config: LogsConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {
     this.partitions = new Partitions(config.database.source);
     this.blocks = new BlockReader(config.database.source);
   }
 
-  watch(watches: Watches): void {
-    this.watches = watches;
-  }
-
-  lead(): void {
-    this.watches?.queue.add('blocks');
-  }
-
   async reconcile(): Promise<ReconcileResult> {
-    const { clock, logger } = this.dependencies;
+    const { clock, logger } = this;
     const { retention, database } = this.config;
     await this.partitions.advance(clock.now(), retention.maximumBytes / partitionsInSpace);
     const removed = await this.partitions.removeOld(clock.now(), retention);

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
+import { type Type } from '@nestjs/common';
 import { type CertificateSigningRequest, type Node, type SubjectAccessReview, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Reconciler } from '#controller';
 import { type KubernetesObject } from '#machinery';
 import { createCa, createCertificateRequest, identityOf, type KeyPair } from '#pki';
 import { FakeClock, FakeCluster, node, startReconciler } from '#testing';
@@ -51,18 +51,8 @@ async function csr(asked: Asked = {}): Promise<CertificateSigningRequest> {
 const approval = { type: 'Approved', status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z' };
 const approved = { conditions: [approval] };
 
-type ReconcilerClass = new (
-  dependencies: ReturnType<FakeCluster['dependencies']>,
-  config: NodeControllerConfig,
-) => Reconciler;
-
 /** @param rights the subresources that SubjectAccessReviews allow */
-function run(
-  cluster: FakeCluster,
-  Class: ReconcilerClass,
-  more: Partial<NodeControllerConfig> = {},
-  rights: string[] = [],
-) {
+function run(cluster: FakeCluster, Class: Type, more: Partial<NodeControllerConfig> = {}, rights: string[] = []) {
   const client = {
     ...cluster.client,
     create: ((resource, object) => {
@@ -73,7 +63,7 @@ function run(
     }) as ObjectClient['create'],
   };
   const config = { clientAs: () => client, clusterCidrs: ['10.0.0.0/16'], signingCa: ca, ...more };
-  return startReconciler(cluster, new Class(cluster.dependencies(), config));
+  return startReconciler(cluster, Class, { config });
 }
 
 const found = (cluster: FakeCluster) => cluster.get(resources.certificateSigningRequests, 'r');

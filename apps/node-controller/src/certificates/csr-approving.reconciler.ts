@@ -1,15 +1,8 @@
 import { type CertificateSigningRequest, type SubjectAccessReview, resources } from '#api';
 import { type ObjectClient } from '#client';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type Lister,
-  type ReconcileResult,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { type NodeControllerConfig } from '../config';
+import { InjectClient, type ReconcileResult, InjectLogger, Reconciler } from '#controller';
+import { type Stored } from '#machinery';
+import { type Logger } from '#telemetry';
 import { kubeletClientProblem, signers } from './kubelet-requests';
 import { approvedBecause, isUndecided, type SigningRequest, subjectOf } from './signing-request';
 
@@ -31,25 +24,16 @@ const recognizers = [
 ] as const;
 
 /** Approves client certificates of node agents if the requester has the permission (`csrapproving`). */
-@Reconciler({ name: 'csrapproving' })
-export class CsrApprovingReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private requests!: Lister<CertificateSigningRequest>;
-
+@Reconciler({ for: resources.certificateSigningRequests, name: 'csrapproving' })
+export class CsrApprovingReconciler implements Reconciler<CertificateSigningRequest> {
   constructor(
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-    @InjectConfig() config: NodeControllerConfig,
-  ) {
-    this.client = config.clientAs('certificate-controller');
-  }
+    @InjectClient('certificate-controller') private readonly client: ObjectClient,
+    @InjectLogger() private readonly logger: Logger,
+  ) {}
 
-  watch(watches: Watches): void {
-    this.requests = watches.primary(resources.certificateSigningRequests).lister;
-  }
-
-  async reconcile(name: string): Promise<ReconcileResult | void> {
-    const request = this.requests.get('', name);
-    if (request === undefined || !isUndecided(request) || request.spec.signerName !== signers.kubeletClient) return;
+  async reconcile(request: Stored<CertificateSigningRequest>): Promise<ReconcileResult | void> {
+    const { name } = request.metadata;
+    if (!isUndecided(request) || request.spec.signerName !== signers.kubeletClient) return;
     const subject = subjectOf(request);
     if (kubeletClientProblem(subject, request.spec.usages ?? []) !== undefined) return;
     for (const { subresource, isFor, message } of recognizers) {
@@ -58,7 +42,7 @@ export class CsrApprovingReconciler implements Reconciler {
       await this.client.update(resources.certificateSigningRequests, approvedBecause(request, message), options);
       return;
     }
-    this.dependencies.logger.debug({ csr: name }, 'not approved: the requester lacks the permission');
+    this.logger.debug({ csr: name }, 'not approved: the requester lacks the permission');
     return { requeueAfterMs: retryMs };
   }
 

@@ -1,17 +1,8 @@
 import { type CertificateSigningRequest, resources } from '#api';
 import { type ObjectClient } from '#client';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type Lister,
-  type ReconcileResult,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { type Clock, hasReason } from '#machinery';
+import { InjectClient, InjectClock, type ReconcileResult, Reconciler } from '#controller';
+import { type Clock, type Stored, ignoring, objectKey } from '#machinery';
 import { readCertificates } from '#pki';
-import { type NodeControllerConfig } from '../config';
 import { conditionOf, type SigningRequest } from './signing-request';
 
 const hourMs = 3_600_000;
@@ -22,37 +13,23 @@ const pendingMs = 24 * hourMs;
 const longestWaitMs = 24 * hourMs;
 
 /** Deletes old certificate signing requests, which node agents keep creating (`csrcleaner`). */
-@Reconciler({ name: 'csrcleaner' })
-export class CsrCleanerReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly clock: Clock;
-  private requests!: Lister<CertificateSigningRequest>;
-
+@Reconciler({ for: resources.certificateSigningRequests, name: 'csrcleaner' })
+export class CsrCleanerReconciler implements Reconciler<CertificateSigningRequest> {
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: NodeControllerConfig,
-  ) {
-    this.client = config.clientAs('certificate-controller');
-    this.clock = dependencies.clock;
-  }
+    @InjectClient('certificate-controller') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+  ) {}
 
-  watch(watches: Watches): void {
-    this.requests = watches.primary(resources.certificateSigningRequests).lister;
-  }
-
-  async reconcile(name: string): Promise<ReconcileResult | void> {
-    const request = this.requests.get('', name);
-    if (request === undefined) return;
+  async reconcile(request: Stored<CertificateSigningRequest>): Promise<ReconcileResult | void> {
     const due = removalTime(request);
     const waitMs = due - this.clock.now();
     if (waitMs > 0) return due === Infinity ? undefined : { requeueAfterMs: Math.min(waitMs, longestWaitMs) };
-    const { uid } = request.metadata ?? {};
-    try {
-      const key = { namespace: '', name };
-      await this.client.delete(resources.certificateSigningRequests, key, { preconditions: { uid } });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound', 'Conflict')) throw error;
-    }
+    const options = { preconditions: { uid: request.metadata.uid } };
+    await ignoring(
+      this.client.delete(resources.certificateSigningRequests, objectKey(request), options),
+      'NotFound',
+      'Conflict',
+    );
   }
 }
 

@@ -1,14 +1,7 @@
 import { type CertificateSigningRequest, resources } from '#api';
 import { type ObjectClient } from '#client';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type Lister,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { formatTime } from '#machinery';
+import { InjectClient, InjectClock, InjectConfig, Reconciler, TerminalError } from '#controller';
+import { type Clock, type Stored, formatTime } from '#machinery';
 import { signCertificateRequest } from '#pki';
 import { X509Certificate } from 'node:crypto';
 import { type NodeControllerConfig } from '../config';
@@ -26,26 +19,16 @@ const backdateMs = 5 * minuteMs;
 const shortMs = 8 * hourMs;
 
 /** Signs approved requests for the four built-in signers of `kubernetes.io` (`csrsigning`). */
-@Reconciler({ name: 'csrsigning' })
-export class CsrSigningReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private requests!: Lister<CertificateSigningRequest>;
-
+@Reconciler({ for: resources.certificateSigningRequests, name: 'csrsigning' })
+export class CsrSigningReconciler implements Reconciler<CertificateSigningRequest> {
   constructor(
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectClient('certificate-controller') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() private readonly config: NodeControllerConfig,
-  ) {
-    this.client = config.clientAs('certificate-controller');
-  }
+  ) {}
 
-  watch(watches: Watches): void {
-    if (this.config.signingCa === undefined) return;
-    this.requests = watches.primary(resources.certificateSigningRequests).lister;
-  }
-
-  async reconcile(name: string): Promise<void> {
-    const request = this.requests.get('', name);
-    if (request === undefined || !isWaiting(request)) return;
+  async reconcile(request: Stored<CertificateSigningRequest>): Promise<void> {
+    if (this.config.signingCa === undefined || !isWaiting(request)) return;
     const { signerName, usages = [] } = request.spec;
     const problem = signerRules.get(signerName)?.(subjectOf(request), usages);
     await this.client.update(
@@ -56,7 +39,7 @@ export class CsrSigningReconciler implements Reconciler {
   }
 
   private failed(request: SigningRequest, message: string): SigningRequest {
-    const lastUpdateTime = formatTime(this.dependencies.clock.now());
+    const lastUpdateTime = formatTime(this.clock.now());
     const reason = 'SignerValidationFailure';
     return withCondition(request, { type: 'Failed', status: 'True', reason, message, lastUpdateTime });
   }
@@ -64,9 +47,9 @@ export class CsrSigningReconciler implements Reconciler {
   private async signed(request: SigningRequest): Promise<SigningRequest> {
     const { signingCa: ca } = this.config;
     if (ca === undefined) throw new TypeError('there is no authority to sign with');
-    const now = this.dependencies.clock.now();
+    const now = this.clock.now();
     const caEnd = Date.parse(new X509Certificate(ca.certificatePem).validTo);
-    if (now >= caEnd) throw new Error(`the signer has expired: NotAfter=${formatTime(caEnd)}`);
+    if (now >= caEnd) throw new TerminalError(`the signer has expired: NotAfter=${formatTime(caEnd)}`);
     const durationMs = this.durationMs(request.spec.expirationSeconds);
     const end = now + durationMs - (durationMs < shortMs ? 0 : backdateMs);
     const pem = await signCertificateRequest(ca, requestPem(request), {

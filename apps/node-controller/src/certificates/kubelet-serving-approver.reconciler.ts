@@ -3,14 +3,17 @@ import { parse } from 'ipaddr.js';
 import { type CertificateSigningRequest, type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
+  type Informer,
+  InjectClient,
   InjectConfig,
-  InjectDependencies,
   type Lister,
+  InjectInformer,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, type Stored, keyOf } from '#machinery';
 import { type RequestedSubject } from '#pki';
 import { type NodeControllerConfig } from '../config';
 import { kubeletServingProblem, nodeUserPrefix, signers } from './kubelet-requests';
@@ -22,39 +25,32 @@ const message = 'Auto approving kubelet serving certificate for the name and add
  * Approves serving certificates of node agents for the node's own name and the addresses in its Node object. Upstream requires manual
  * approval; see docs/adr/0011-node-identity.md.
  */
-@Reconciler({ name: 'kubelet_serving_approver' })
-export class KubeletServingApproverReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private requests!: Lister<CertificateSigningRequest>;
-  private nodes!: Lister<Node>;
-
+@Reconciler({ for: resources.certificateSigningRequests, name: 'kubelet_serving_approver' })
+export class KubeletServingApproverReconciler implements Reconciler<CertificateSigningRequest> {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
+    @InjectClient('kubelet-serving-approver') private readonly client: ObjectClient,
     @InjectConfig() private readonly config: NodeControllerConfig,
+    @InjectInformer(resources.certificateSigningRequests)
+    private readonly requests: Informer<CertificateSigningRequest>,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('kubelet-serving-approver');
-  }
-
-  watch(watches: Watches): void {
-    if (this.config.approvesServingCertificates === false) return;
-    const requests = watches.primary(resources.certificateSigningRequests);
-    requests.addIndex('requester', ({ spec }) => [spec.username ?? '']);
-    this.requests = requests.lister;
+    this.requests.addIndex('requester', ({ spec }) => [spec.username ?? '']);
     // A request may arrive before the agent has reported its addresses.
-    this.nodes = watches.mapped(
+    watches.mapped(
       resources.nodes,
       ({ metadata }) =>
-        this.requests
+        this.requests.lister
           .byIndex('requester', `${nodeUserPrefix}${metadata?.name ?? ''}`)
           .filter(isUndecided)
-          .map((request) => request.metadata?.name ?? ''),
+          .map(keyOf),
       (node, old) => addressesOf(node).join() !== addressesOf(old).join(),
-    ).lister;
+    );
   }
 
-  async reconcile(name: string): Promise<void> {
-    const request = this.requests.get('', name);
-    if (request === undefined || !isUndecided(request) || request.spec.signerName !== signers.kubeletServing) return;
+  async reconcile(request: Stored<CertificateSigningRequest>): Promise<void> {
+    if (this.config.approvesServingCertificates === false) return;
+    if (!isUndecided(request) || request.spec.signerName !== signers.kubeletServing) return;
     const subject = subjectOf(request);
     if (!this.isItsOwn(request, subject)) return;
     const options = { subresource: 'approval' };

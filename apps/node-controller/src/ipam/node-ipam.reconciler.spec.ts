@@ -2,8 +2,8 @@ import { resources } from '#api';
 import { FakeCluster, node, settle, startReconciler } from '#testing';
 import { NodeIpamReconciler } from './node-ipam.reconciler';
 
-const reconciler = (cluster: FakeCluster, dependencies = cluster.dependencies()): NodeIpamReconciler =>
-  new NodeIpamReconciler(dependencies, { clientAs: () => cluster.client, clusterCidrs: ['10.0.0.0/22'] });
+const start = (cluster: FakeCluster, dependencies = cluster.dependencies()) =>
+  startReconciler(cluster, NodeIpamReconciler, { ...dependencies, config: { clusterCidrs: ['10.0.0.0/22'] } });
 const blockOf = (cluster: FakeCluster, name: string): string | undefined =>
   cluster.get(resources.nodes, name)?.spec?.podCIDR;
 const having = (name: string, podCIDR: string) => node(name).with((object) => (object.spec = { podCIDR }));
@@ -11,7 +11,7 @@ const having = (name: string, podCIDR: string) => node(name).with((object) => (o
 describe('pod CIDRs', () => {
   it('are unique, and do not overlap those of existing nodes', async () => {
     const cluster = new FakeCluster().add(node('a'), having('b', '10.0.0.0/24'), node('c'));
-    const run = startReconciler(cluster, reconciler(cluster));
+    const run = start(cluster);
     await run.settled();
     const blocks = ['a', 'b', 'c'].map((name) => blockOf(cluster, name));
     expect(new Set(blocks).size).toBe(3);
@@ -22,10 +22,14 @@ describe('pod CIDRs', () => {
   it('are unique if nodes are reconciled at the same time', async () => {
     const names = ['a', 'b', 'c'];
     const cluster = new FakeCluster().add(...names.map((name) => node(name)));
-    const ipam = reconciler(cluster);
-    const run = startReconciler(cluster, ipam);
+    const run = start(cluster);
     await settle();
-    await Promise.all(names.map((name) => ipam.reconcile(name)));
+    await Promise.all(
+      cluster.informers
+        .informer(resources.nodes)
+        .lister.list()
+        .map((one) => run.reconciler.reconcile(one)),
+    );
     expect(names.map((name) => blockOf(cluster, name))).toEqual(['10.0.0.0/24', '10.0.1.0/24', '10.0.2.0/24']);
     run.stop();
   });
@@ -33,7 +37,7 @@ describe('pod CIDRs', () => {
   it('have one block of each IP family', async () => {
     const cluster = new FakeCluster().add(node('a'), node('b'));
     const config = { clientAs: () => cluster.client, clusterCidrs: ['10.0.0.0/22', 'fd00::/62'] };
-    const run = startReconciler(cluster, new NodeIpamReconciler(cluster.dependencies(), config));
+    const run = startReconciler(cluster, NodeIpamReconciler, { config });
     await run.settled();
     const blocks = ['a', 'b'].map((name) => cluster.get(resources.nodes, name)?.spec?.podCIDRs);
     expect(blocks).toEqual([
@@ -46,7 +50,7 @@ describe('pod CIDRs', () => {
   it('are counted', async () => {
     const cluster = new FakeCluster().add(node('a'), having('b', '10.0.0.0/24'));
     const dependencies = cluster.dependencies();
-    const run = startReconciler(cluster, reconciler(cluster, dependencies));
+    const run = start(cluster, dependencies);
     await run.settled();
     cluster.remove(resources.nodes, 'b');
     await run.settled();
@@ -62,7 +66,7 @@ describe('pod CIDRs', () => {
 
   it('are not assigned twice while the cache is out of date', async () => {
     const cluster = new FakeCluster().add(node('a'));
-    const run = startReconciler(cluster, reconciler(cluster));
+    const run = start(cluster);
     cluster.hold();
     await run.settled();
     cluster.release();
@@ -74,7 +78,7 @@ describe('pod CIDRs', () => {
 
   it('are exhausted with an event, and reused after a node is deleted', async () => {
     const cluster = new FakeCluster().add(...['a', 'b', 'c', 'd', 'e'].map((name) => node(name)));
-    const run = startReconciler(cluster, reconciler(cluster));
+    const run = start(cluster);
     await expect(run.settled()).rejects.toThrow('no pod CIDR is left for node e');
     expect(cluster.events).toEqual(['Normal CIDRNotAvailable Node/e: Node e status is now: CIDRNotAvailable']);
     const freed = blockOf(cluster, 'b');

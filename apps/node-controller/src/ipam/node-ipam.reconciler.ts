@@ -1,15 +1,17 @@
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
+  InjectClient,
   InjectConfig,
-  InjectDependencies,
   type Lister,
+  InjectLister,
+  InjectRecorder,
+  InjectRegistry,
   Reconciler,
-  type Watches,
 } from '#controller';
-import { type DeepReadonly, hasReason, jsonEquals } from '#machinery';
+import { type DeepReadonly, type Stored, ignoring, jsonEquals } from '#machinery';
+import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
 import { CidrMetrics } from './cidr-metrics';
 import { NodeBlocks } from './node-blocks';
@@ -19,27 +21,26 @@ import { NodeBlocks } from './node-blocks';
  * two nodes never get the same one. The blocks of existing nodes are reserved first, and assigned blocks stay reserved until the cache shows them.
  * The number of workers is upstream's: a node is only ready when it has its block.
  */
-@Reconciler({ name: 'node_ipam', workers: 30 })
-export class NodeIpamReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
+@Reconciler({
+  for: resources.nodes,
+  updates: (node, old) => node.spec?.podCIDR !== old.spec?.podCIDR,
+  name: 'node_ipam',
+  workers: 30,
+})
+export class NodeIpamReconciler implements Reconciler<Node> {
   private blocks: NodeBlocks;
   private hasClaimed = false;
   private readonly metrics: CidrMetrics;
-  private nodes!: Lister<Node>;
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
+    @InjectClient('node-controller') private readonly client: ObjectClient,
+    @InjectRecorder('cidrAllocator') private readonly recorder: EventRecorder,
     @InjectConfig() private readonly config: NodeControllerConfig,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectRegistry() registry: Registry,
   ) {
-    this.client = config.clientAs('node-controller');
-    this.recorder = dependencies.recorder('cidrAllocator');
     this.blocks = new NodeBlocks(config);
-    this.metrics = new CidrMetrics(dependencies.metrics, () => this.blocks.allocators);
-  }
-
-  watch(watches: Watches): void {
-    this.nodes = watches.primary(resources.nodes, (node, old) => node.spec?.podCIDR !== old.spec?.podCIDR).lister;
+    this.metrics = new CidrMetrics(registry, () => this.blocks.allocators);
   }
 
   /** Another leader may have assigned blocks that this one reserved in an earlier term. */
@@ -48,10 +49,9 @@ export class NodeIpamReconciler implements Reconciler {
     this.hasClaimed = false;
   }
 
-  async reconcile(name: string): Promise<void> {
+  async reconcile(node: Stored<Node>): Promise<void> {
+    const { name } = node.metadata;
     this.claimExisting();
-    const node = this.nodes.get('', name);
-    if (node === undefined) return this.release(name);
     if (node.spec?.podCIDR) return this.claim(node);
     const held = this.blocks.of(name);
     const blocks = held ?? this.blocks.allocate(name);
@@ -61,6 +61,11 @@ export class NodeIpamReconciler implements Reconciler {
     }
     if (held === undefined) this.metrics.allocated(blocks);
     await this.assign(node, name, blocks);
+  }
+
+  gone(name: string): void {
+    this.claimExisting();
+    this.release(name);
   }
 
   private claimExisting(): void {
@@ -84,10 +89,6 @@ export class NodeIpamReconciler implements Reconciler {
 
   private async assign(node: DeepReadonly<Node>, name: string, blocks: readonly string[]): Promise<void> {
     const patch = { metadata: { uid: node.metadata?.uid }, spec: { podCIDR: blocks[0], podCIDRs: blocks } };
-    try {
-      await this.client.patch(resources.nodes, { namespace: '', name }, 'strategic', patch);
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    await ignoring(this.client.patch(resources.nodes, { namespace: '', name }, 'strategic', patch), 'NotFound');
   }
 }

@@ -20,7 +20,7 @@ describe('node lifecycle', () => {
     const config = { clientAs: () => cluster.client, clusterCidrs: ['10.244.0.0/16'] };
     const dependencies = cluster.dependencies();
     ({ metrics } = dependencies);
-    run = startReconciler(cluster, new NodeLifecycleReconciler(dependencies, config));
+    run = startReconciler(cluster, NodeLifecycleReconciler, { ...dependencies, config });
     await run.settled();
   };
   const pass = async (ms: number): Promise<void> => {

@@ -1,18 +1,32 @@
 import { type Lease, type Node, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
   type EventRecorder,
   type Informer,
+  InjectClient,
+  InjectClock,
   InjectConfig,
-  InjectDependencies,
   type Lister,
   type ReconcileResult,
+  InjectInformer,
+  InjectLister,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, formatTime, hasReason, type KubernetesObject } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  type Stored,
+  formatTime,
+  hasReason,
+  type KubernetesObject,
+  keyOf,
+} from '#machinery';
+import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
 import { AwakeClock } from './awake-clock';
 import { evictionIntervalMs, isNodeReady, zoneOf } from './eviction-pace';
@@ -34,13 +48,9 @@ const EVICTION_CHECK_MS = 5000;
  * The grace period starts when a heartbeat *arrives*, on this process's monotonic clock, so the nodes' clocks do not matter. Time in which
  * this process was suspended or not leading does not count, because it could not receive heartbeats.
  */
-@Reconciler({ name: 'node_lifecycle_controller' })
-export class NodeLifecycleReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
+@Reconciler({ for: resources.nodes, hasOwnWatch: true, name: 'node_lifecycle_controller' })
+export class NodeLifecycleReconciler implements Reconciler<Node> {
   private readonly graceMs: number;
-  private nodes!: Lister<Node>;
-  private pods!: Informer<Pod>;
   private readonly census = new ZoneCensus();
   private readonly lastSeen = new Map<string, number>();
   private readonly awake: AwakeClock;
@@ -54,22 +64,23 @@ export class NodeLifecycleReconciler implements Reconciler {
   private readonly registered = new Map<string, KubernetesObject>();
 
   constructor(
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectClient('node-controller') private readonly client: ObjectClient,
+    @InjectRecorder('node-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() config: NodeControllerConfig,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('node-controller');
-    this.recorder = dependencies.recorder('node-controller');
-    this.awake = new AwakeClock(dependencies.clock);
+    this.awake = new AwakeClock(clock);
     this.graceMs = config.gracePeriodMs ?? DEFAULT_GRACE_MS;
-    this.metrics = new ZoneMetrics(dependencies.metrics, () => (this.term.aborted ? new Map() : this.census.zones));
-  }
-
-  watch(watches: Watches): void {
-    this.nodes = watches.handler(resources.nodes, {
+    this.metrics = new ZoneMetrics(registry, () => (this.term.aborted ? new Map() : this.census.zones));
+    watches.handler(resources.nodes, {
       onAdd: (node) => this.census.set(node),
       onUpdate: (node) => this.census.set(node),
       onDelete: ({ metadata }) => this.census.remove(metadata?.name ?? ''),
-    }).lister;
+    });
     watches.mapped(
       resources.nodes,
       (node, old) => {
@@ -91,7 +102,6 @@ export class NodeLifecycleReconciler implements Reconciler {
       },
       (lease, old) => renewal(lease) !== renewal(old),
     );
-    this.pods = watches.mapped(resources.pods, () => []);
     this.pods.addIndex(NODE, (pod) => [pod.spec?.nodeName ?? '']);
   }
 
@@ -103,16 +113,12 @@ export class NodeLifecycleReconciler implements Reconciler {
     this.registered.clear();
   }
 
-  async reconcile(name: string): Promise<ReconcileResult | void> {
-    const node = this.nodes.get('', name);
+  async reconcile(node: Stored<Node>): Promise<ReconcileResult | void> {
+    const { name } = node.metadata;
     this.reportMembership(name, node);
-    if (node === undefined) {
-      this.lastSeen.delete(name);
-      return;
-    }
     if (!this.lastSeen.has(name)) this.sawLife(name);
     const silentFor = this.silence(name);
-    const now = formatTime(this.dependencies.clock.now());
+    const now = formatTime(this.clock.now());
     if (silentFor >= this.graceMs) {
       const conditions = unknownConditions(node, now);
       // The taints follow when the cache shows the new conditions.
@@ -130,6 +136,11 @@ export class NodeLifecycleReconciler implements Reconciler {
       ...(mayEvict ? [] : [EVICTION_CHECK_MS]),
     ];
     if (waits.length > 0) return { requeueAfterMs: Math.min(...waits) };
+  }
+
+  gone(name: string): void {
+    this.reportMembership(name, undefined);
+    this.lastSeen.delete(name);
   }
 
   /** Records an event when a node joins or leaves. As upstream, all nodes join again at the start of a term. */
@@ -152,7 +163,7 @@ export class NodeLifecycleReconciler implements Reconciler {
     const { isAnyReady } = this.census;
     if (isAnyReady === this.isAnyReady) return [];
     this.isAnyReady = isAnyReady;
-    return this.nodes.list().map(({ metadata }) => metadata?.name ?? '');
+    return this.nodes.list().map(keyOf);
   }
 
   /**
@@ -165,7 +176,7 @@ export class NodeLifecycleReconciler implements Reconciler {
     const zone = zoneOf(node);
     const last = this.evicted.get(zone);
     if (isEvicting(node) || last?.node === name) return true;
-    const now = this.dependencies.clock.monotonic();
+    const now = this.clock.monotonic();
     const intervalMs = evictionIntervalMs(this.census.zone(zone));
     if (intervalMs === Infinity || now - (last?.at ?? -Infinity) < intervalMs) return false;
     this.evicted.set(zone, { node: name, at: now });
@@ -201,7 +212,7 @@ export class NodeLifecycleReconciler implements Reconciler {
     for (const pod of this.pods.lister.byIndex(NODE, node.metadata?.name ?? '')) {
       const ready = pod.status?.conditions?.find((condition) => condition.type === 'Ready');
       if (ready?.status !== 'True') continue;
-      const condition = { ...ready, status: 'False', lastTransitionTime: formatTime(this.dependencies.clock.now()) };
+      const condition = { ...ready, status: 'False', lastTransitionTime: formatTime(this.clock.now()) };
       const key = { namespace: pod.metadata?.namespace ?? '', name: pod.metadata?.name ?? '' };
       const patch = { metadata: { uid: pod.metadata?.uid }, status: { conditions: [condition] } };
       try {

@@ -19,7 +19,7 @@ describe('taint eviction', () => {
     const config = { clientAs: () => cluster.client, clusterCidrs: ['10.244.0.0/16'] };
     const dependencies = cluster.dependencies();
     ({ metrics } = dependencies);
-    run = startReconciler(cluster, new TaintEvictionReconciler(dependencies, config));
+    run = startReconciler(cluster, TaintEvictionReconciler, { ...dependencies, config });
     await run.settled();
   };
   const pass = async (seconds: number): Promise<void> => {

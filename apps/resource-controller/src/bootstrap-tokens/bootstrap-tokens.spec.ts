@@ -39,7 +39,7 @@ describe('the bootstrap signer', () => {
       token('eeeeee', { 'token-id': 'ffffff' }),
       token('gggggg', {}, 'Opaque'),
     );
-    const run = startReconciler(cluster, new BootstrapSignerReconciler(cluster.dependencies(), config(cluster)));
+    const run = startReconciler(cluster, BootstrapSignerReconciler, { config: config(cluster) });
     const data = () => cluster.get(resources.configMaps, 'kube-public/cluster-info')?.data ?? {};
     await run.settled();
     expect(Object.keys(data()).sort()).toEqual([
@@ -73,7 +73,7 @@ describe('the token cleaner', () => {
       token('cccccc', { expiration: 'never' }),
       token('dddddd', { expiration: '2025-01-01T00:00:00Z' }, 'Opaque'),
     );
-    const run = startReconciler(cluster, new TokenCleanerReconciler(cluster.dependencies(), config(cluster)));
+    const run = startReconciler(cluster, TokenCleanerReconciler, { config: config(cluster) });
     const left = () => ['a', 'b', 'c', 'd'].filter((letter) => has(letter.repeat(6)));
     const has = (id: string) => cluster.get(resources.secrets, `kube-system/bootstrap-token-${id}`) !== undefined;
     await run.settled();

@@ -1,40 +1,22 @@
-import { resources } from '#api';
+import { type Secret, resources } from '#api';
 import { type ObjectClient } from '#client';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type ReconcileResult,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { type Clock, hasReason, keyOf, parseKey } from '#machinery';
-import { type ResourceControllerConfig } from '../identities';
+import { InjectClient, InjectClock, type ReconcileResult, Reconciler } from '#controller';
+import { type Clock, type Stored, hasReason, objectKey } from '#machinery';
 import { isTokenSecret, tokenExpiration } from './token-secret';
 
 /** Timers are limited to 2³¹ ms. */
 const longestWaitMs = 86_400_000;
 
 /** Deletes expired bootstrap tokens (`tokencleaner`). */
-@Reconciler({ name: 'token_cleaner' })
-export class TokenCleanerReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly clock: Clock;
-
+@Reconciler({ for: resources.secrets, only: isTokenSecret, name: 'token_cleaner' })
+export class TokenCleanerReconciler implements Reconciler<Secret> {
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
-  ) {
-    this.client = config.clientAs('token-cleaner');
-    this.clock = dependencies.clock;
-  }
+    @InjectClient('token-cleaner') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+  ) {}
 
-  watch(watches: Watches): void {
-    watches.mapped(resources.secrets, (secret) => (isTokenSecret(secret) ? [keyOf(secret)] : []));
-  }
-
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const name = parseKey(key);
+  async reconcile(cached: Stored<Secret>): Promise<ReconcileResult | void> {
+    const name = objectKey(cached);
     try {
       const secret = await this.client.get(resources.secrets, name);
       const waitMs = tokenExpiration(secret) - this.clock.now();

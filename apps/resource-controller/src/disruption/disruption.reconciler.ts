@@ -1,27 +1,28 @@
 import { type LabelSelector, type Pod, type PodDisruptionBudget, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Lister,
   type ReconcileResult,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
 import {
   type Clock,
+  type Stored,
   controllerOf,
   type DeepReadonly,
   errorMessage,
   hasReason,
   keyOf,
   labelSelectorMatcher,
-  parseKey,
   scaledValue,
 } from '#machinery';
-import { type ResourceControllerConfig } from '../identities';
 import { disruptionsOf, type Expectation, failedStatus, nextStatus } from './budget-status';
 import { WorkloadScales } from './workload-scales';
 
@@ -29,32 +30,24 @@ type Budget = DeepReadonly<PodDisruptionBudget>;
 type ReadonlyPod = DeepReadonly<Pod>;
 
 /** Computes the status of PodDisruptionBudgets, by which the eviction API allows or refuses disruptions. */
-@Reconciler({ name: 'disruption' })
-export class DisruptionReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
-  private readonly clock: Clock;
-  private budgets!: Lister<PodDisruptionBudget>;
-  private pods!: Lister<Pod>;
-  private scales!: WorkloadScales;
+@Reconciler({ for: resources.podDisruptionBudgets, name: 'disruption' })
+export class DisruptionReconciler implements Reconciler<PodDisruptionBudget> {
+  private readonly scales: WorkloadScales;
   private term?: AbortSignal;
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
+    @InjectClient('disruption-controller') private readonly client: ObjectClient,
+    @InjectRecorder('controllermanager', 'disruption-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.podDisruptionBudgets) private readonly budgets: Lister<PodDisruptionBudget>,
+    @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('disruption-controller');
-    this.recorder = config.recorderAs('disruption-controller', 'controllermanager');
-    this.clock = dependencies.clock;
-  }
-
-  watch(watches: Watches): void {
-    this.budgets = watches.primary(resources.podDisruptionBudgets).lister;
-    this.pods = watches.mapped(resources.pods, (pod, old) => {
+    watches.mapped(resources.pods, (pod, old) => {
       const budgets = this.budgetsOf(pod);
       this.reportOverlap(pod, budgets);
       return [...budgets, ...(old === undefined ? [] : this.budgetsOf(old))].map(keyOf);
-    }).lister;
+    });
     this.scales = new WorkloadScales(this.client, watches, (namespace) => this.budgets.list(namespace).map(keyOf));
   }
 
@@ -62,10 +55,7 @@ export class DisruptionReconciler implements Reconciler {
     this.term = signal;
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const budget = this.budgets.get(namespace, name);
-    if (budget === undefined) return;
+  async reconcile(budget: Stored<PodDisruptionBudget>): Promise<ReconcileResult | void> {
     try {
       return await this.update(budget);
     } catch (error) {

@@ -40,7 +40,7 @@ describe('PodDisruptionBudget status', () => {
   const start = async (...objects: (KubernetesObject | Buildable)[]): Promise<void> => {
     cluster = new FakeCluster().add(...objects);
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '' };
-    run = startReconciler(cluster, new DisruptionReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, DisruptionReconciler, { config });
     await run.settled();
   };
   const status = (name = 'web'): PodDisruptionBudget['status'] =>
@@ -104,7 +104,7 @@ describe('PodDisruptionBudget status', () => {
     cluster = new FakeCluster().add(budget({ minAvailable: '50%' }), ready('a', owner));
     const client = { ...cluster.client, raw };
     const config = { clientAs: () => client, recorderAs: cluster.recorder, rootCa: '' };
-    run = startReconciler(cluster, new DisruptionReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, DisruptionReconciler, { config });
     await run.settled();
     expect(status()).toMatchObject({
       disruptionsAllowed: 0,
@@ -158,7 +158,7 @@ it('resets DisruptionTarget of pods that are not deleted within two minutes', as
   });
   cluster.add(marked);
   const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '' };
-  const run = startReconciler(cluster, new StaleDisruptionReconciler(cluster.dependencies(), config));
+  const run = startReconciler(cluster, StaleDisruptionReconciler, { config });
   await run.settled();
   expect(cluster.takeWrites()).toEqual([]);
   await cluster.clock.advance(2 * MINUTE);

@@ -10,7 +10,7 @@ import {
 } from '#api';
 import { type ObjectClient } from '#client';
 import { type Lister, type Watches } from '#controller';
-import { controllerOf, type DeepReadonly, hasReason, type KubernetesObject, type OwnerReference } from '#machinery';
+import { controllerOf, type DeepReadonly, type KubernetesObject, type OwnerReference, ignoring } from '#machinery';
 
 type Reference = DeepReadonly<OwnerReference>;
 type Workload = DeepReadonly<KubernetesObject & { spec?: { replicas?: number } }>;
@@ -88,12 +88,7 @@ export class WorkloadScales {
   }
 
   private async read(path: string): Promise<unknown> {
-    try {
-      return await this.client.raw({ method: 'GET', path });
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) return undefined;
-      throw error;
-    }
+    return ignoring(this.client.raw({ method: 'GET', path }), 'NotFound');
   }
 }
 

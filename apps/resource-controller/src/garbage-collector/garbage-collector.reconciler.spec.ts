@@ -33,7 +33,7 @@ describe('the garbage collector', () => {
   const collect = async (...objects: KubernetesObject[]): Promise<string[]> => {
     cluster = new FakeCluster().add(...objects);
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '' };
-    run = startReconciler(cluster, new GarbageCollectorReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, GarbageCollectorReconciler, { config });
     await run.settled();
     return cluster.takeWrites();
   };

@@ -1,15 +1,15 @@
 import { formatGroupVersion, type ResourceDefinition } from '#api';
 import { type DeleteOptions, type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectConfig,
-  InjectDependencies,
-  Reconciler,
+  InjectClient,
+  InjectRecorder,
+  InjectWatches,
+  KeyReconciler,
   type Watches,
+  removeFinalizer,
 } from '#controller';
-import { type DeepReadonly, hasReason, type KubernetesObject, type ObjectKey } from '#machinery';
-import { type ResourceControllerConfig } from '../identities';
+import { type DeepReadonly, hasFinalizer, type KubernetesObject, ignoring, objectKey } from '#machinery';
 import {
   isInReach,
   nodeKey,
@@ -38,33 +38,25 @@ interface Owners {
  *
  * Caches of different kinds are not in step: an owner that the cache lacks is looked up in the API before anything is deleted.
  */
-@Reconciler({ name: 'garbage_collector', workers: 20 })
-export class GarbageCollectorReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
+@KeyReconciler({ name: 'garbage_collector', workers: 20 })
+export class GarbageCollectorReconciler implements KeyReconciler {
   private readonly graph = new ObjectGraph();
-  private requeue: (key: string) => void = () => undefined;
 
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
+    @InjectClient('generic-garbage-collector') private readonly client: ObjectClient,
+    @InjectRecorder('garbage-collector-controller', 'generic-garbage-collector')
+    private readonly recorder: EventRecorder,
+    @InjectWatches() private readonly watches: Watches,
   ) {
-    this.client = config.clientAs('generic-garbage-collector');
-    this.recorder = config.recorderAs('generic-garbage-collector', 'garbage-collector-controller');
-  }
-
-  watch(watches: Watches): void {
     this.graph.watch(watches);
-    this.requeue = (key) => watches.queue.add(key);
   }
 
   async reconcile(key: string): Promise<void> {
     const node = this.graph.find(key);
     if (node === undefined) return;
-    const { metadata } = node.object;
-    if (metadata?.deletionTimestamp !== undefined) {
-      if (metadata.finalizers?.includes(ORPHAN)) return this.orphanDependents(node);
-      if (metadata.finalizers?.includes(FOREGROUND)) return this.awaitDependents(node);
+    if (node.object.metadata?.deletionTimestamp !== undefined) {
+      if (hasFinalizer(node.object, ORPHAN)) return this.orphanDependents(node);
+      if (hasFinalizer(node.object, FOREGROUND)) return this.awaitDependents(node);
       return;
     }
     await this.collect(node);
@@ -88,12 +80,12 @@ export class GarbageCollectorReconciler implements Reconciler {
   /** Deletes the dependents of an owner in foreground deletion, and releases the owner once none blocks it. */
   private async awaitDependents(owner: ObjectNode): Promise<void> {
     for (const dependent of this.graph.dependentsOf(owner)) {
-      if (dependent.object.metadata?.deletionTimestamp === undefined) this.requeue(nodeKey(dependent));
+      if (dependent.object.metadata?.deletionTimestamp === undefined) this.watches.queue.add(nodeKey(dependent));
     }
     const isBlocked = this.graph
       .blockingDependentsOf(owner)
       .some((dependent) => !this.waitsFor(dependent, nodeKey(owner)));
-    if (!isBlocked) await this.removeFinalizer(owner, FOREGROUND);
+    if (!isBlocked) await this.release(owner, FOREGROUND);
   }
 
   /** Whether an object in foreground deletion waits, directly or through others, for the object with this key: owners in a circle. */
@@ -116,7 +108,7 @@ export class GarbageCollectorReconciler implements Reconciler {
         .dependentsOf(owner)
         .map((dependent) => this.dropReferences(dependent, referencesTo(owner, dependent.object))),
     );
-    await this.removeFinalizer(owner, ORPHAN);
+    await this.release(owner, ORPHAN);
   }
 
   /** @returns undefined if nothing may be concluded from the references, so that the object must be left alone */
@@ -156,13 +148,8 @@ export class GarbageCollectorReconciler implements Reconciler {
     { object }: ObjectNode,
   ): Promise<DeepReadonly<KubernetesObject> | undefined> {
     const namespace = resource.namespaced ? (object.metadata?.namespace ?? '') : '';
-    try {
-      const owner = await this.client.get<KubernetesObject>(resource, { namespace, name });
-      return owner.metadata?.uid === uid ? owner : undefined;
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) return undefined;
-      throw error;
-    }
+    const owner = await ignoring(this.client.get<KubernetesObject>(resource, { namespace, name }), 'NotFound');
+    return owner?.metadata?.uid === uid ? owner : undefined;
   }
 
   private async remove(
@@ -170,55 +157,34 @@ export class GarbageCollectorReconciler implements Reconciler {
     propagationPolicy: DeleteOptions['propagationPolicy'],
   ): Promise<void> {
     const { uid, resourceVersion } = object.metadata ?? {};
-    await ignoreGone(
+    await ignoring(
       // With the resourceVersion: references may have changed since they were classified.
-      this.client.delete<KubernetesObject>(resource, keyOfNode(object), {
+      this.client.delete<KubernetesObject>(resource, objectKey(object), {
         propagationPolicy,
         preconditions: { uid, resourceVersion },
       }),
+      'NotFound',
     );
   }
 
-  private dropReferences({ resource, object }: ObjectNode, dropped: readonly Reference[]): Promise<void> {
+  private async dropReferences({ resource, object }: ObjectNode, dropped: readonly Reference[]): Promise<void> {
     const { uid, resourceVersion } = object.metadata ?? {};
     const ownerReferences = object.metadata?.ownerReferences?.filter((reference) => !dropped.includes(reference));
-    return this.patchMetadata(resource, object, { uid, resourceVersion, ownerReferences });
+    const patch = { metadata: { uid, resourceVersion, ownerReferences } };
+    await ignoring(this.client.patch<KubernetesObject>(resource, objectKey(object), 'merge', patch), 'NotFound');
   }
 
-  private removeFinalizer({ resource, object }: ObjectNode, finalizer: string): Promise<void> {
-    const { uid, resourceVersion } = object.metadata ?? {};
-    const finalizers = object.metadata?.finalizers?.filter((name) => name !== finalizer);
-    return this.patchMetadata(resource, object, { uid, resourceVersion, finalizers });
-  }
-
-  private patchMetadata(
-    resource: ResourceDefinition,
-    object: DeepReadonly<KubernetesObject>,
-    metadata: object,
-  ): Promise<void> {
-    return ignoreGone(this.client.patch<KubernetesObject>(resource, keyOfNode(object), 'merge', { metadata }));
+  private async release({ resource, object }: ObjectNode, finalizer: string): Promise<void> {
+    await ignoring(removeFinalizer<KubernetesObject>(this.client, resource, object, finalizer), 'NotFound');
   }
 }
 
 function isWaiting(owner: DeepReadonly<KubernetesObject>): boolean {
-  return owner.metadata?.deletionTimestamp !== undefined && (owner.metadata.finalizers?.includes(FOREGROUND) ?? false);
+  return owner.metadata?.deletionTimestamp !== undefined && hasFinalizer(owner, FOREGROUND);
 }
 
 /** The policy that the object's finalizers ask for. */
 function policyOf(object: DeepReadonly<KubernetesObject>): DeleteOptions['propagationPolicy'] {
-  if (object.metadata?.finalizers?.includes(ORPHAN)) return 'Orphan';
-  return object.metadata?.finalizers?.includes(FOREGROUND) ? 'Foreground' : 'Background';
-}
-
-function keyOfNode(object: DeepReadonly<KubernetesObject>): ObjectKey {
-  return { namespace: object.metadata?.namespace ?? '', name: object.metadata?.name ?? '' };
-}
-
-/** An object that is already gone needs no change. The queue retries conflicts. */
-async function ignoreGone(action: Promise<unknown>): Promise<void> {
-  try {
-    await action;
-  } catch (error) {
-    if (!hasReason(error, 'NotFound')) throw error;
-  }
+  if (hasFinalizer(object, ORPHAN)) return 'Orphan';
+  return hasFinalizer(object, FOREGROUND) ? 'Foreground' : 'Background';
 }

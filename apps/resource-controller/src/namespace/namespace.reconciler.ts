@@ -1,17 +1,15 @@
 import { type Namespace, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
-  InjectConfig,
-  InjectDependencies,
-  type Lister,
+  InjectClient,
+  InjectClock,
   type ReconcileResult,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { ApiError, type DeepReadonly, formatTime } from '#machinery';
-import { type ResourceControllerConfig } from '../identities';
+import { type Clock, type Stored, ApiError, type DeepReadonly, formatTime } from '#machinery';
 import { deletionConditions, type Findings } from './conditions';
 import { deleteContent, discoverNamespaced, type NamespacedResource, type Remaining } from './content';
 
@@ -26,20 +24,13 @@ const MAX_WAIT_MS = 15_000;
  * Deletes the content of a terminating namespace, and then removes the namespace's finalizer. Pods are deleted first, so that NetworkPolicies
  * and other objects that they depend on exist as long as they run (KEP-5080).
  */
-@Reconciler({ name: 'namespace', workers: 10 })
-export class NamespaceReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private namespaces!: Lister<Namespace>;
-
+@Reconciler({ for: resources.namespaces, workers: 10 })
+export class NamespaceReconciler implements Reconciler<Namespace> {
   constructor(
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
+    @InjectClient('namespace-controller') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('namespace-controller');
-  }
-
-  watch(watches: Watches): void {
-    this.namespaces = watches.primary(resources.namespaces).lister;
     // When the last pod is deleted, continue at once instead of waiting for the rest of its grace period.
     watches.mapped(
       resources.pods,
@@ -48,9 +39,9 @@ export class NamespaceReconciler implements Reconciler {
     );
   }
 
-  async reconcile(name: string): Promise<ReconcileResult | void> {
-    const namespace = this.namespaces.get('', name);
-    if (namespace?.metadata?.deletionTimestamp === undefined) return;
+  async reconcile(namespace: Stored<Namespace>): Promise<ReconcileResult | void> {
+    const { name } = namespace.metadata;
+    if (namespace.metadata?.deletionTimestamp === undefined) return;
     if (!namespace.spec?.finalizers?.includes(FINALIZER)) return;
     const { findings, graceSeconds } = await this.empty(name);
     await this.reportProgress(namespace, findings);
@@ -92,7 +83,7 @@ export class NamespaceReconciler implements Reconciler {
 
   private async reportProgress(namespace: DeepReadonly<Namespace>, findings: Findings): Promise<void> {
     const current = namespace.status?.conditions ?? [];
-    const conditions = deletionConditions(findings, current, formatTime(this.dependencies.clock.now()));
+    const conditions = deletionConditions(findings, current, formatTime(this.clock.now()));
     const kept = current.filter(({ type }) => !conditions.some((condition) => condition.type === type));
     if (deepEqualSemantic([...kept, ...conditions], current)) return;
     // Not a patch, which upstream's role for this controller does not allow.

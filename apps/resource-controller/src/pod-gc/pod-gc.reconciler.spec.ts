@@ -12,7 +12,7 @@ describe('pod garbage collection', () => {
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '', terminatedPodThreshold };
     const dependencies = cluster.dependencies();
     ({ metrics } = dependencies);
-    run = startReconciler(cluster, new PodGcReconciler(dependencies, config));
+    run = startReconciler(cluster, PodGcReconciler, { ...dependencies, config });
     await run.settled();
   };
   const pods = (): string[] =>

@@ -1,19 +1,22 @@
 import { type Node, type Pod, type PodCondition, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
+  InjectClient,
+  InjectClock,
   InjectConfig,
-  InjectDependencies,
   type Informer,
-  type KeySink,
   type Lister,
   type ReconcileResult,
-  Reconciler,
+  InjectInformer,
+  InjectLister,
+  InjectRegistry,
+  InjectWatches,
+  KeyReconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, formatTime, hasReason, parseKey } from '#machinery';
+import { type Clock, type DeepReadonly, formatTime, hasReason, ignoring, keyOf, parseKey } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { Counter } from '#telemetry';
+import { type Registry, Counter } from '#telemetry';
 import { type ResourceControllerConfig } from '../identities';
 
 /** How long a node must be missing before its pods are deleted, since the cache may be out of date. */
@@ -32,52 +35,46 @@ type Reason = 'terminated' | 'out-of-service' | 'orphaned' | 'unscheduled';
 
 /**
  * Deletes pods that no node agent will delete: on nodes that are deleted or out of service, and terminating ones without a node. Also deletes the
- * oldest finished pods.
+ * oldest finished pods. Keys are pods, and `FINISHED`.
  */
-@Reconciler({ name: 'podgc' })
-export class PodGcReconciler implements Reconciler {
-  private readonly client: ObjectClient;
+@KeyReconciler({ name: 'podgc' })
+export class PodGcReconciler implements KeyReconciler {
   private readonly threshold: number;
-  private pods!: Informer<Pod>;
-  private nodes!: Lister<Node>;
-  private queue!: KeySink;
   private readonly deletions: Counter;
   private readonly errors: Counter;
   /** Since when nodes with pods have been missing (monotonic), by name. */
   private readonly missingSince = new Map<string, number>();
 
   constructor(
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
+    @InjectClient('pod-garbage-collector') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() config: ResourceControllerConfig,
+    @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectRegistry() registry: Registry,
+    @InjectWatches() private readonly watches: Watches,
   ) {
-    this.client = config.clientAs('pod-garbage-collector');
     this.threshold = config.terminatedPodThreshold ?? DEFAULT_THRESHOLD;
     const counter = (name: string, help: string): Counter =>
       new Counter({
         name: `pod_gc_collector_${name}`,
         help,
         labelNames: ['namespace', 'reason'],
-        registers: [dependencies.metrics],
+        registers: [registry],
       });
     this.deletions = counter('force_delete_pods_total', 'Number of pods that are being forcefully deleted');
     this.errors = counter('force_delete_pod_errors_total', 'Number of errors when forcefully deleting pods');
-  }
-
-  watch(watches: Watches): void {
-    this.queue = watches.queue;
-    this.pods = watches.primary(
+    watches.mapped(
       resources.pods,
+      (object) => [keyOf(object)],
       (pod, old) => isPodTerminal(pod) !== isPodTerminal(old) || isTerminating(pod),
     );
     this.pods.addIndex(NODE, (pod) => [pod.spec?.nodeName ?? '']);
-    this.nodes = watches.mapped(
+    watches.mapped(
       resources.nodes,
-      (node) =>
-        this.pods.lister
-          .byIndex(NODE, node.metadata?.name ?? '')
-          .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`),
+      (node) => this.pods.lister.byIndex(NODE, node.metadata?.name ?? '').map(keyOf),
       (node, old) => isOutOfService(node) !== isOutOfService(old),
-    ).lister;
+    );
   }
 
   /** A node that was missing in an earlier term may have existed since. */
@@ -93,7 +90,7 @@ export class PodGcReconciler implements Reconciler {
     const nodeName = pod.spec?.nodeName ?? '';
     if (nodeName === '') {
       if (!isTerminating(pod)) return;
-      const sinceDeletion = this.dependencies.clock.now() - Date.parse(pod.metadata?.deletionTimestamp ?? '');
+      const sinceDeletion = this.clock.now() - Date.parse(pod.metadata?.deletionTimestamp ?? '');
       // Negative if the clocks differ.
       if (sinceDeletion >= 0 && sinceDeletion < REMOVAL_MS) return { requeueAfterMs: REMOVAL_MS - sinceDeletion };
       return this.remove(pod, 'unscheduled');
@@ -102,21 +99,17 @@ export class PodGcReconciler implements Reconciler {
     if (node === undefined) return this.handleOrphan(pod, nodeName);
     this.missingSince.delete(nodeName);
     if (isTerminating(pod) && isOutOfService(node)) await this.remove(pod, 'out-of-service');
-    if (isPodTerminal(pod)) this.queue.addAfter(FINISHED, FINISHED_INTERVAL_MS);
+    if (isPodTerminal(pod)) this.watches.queue.addAfter(FINISHED, FINISHED_INTERVAL_MS);
   }
 
   private async handleOrphan(pod: DeepReadonly<Pod>, nodeName: string): Promise<ReconcileResult | void> {
-    const now = this.dependencies.clock.monotonic();
+    const now = this.clock.monotonic();
     const since = this.missingSince.get(nodeName) ?? now;
     this.missingSince.set(nodeName, since);
     const left = since + QUARANTINE_MS - now;
     if (left > 0) return { requeueAfterMs: left };
-    try {
-      await this.client.get(resources.nodes, { namespace: '', name: nodeName });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-      await this.remove(pod, 'orphaned');
-    }
+    const node = await ignoring(this.client.get(resources.nodes, { namespace: '', name: nodeName }), 'NotFound');
+    if (node === undefined) await this.remove(pod, 'orphaned');
   }
 
   /** Deletes the oldest finished pods beyond the threshold. */
@@ -134,7 +127,7 @@ export class PodGcReconciler implements Reconciler {
       reason: 'DeletionByPodGC',
       message: 'PodGC: node no longer exists',
       observedGeneration: metadata?.generation,
-      lastTransitionTime: formatTime(this.dependencies.clock.now()),
+      lastTransitionTime: formatTime(this.clock.now()),
     };
   }
 

@@ -1,20 +1,28 @@
 import { type DeviceClass, type ResourceDefinition, type ResourceQuota, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   deepEqualSemantic,
   type Informer,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Lister,
   type ReconcileResult,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
 } from '#controller';
-import { type Clock, type DeepReadonly, type GroupResource, keyOf, type KubernetesObject, parseKey } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  type GroupResource,
+  type Stored,
+  keyOf,
+  type KubernetesObject,
+  objectKey,
+} from '#machinery';
 import { isReleased, type QuotaContext, totalUsage, tracksResource } from '#quota';
 import { collectableResources } from '../collectable-resources';
-import { type ResourceControllerConfig } from '../identities';
 import { LimitedCustomResources } from './limited-custom-resources';
 
 /** Upstream's interval for counting the usage again without an event. */
@@ -27,57 +35,46 @@ type Quota = DeepReadonly<ResourceQuota>;
  * it. This controller counts again when objects are deleted or use less. Its caches then show everything that the quota's
  * revision includes, and the write fails if the gateway has added something since.
  */
-@Reconciler({ name: 'resourcequota_primary' })
-export class ResourceQuotaReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly clock: Clock;
+@Reconciler({ for: resources.resourceQuotas, hasOwnWatch: true, name: 'resourcequota_primary' })
+export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
   private readonly informers = new Map<ResourceDefinition, Informer<KubernetesObject>>();
-  private quotas!: Lister<ResourceQuota>;
-  private deviceClasses!: Lister<DeviceClass>;
-  /** Undefined until `watch` has begun to watch everything else. */
-  private customResources: LimitedCustomResources | undefined;
+  private readonly customResources: LimitedCustomResources;
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
+    @InjectClient('resourcequota-controller') private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.resourceQuotas) private readonly quotas: Lister<ResourceQuota>,
+    @InjectLister(resources.deviceClasses) private readonly deviceClasses: Lister<DeviceClass>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('resourcequota-controller');
-    this.clock = dependencies.clock;
-  }
-
-  watch(watches: Watches): void {
     const add = (quota: Quota): void => {
       watches.queue.add(keyOf(quota));
-      this.customResources?.update();
+      this.customResources.update();
     };
-    this.quotas = watches.handler(resources.resourceQuotas, {
+    watches.handler(resources.resourceQuotas, {
       onAdd: add,
       // The gateway changes the status often.
       onUpdate: (quota, old) => {
         if (!deepEqualSemantic(quota.spec, old.spec)) add(quota);
       },
       onDelete: add,
-    }).lister;
-    this.deviceClasses = watches.mapped(resources.deviceClasses, () => []).lister;
+    });
     for (const resource of collectableResources().filter(({ namespaced }) => namespaced)) {
       this.informers.set(resource, this.follow(resource, watches));
     }
     const definitions = watches.handler(resources.customResourceDefinitions, {
-      onAdd: (definition) => this.customResources?.updateOne(definition),
-      onUpdate: (definition) => this.customResources?.updateOne(definition),
-      onDelete: (definition) => this.customResources?.forget(definition),
+      onAdd: (definition) => this.customResources.updateOne(definition),
+      onUpdate: (definition) => this.customResources.updateOne(definition),
+      onDelete: (definition) => this.customResources.forget(definition),
     }).lister;
     this.customResources = new LimitedCustomResources(watches, definitions, this.quotas, (resource, part) =>
       this.follow(resource, part),
     );
-    this.customResources.update();
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const quota = this.quotas.get(namespace, name);
-    if (quota === undefined) return;
-    const counted = [...this.informers, ...(this.customResources ?? [])].filter(([resource]) =>
+  async reconcile(quota: Stored<ResourceQuota>): Promise<ReconcileResult | void> {
+    const { namespace } = objectKey(quota);
+    const counted = [...this.informers, ...this.customResources].filter(([resource]) =>
       tracksResource(quota, groupResource(resource)),
     );
     const revision = Number(quota.metadata?.resourceVersion ?? 0);

@@ -31,7 +31,7 @@ describe('status of resource quotas', () => {
 
   const start = async (): Promise<void> => {
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '' };
-    run = startReconciler(cluster, new ResourceQuotaReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, ResourceQuotaReconciler, { config });
     await run.settled();
   };
   const written = (): unknown[] => cluster.takeWriteDetails().map(({ body }) => (body as ResourceQuota).status);

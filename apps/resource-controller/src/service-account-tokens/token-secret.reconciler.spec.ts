@@ -29,7 +29,7 @@ describe('Secrets of type kubernetes.io/service-account-token', () => {
     cluster = new FakeCluster().add(...objects);
     const tokens = { client: cluster.client, keyPem };
     const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: 'PEM', tokens };
-    run = startReconciler(cluster, new TokenSecretReconciler(cluster.dependencies(), config));
+    run = startReconciler(cluster, TokenSecretReconciler, { config });
     await run.settled();
   };
   const read = (): Secret | undefined => cluster.get(resources.secrets, 'default/robot-token') as Secret | undefined;

@@ -1,13 +1,15 @@
 import { resources, type Secret, type ServiceAccount } from '#api';
 import {
-  type ControllerDependencies,
+  type Lister,
   InjectConfig,
-  InjectDependencies,
   type Informer,
-  Reconciler,
+  InjectInformer,
+  InjectLister,
+  InjectWatches,
+  KeyReconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, hasReason, type ObjectKey } from '#machinery';
+import { type DeepReadonly, type ObjectKey, ignoring, keyOf } from '#machinery';
 import { issueLegacyToken } from '#pki';
 import { type ResourceControllerConfig } from '../identities';
 
@@ -22,35 +24,32 @@ const ACCOUNT = 'token-secret/account';
  *
  * The caches have only the metadata of Secrets, so candidates are found by annotation and read before anything is decided.
  */
-@Reconciler({ name: 'serviceaccount_tokens_secret' })
-export class TokenSecretReconciler implements Reconciler {
-  private secrets!: Informer<Secret>;
-  private accounts!: Informer<ServiceAccount>;
-
+@KeyReconciler({ name: 'serviceaccount_tokens_secret' })
+export class TokenSecretReconciler implements KeyReconciler {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
     @InjectConfig() private readonly config: ResourceControllerConfig,
-  ) {}
-
-  watch(watches: Watches): void {
+    @InjectInformer(resources.secrets) private readonly secrets: Informer<Secret>,
+    @InjectLister(resources.serviceAccounts) private readonly accounts: Lister<ServiceAccount>,
+    @InjectWatches() watches: Watches,
+  ) {
     if (this.config.tokens === undefined) return;
     const add = (secret: DeepReadonly<Secret>): void => {
-      if (accountOf(secret) !== undefined) watches.queue.add(keyOfSecret(secret));
+      if (accountOf(secret) !== undefined) watches.queue.add(keyOf(secret));
     };
-    this.secrets = watches.handler(resources.secrets, {
+    watches.handler(resources.secrets, {
       onAdd: add,
       onUpdate: add,
       onDelete: (secret) => {
         const account = accountOf(secret);
-        if (account !== undefined) watches.queue.add(`${keyOfSecret(secret)}/${account}`);
+        if (account !== undefined) watches.queue.add(`${keyOf(secret)}/${account}`);
       },
     });
     this.secrets.addIndex(ACCOUNT, (secret) => {
       const account = accountOf(secret);
       return account === undefined ? [] : [`${secret.metadata?.namespace}/${account}`];
     });
-    this.accounts = watches.mapped(resources.serviceAccounts, ({ metadata }) =>
-      this.secrets.lister.byIndex(ACCOUNT, `${metadata?.namespace}/${metadata?.name}`).map(keyOfSecret),
+    watches.mapped(resources.serviceAccounts, ({ metadata }) =>
+      this.secrets.lister.byIndex(ACCOUNT, `${metadata?.namespace}/${metadata?.name}`).map(keyOf),
     );
   }
 
@@ -90,19 +89,14 @@ export class TokenSecretReconciler implements Reconciler {
   ): Promise<DeepReadonly<ServiceAccount> | undefined> {
     const isWanted = (account: DeepReadonly<ServiceAccount> | undefined): boolean =>
       account !== undefined && (!isSet(uid) || account.metadata?.uid === uid);
-    const cached = this.accounts.lister.get(key.namespace, key.name);
+    const cached = this.accounts.get(key.namespace, key.name);
     if (isWanted(cached)) return cached;
-    const account = await this.tokens()
-      .client.get(resources.serviceAccounts, key)
-      .catch((error: unknown) => {
-        if (hasReason(error, 'NotFound')) return undefined;
-        throw error;
-      });
+    const account = await ignoring(this.tokens().client.get(resources.serviceAccounts, key), 'NotFound');
     return isWanted(account) ? account : undefined;
   }
 
   private async dropReference(key: ObjectKey, secret: string): Promise<void> {
-    const account = this.accounts.lister.get(key.namespace, key.name);
+    const account = this.accounts.get(key.namespace, key.name);
     const secrets = account?.secrets?.filter(({ name }) => name !== secret);
     if (account === undefined || secrets?.length === account.secrets?.length) return;
     await this.tokens().client.update(resources.serviceAccounts, { ...account, secrets });
@@ -117,10 +111,6 @@ export class TokenSecretReconciler implements Reconciler {
 function accountOf({ metadata }: DeepReadonly<Secret>): string | undefined {
   const name = metadata?.annotations?.[NAME];
   return isSet(name) ? name : undefined;
-}
-
-function keyOfSecret({ metadata }: DeepReadonly<Secret>): string {
-  return `${metadata?.namespace}/${metadata?.name}`;
 }
 
 function isSet(text: string | undefined): boolean {

@@ -1,51 +1,42 @@
 import { type PersistentVolume, type PersistentVolumeClaim, resources, type VolumeAttributesClass } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
   type Lister,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
+  removeFinalizer,
 } from '#controller';
-import { type DeepReadonly } from '#machinery';
-import { type ResourceControllerConfig } from '../identities';
-import { withoutFinalizer } from './finalizers';
+import { type DeepReadonly, type Stored, hasFinalizer } from '#machinery';
 
 const FINALIZER = 'kubernetes.io/vac-protection';
 
 /** Removes the finalizer of deleted VolumeAttributesClasses when no claim and no volume uses them. */
-@Reconciler({ name: 'vac_protection' })
-export class AttributesClassProtectionReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private classes!: Lister<VolumeAttributesClass>;
-  private claims!: Lister<PersistentVolumeClaim>;
-  private volumes!: Lister<PersistentVolume>;
-
+@Reconciler({ for: resources.volumeAttributesClasses, name: 'vac_protection' })
+export class AttributesClassProtectionReconciler implements Reconciler<VolumeAttributesClass> {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
+    @InjectClient('volumeattributesclass-protection-controller') private readonly client: ObjectClient,
+    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
+    @InjectLister(resources.persistentVolumes) private readonly volumes: Lister<PersistentVolume>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('volumeattributesclass-protection-controller');
+    watches.mapped(resources.persistentVolumeClaims, classesOfClaim);
+    watches.mapped(resources.persistentVolumes, classesOfVolume);
   }
 
-  watch(watches: Watches): void {
-    this.classes = watches.primary(resources.volumeAttributesClasses).lister;
-    this.claims = watches.mapped(resources.persistentVolumeClaims, classesOfClaim).lister;
-    this.volumes = watches.mapped(resources.persistentVolumes, classesOfVolume).lister;
-  }
-
-  async reconcile(name: string): Promise<void> {
-    const volumeClass = this.classes.get('', name);
-    const released = volumeClass === undefined ? undefined : withoutFinalizer(volumeClass, FINALIZER);
-    if (released === undefined || isUsed(name, this.claims.list(), this.volumes.list())) return;
+  async reconcile(volumeClass: Stored<VolumeAttributesClass>): Promise<void> {
+    const { name } = volumeClass.metadata;
+    if (volumeClass.metadata.deletionTimestamp === undefined || !hasFinalizer(volumeClass, FINALIZER)) return;
+    if (isUsed(name, this.claims.list(), this.volumes.list())) return;
     // The caches may not have the latest claims and volumes yet.
     const [claims, volumes] = await Promise.all([
       this.client.list(resources.persistentVolumeClaims),
       this.client.list(resources.persistentVolumes),
     ]);
     if (!isUsed(name, claims.items, volumes.items)) {
-      await this.client.update(resources.volumeAttributesClasses, released);
+      await removeFinalizer(this.client, resources.volumeAttributesClasses, volumeClass, FINALIZER, 'update');
     }
   }
 }

@@ -1,50 +1,41 @@
 import { type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
   type Lister,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
+  removeFinalizer,
 } from '#controller';
-import { type DeepReadonly, formatKey, parseKey } from '#machinery';
+import { type DeepReadonly, type Stored, formatKey, hasFinalizer, objectKey } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { claimNameOf } from '#volumes';
-import { type ResourceControllerConfig } from '../identities';
-import { withoutFinalizer } from './finalizers';
 
 const FINALIZER = 'kubernetes.io/pvc-protection';
 
 /** Lets deleted PersistentVolumeClaims go once no scheduled pod uses them. */
-@Reconciler({ name: 'pvc_protection' })
-export class ClaimProtectionReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private claims!: Lister<PersistentVolumeClaim>;
-  private pods!: Lister<Pod>;
-
+@Reconciler({ for: resources.persistentVolumeClaims, name: 'pvc_protection' })
+export class ClaimProtectionReconciler implements Reconciler<PersistentVolumeClaim> {
   constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
-    @InjectConfig() config: ResourceControllerConfig,
+    @InjectClient('pvc-protection-controller') private readonly client: ObjectClient,
+    @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('pvc-protection-controller');
-  }
-
-  watch(watches: Watches): void {
-    this.claims = watches.primary(resources.persistentVolumeClaims).lister;
-    this.pods = watches.mapped(resources.pods, (pod) =>
+    watches.mapped(resources.pods, (pod) =>
       claimsOf(pod).map((name) => formatKey(pod.metadata?.namespace ?? '', name)),
-    ).lister;
+    );
   }
 
-  async reconcile(key: string): Promise<void> {
-    const { namespace, name } = parseKey(key);
-    const claim = this.claims.get(namespace, name);
-    const released = claim === undefined ? undefined : withoutFinalizer(claim, FINALIZER);
-    if (released === undefined || this.pods.list(namespace).some((pod) => uses(pod, name))) return;
+  async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<void> {
+    const { namespace, name } = objectKey(claim);
+    if (claim.metadata.deletionTimestamp === undefined || !hasFinalizer(claim, FINALIZER)) return;
+    if (this.pods.list(namespace).some((pod) => uses(pod, name))) return;
     // A pod may have been scheduled that the cache does not have yet.
     const { items } = await this.client.list(resources.pods, { namespace });
-    if (!items.some((pod) => uses(pod, name))) await this.client.update(resources.persistentVolumeClaims, released);
+    if (!items.some((pod) => uses(pod, name)))
+      await removeFinalizer(this.client, resources.persistentVolumeClaims, claim, FINALIZER, 'update');
   }
 }
 

@@ -1,3 +1,4 @@
+import { type Type } from '@nestjs/common';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { FakeCluster, pod, type ReconcilerRun, startReconciler } from '#testing';
 import { AttributesClassProtectionReconciler } from './attributes-class-protection.reconciler';
@@ -23,12 +24,8 @@ describe('protection of storage in use', () => {
   beforeEach(() => (cluster = new FakeCluster()));
   afterEach(() => run.stop());
 
-  const start = async (
-    type:
-      typeof ClaimProtectionReconciler | typeof VolumeProtectionReconciler | typeof AttributesClassProtectionReconciler,
-  ): Promise<void> => {
-    const config = { clientAs: () => cluster.client, recorderAs: cluster.recorder, rootCa: '' };
-    run = startReconciler(cluster, new type(cluster.dependencies(), config));
+  const start = async (type: Type): Promise<void> => {
+    run = startReconciler(cluster, type);
     await run.settled();
   };
   const written = (): unknown[] =>

@@ -1,33 +1,18 @@
 import { type PersistentVolume, resources } from '#api';
-import {
-  type ControllerDependencies,
-  InjectConfig,
-  InjectDependencies,
-  type Lister,
-  Reconciler,
-  type Watches,
-} from '#controller';
-import { type ResourceControllerConfig } from '../identities';
-import { withoutFinalizer } from './finalizers';
+import { type ObjectClient } from '#client';
+import { InjectClient, Reconciler, removeFinalizer } from '#controller';
+import { type Stored, hasFinalizer } from '#machinery';
+
+const FINALIZER = 'kubernetes.io/pv-protection';
 
 /** Lets deleted PersistentVolumes go once they are not bound to a claim. */
-@Reconciler({ name: 'pv_protection' })
-export class VolumeProtectionReconciler implements Reconciler {
-  private volumes!: Lister<PersistentVolume>;
+@Reconciler({ for: resources.persistentVolumes, name: 'pv_protection' })
+export class VolumeProtectionReconciler implements Reconciler<PersistentVolume> {
+  constructor(@InjectClient('pv-protection-controller') private readonly client: ObjectClient) {}
 
-  constructor(
-    @InjectDependencies() _dependencies: ControllerDependencies,
-    @InjectConfig() private readonly config: ResourceControllerConfig,
-  ) {}
-
-  watch(watches: Watches): void {
-    this.volumes = watches.primary(resources.persistentVolumes).lister;
-  }
-
-  async reconcile(name: string): Promise<void> {
-    const volume = this.volumes.get('', name);
-    const released = volume === undefined ? undefined : withoutFinalizer(volume, 'kubernetes.io/pv-protection');
-    if (released === undefined || volume?.status?.phase === 'Bound') return;
-    await this.config.clientAs('pv-protection-controller').update(resources.persistentVolumes, released);
+  async reconcile(volume: Stored<PersistentVolume>): Promise<void> {
+    if (volume.metadata.deletionTimestamp === undefined || !hasFinalizer(volume, FINALIZER)) return;
+    if (volume.status?.phase === 'Bound') return;
+    await removeFinalizer(this.client, resources.persistentVolumes, volume, FINALIZER, 'update');
   }
 }

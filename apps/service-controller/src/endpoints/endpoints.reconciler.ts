@@ -1,19 +1,30 @@
 import { type Endpoints, type Service, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
   Expectations,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Informer,
   type ReconcileResult,
+  InjectInformer,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type Watches,
   deepEqualSemantic,
 } from '#controller';
-import { type DeepReadonly, errorMessage, hasReason, keyOf, parseKey } from '#machinery';
-import { type ServiceControllerConfig } from '../identities';
+import {
+  type Clock,
+  type DeepReadonly,
+  type Stored,
+  errorMessage,
+  hasReason,
+  ignoring,
+  keyOf,
+  objectKey,
+  parseKey,
+} from '#machinery';
 import { isNamespaceTerminating } from '../namespace-terminating';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
@@ -24,39 +35,34 @@ import { subsetsOf } from './subsets';
 
 const recheckMs = 1000;
 
-/** Maintains the deprecated Endpoints of Services that select pods. Keys are Services; their Endpoints have the same name. */
-@Reconciler({ name: 'endpoint', workers: 8 })
-export class EndpointsReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
+/** Maintains the deprecated Endpoints of Services that select pods. They have the same name. */
+@Reconciler({ for: resources.services, name: 'endpoint' })
+export class EndpointsReconciler implements Reconciler<Service> {
   private readonly expectations: Expectations;
   private readonly pace: Pace;
   private readonly triggerTimes = new TriggerTimes();
   /** Services whose deletion was observed: their Endpoints are deleted, even if a user created them. */
   private readonly deletedServices = new Set<string>();
-  private servicePods!: ServicePods;
-  private endpoints!: Informer<Endpoints>;
+  private readonly servicePods: ServicePods;
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
-    @InjectConfig() config: ServiceControllerConfig,
+    @InjectClient('endpoint-controller') private readonly client: ObjectClient,
+    @InjectRecorder('endpoint-controller') private readonly recorder: EventRecorder,
+    @InjectClock() clock: Clock,
+    @InjectInformer(resources.endpoints) private readonly endpoints: Informer<Endpoints>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('endpoint-controller');
-    this.recorder = dependencies.recorder('endpoint-controller');
-    this.expectations = new Expectations(dependencies.clock);
+    this.expectations = new Expectations(clock);
     // Every change rewrites one object with all addresses, and service proxies do not read it.
-    this.pace = new Pace(dependencies.clock, { small: 20, minimumMs: 50, msPerEndpoint: 1 });
-  }
-
-  watch(watches: Watches): void {
-    this.servicePods = ServicePods.watch(watches);
+    this.pace = new Pace(clock, { small: 20, minimumMs: 50, msPerEndpoint: 1 });
+    this.servicePods = new ServicePods(watches);
     watches.handler(resources.services, {
       onDelete: (service) => {
         this.deletedServices.add(keyOf(service));
         watches.queue.add(keyOf(service));
       },
     });
-    this.endpoints = watches.mapped(resources.endpoints, (endpoints) => [keyOf(endpoints)]);
+    watches.mapped(resources.endpoints, (endpoints) => [keyOf(endpoints)]);
   }
 
   /** Deletions observed under another leader are outdated. Leftover Endpoints are found by their label, as after a restart. */
@@ -64,16 +70,15 @@ export class EndpointsReconciler implements Reconciler {
     this.deletedServices.clear();
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const service = this.servicePods.services.lister.get(namespace, name);
-    if (service === undefined) return this.removeLeftover(key);
+  async reconcile(service: Stored<Service>): Promise<ReconcileResult | void> {
+    const key = keyOf(service);
+    const { namespace, name } = objectKey(service);
     this.deletedServices.delete(key);
     if (!selectsPods(service)) return;
 
     const delayMs = this.pace.delayBefore(key);
     if (delayMs > 0) return { requeueAfterMs: delayMs };
-    const view = { revision: this.endpoints.revision(), isGone: () => true };
+    const view = { revision: this.endpoints.revision() };
     if (!this.expectations.satisfied(key, view)) return { requeueAfterMs: recheckMs };
 
     const pods = this.servicePods.selectedBy(service);
@@ -120,17 +125,17 @@ export class EndpointsReconciler implements Reconciler {
   }
 
   /** Deletes the Endpoints of a deleted Service, since they have no owner reference. Endpoints that a user created before the Service are kept. */
-  private async removeLeftover(key: string): Promise<void> {
+  async gone(key: string): Promise<void> {
     const { namespace, name } = parseKey(key);
     const leftover = this.endpoints.lister.get(namespace, name);
     const isOurs = leftover?.metadata?.labels?.[labelNames.endpointsManagedBy] === managers.endpoints;
     if (leftover !== undefined && (isOurs || this.deletedServices.has(key))) {
-      try {
-        const { uid } = leftover.metadata ?? {};
-        await this.client.delete(resources.endpoints, { namespace, name }, { preconditions: { uid } });
-      } catch (error) {
-        if (!hasReason(error, 'NotFound', 'Conflict')) throw error;
-      }
+      const { uid } = leftover.metadata ?? {};
+      await ignoring(
+        this.client.delete(resources.endpoints, { namespace, name }, { preconditions: { uid } }),
+        'NotFound',
+        'Conflict',
+      );
     }
     this.deletedServices.delete(key);
     this.expectations.forget(key);

@@ -16,7 +16,7 @@ const balanced = (name: string, spec: Partial<NonNullable<Service['spec']>> = {}
 async function start(pool: string[], ...objects: Parameters<FakeCluster['add']>) {
   const cluster = new FakeCluster().add(node('n1').ready(), node('n2').ready(), ...objects);
   const config = { clientAs: () => cluster.client, addressPool: AddressPool.parse(pool) };
-  run = startReconciler(cluster, new LoadBalancerReconciler(cluster.dependencies(), config));
+  run = startReconciler(cluster, LoadBalancerReconciler, { config });
   await run.settled();
   const state = (name: string): (string | undefined)[] => {
     const found = cluster.get(resources.services, `default/${name}`);

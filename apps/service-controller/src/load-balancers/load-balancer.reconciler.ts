@@ -1,13 +1,18 @@
 import { type EndpointSlice, type Node, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
+  type Lister,
   deepEqualSemantic,
   type EventRecorder,
+  InjectClient,
+  InjectClock,
   InjectConfig,
-  InjectDependencies,
   type Informer,
-  Reconciler,
+  InjectInformer,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
+  KeyReconciler,
   type Watches,
   writeStatus,
 } from '#controller';
@@ -21,41 +26,33 @@ const KEY = 'load-balancers';
 const BY_SERVICE = 'slices by service, for load balancers';
 
 /** Assigns addresses to Services of type LoadBalancer. There is one key for all, since they share the ports of the nodes. */
-@Reconciler({ name: 'service', workers: 1 })
-export class LoadBalancerReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
-  private readonly clock: Clock;
+@KeyReconciler({ name: 'service', workers: 1 })
+export class LoadBalancerReconciler implements KeyReconciler {
   /** By Service: the last problem, to report each once. */
   private readonly problems = new Map<string, string>();
-  private services!: Informer<Service>;
-  private nodes!: Informer<Node>;
-  private slices!: Informer<EndpointSlice>;
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
+    @InjectClient('service-controller') private readonly client: ObjectClient,
+    @InjectRecorder('service-controller') private readonly recorder: EventRecorder,
+    @InjectClock() private readonly clock: Clock,
     @InjectConfig() private readonly config: ServiceControllerConfig,
+    @InjectLister(resources.services) private readonly services: Lister<Service>,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectInformer(resources.endpointSlices) private readonly slices: Informer<EndpointSlice>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('service-controller');
-    this.recorder = dependencies.recorder('service-controller');
-    this.clock = dependencies.clock;
-  }
-
-  watch(watches: Watches): void {
     const concerns = (service: DeepReadonly<Service> | undefined): boolean =>
       service !== undefined && (isOurs(service) || hasAddresses(service));
-    this.services = watches.mapped(resources.services, (service, old) =>
-      concerns(service) || concerns(old) ? [KEY] : [],
-    );
-    this.nodes = watches.mapped(
+    watches.mapped(resources.services, (service, old) => (concerns(service) || concerns(old) ? [KEY] : []));
+    watches.mapped(
       resources.nodes,
       () => [KEY],
       (node, old) => !deepEqualSemantic(relevant(node), relevant(old)),
     );
-    this.slices = watches.mapped(resources.endpointSlices, (slice) => {
+    watches.mapped(resources.endpointSlices, (slice) => {
       if (isIngressSlice(slice)) return [KEY];
       const [namespace = '', name = ''] = serviceKeyOf(slice).split('/');
-      const service = this.services.lister.get(namespace, name);
+      const service = this.services.get(namespace, name);
       return service !== undefined && isOurs(service) && service.spec?.externalTrafficPolicy === 'Local' ? [KEY] : [];
     });
     this.slices.addIndex(BY_SERVICE, (slice) => [serviceKeyOf(slice)]);
@@ -63,11 +60,11 @@ export class LoadBalancerReconciler implements Reconciler {
 
   async reconcile(): Promise<void> {
     if (this.config.assignsNodeAddresses === false) return;
-    const services = this.services.lister.list();
+    const services = this.services.list();
     const { addressPool } = this.config;
     const cluster = {
       services,
-      nodes: this.nodes.lister.list(),
+      nodes: this.nodes.list(),
       slicesOf: (service: DeepReadonly<Service>) => this.slices.lister.byIndex(BY_SERVICE, keyOf(service)),
       apiServers: this.slices.lister.get('default', 'kubernetes'),
       ingresses: this.slices.lister.byIndex(BY_SERVICE, keyOf({ metadata: ingressService })),

@@ -13,10 +13,7 @@ const ready = (name: string, address: string): NodeBuilder => node(name).ready()
 
 async function start(...objects: Parameters<FakeCluster['add']>) {
   const cluster = new FakeCluster().add(...objects);
-  run = startReconciler(
-    cluster,
-    new LoadBalancerReconciler(cluster.dependencies(), { clientAs: () => cluster.client }),
-  );
+  run = startReconciler(cluster, LoadBalancerReconciler);
   await run.settled();
   const addresses = (name: string): (string | undefined)[] =>
     (cluster.get(resources.services, `default/${name}`)?.status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip);

@@ -1,19 +1,19 @@
 import { type Endpoints, type Service, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   Expectations,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
+  InjectClock,
   type Lister,
   type ReconcileResult,
+  InjectLister,
+  InjectWatches,
   Reconciler,
   type Watches,
   controllerReference,
   deepEqualSemantic,
 } from '#controller';
-import { type DeepReadonly, parseKey } from '#machinery';
-import { type ServiceControllerConfig } from '../identities';
+import { type Clock, type DeepReadonly, type Stored, keyOf, objectKey, parseKey } from '#machinery';
 import { planSlices } from '../slices/plan-slices';
 import { SliceIndex } from '../slices/slice-index';
 import { type SliceTemplate, writeSlices } from '../slices/slice-writer';
@@ -23,37 +23,41 @@ import { mirroredGroups, mirroredPerSubset } from './mirrored-groups';
 const recheckMs = 1000;
 
 /**
- * Mirrors user-managed Endpoints of Services without a selector to EndpointSlices, since proxies read only those (KEP-752). Keys are Endpoints, which have
+ * Mirrors user-managed Endpoints of Services without a selector to EndpointSlices, since proxies read only those (KEP-752). Endpoints have
  * the name of their Service.
  */
-@Reconciler({ name: 'endpoint_slice_mirroring', workers: 4 })
-export class EndpointSliceMirroringReconciler implements Reconciler {
-  private readonly client: ObjectClient;
+@Reconciler({ for: resources.endpoints, name: 'endpoint_slice_mirroring', workers: 4 })
+export class EndpointSliceMirroringReconciler implements Reconciler<Endpoints> {
   private readonly expectations: Expectations;
-  private services!: Lister<Service>;
-  private endpoints!: Lister<Endpoints>;
-  private slices!: SliceIndex;
+  private readonly slices: SliceIndex;
 
   constructor(
-    @InjectDependencies() { clock }: ControllerDependencies,
-    @InjectConfig() config: ServiceControllerConfig,
+    @InjectClient('endpointslicemirroring-controller') private readonly client: ObjectClient,
+    @InjectClock() clock: Clock,
+    @InjectLister(resources.services) private readonly services: Lister<Service>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('endpointslicemirroring-controller');
     this.expectations = new Expectations(clock);
-  }
-
-  watch(watches: Watches): void {
-    this.services = watches.primary(resources.services).lister;
-    this.endpoints = watches.primary(resources.endpoints).lister;
+    watches.mapped(resources.services, (object) => [keyOf(object)]);
     this.slices = new SliceIndex(watches, managers.mirroring);
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
+  reconcile(endpoints: Stored<Endpoints>): Promise<ReconcileResult | void> {
+    const { namespace, name } = objectKey(endpoints);
+    return this.mirror(
+      keyOf(endpoints),
+      isMirrored(this.services.get(namespace, name), endpoints) ? endpoints : undefined,
+    );
+  }
+
+  gone(key: string): Promise<ReconcileResult | void> {
+    return this.mirror(key, undefined);
+  }
+
+  /** @param source undefined: the slices are deleted */
+  private async mirror(key: string, source: Stored<Endpoints> | undefined): Promise<ReconcileResult | void> {
     const { namespace, name } = parseKey(key);
-    const service = this.services.get(namespace, name);
-    const endpoints = this.endpoints.get(namespace, name);
     const existing = this.slices.of(key);
-    const source = isMirrored(service, endpoints) ? endpoints : undefined;
     if (source === undefined && existing.length === 0) return this.expectations.forget(key);
     if (!this.expectations.satisfied(key, this.slices.view(key))) return { requeueAfterMs: recheckMs };
 
@@ -71,13 +75,9 @@ export class EndpointSliceMirroringReconciler implements Reconciler {
   }
 }
 
-function isMirrored(
-  service: DeepReadonly<Service> | undefined,
-  endpoints: DeepReadonly<Endpoints> | undefined,
-): boolean {
+function isMirrored(service: DeepReadonly<Service> | undefined, endpoints: Stored<Endpoints>): boolean {
   return (
     service !== undefined &&
-    endpoints !== undefined &&
     endpoints.metadata?.deletionTimestamp === undefined &&
     Object.keys(service.spec?.selector ?? {}).length === 0 &&
     endpoints.metadata?.labels?.[labelNames.skipMirror] !== 'true' &&

@@ -1,19 +1,22 @@
 import { type EndpointSlice, type Node, type Service, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
   Expectations,
+  InjectClient,
+  InjectClock,
   InjectConfig,
-  InjectDependencies,
   type Lister,
   type ReconcileResult,
+  InjectLister,
+  InjectRecorder,
+  InjectWatches,
   Reconciler,
   type Watches,
   controllerReference,
   deepEqualSemantic,
 } from '#controller';
-import { type DeepReadonly, errorMessage, hasReason, parseKey } from '#machinery';
+import { type Clock, type DeepReadonly, type Stored, errorMessage, hasReason, keyOf, objectKey } from '#machinery';
 import { type ServiceControllerConfig } from '../identities';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
@@ -30,38 +33,32 @@ const endpointsPerSlice = 100;
 /** Fallback interval for checking whether the cache contains the last write. Usually an informer event comes first. */
 const recheckMs = 1000;
 
-/** Maintains the EndpointSlices of Services that select pods. Keys are Services. */
-@Reconciler({ name: 'endpoint_slice', workers: 8 })
-export class EndpointSliceReconciler implements Reconciler {
-  private readonly client: ObjectClient;
-  private readonly recorder: EventRecorder;
+/** Maintains the EndpointSlices of Services that select pods. */
+@Reconciler({ for: resources.services, name: 'endpoint_slice' })
+export class EndpointSliceReconciler implements Reconciler<Service> {
   private readonly expectations: Expectations;
   private readonly pace: Pace;
   private readonly triggerTimes = new TriggerTimes();
-  private servicePods!: ServicePods;
-  private slices!: SliceIndex;
-  private nodes!: Lister<Node>;
+  private readonly servicePods: ServicePods;
+  private readonly slices: SliceIndex;
 
   constructor(
-    @InjectDependencies() dependencies: ControllerDependencies,
+    @InjectClient('endpointslice-controller') private readonly client: ObjectClient,
+    @InjectRecorder('endpoint-slice-controller') private readonly recorder: EventRecorder,
+    @InjectClock() clock: Clock,
     @InjectConfig() private readonly config: ServiceControllerConfig,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectWatches() watches: Watches,
   ) {
-    this.client = config.clientAs('endpointslice-controller');
-    this.recorder = dependencies.recorder('endpoint-slice-controller');
-    this.expectations = new Expectations(dependencies.clock);
-    this.pace = new Pace(dependencies.clock, { small: 20, minimumMs: 50, msPerEndpoint: 0.1 });
-  }
-
-  watch(watches: Watches): void {
-    this.servicePods = ServicePods.watch(watches);
+    this.expectations = new Expectations(clock);
+    this.pace = new Pace(clock, { small: 20, minimumMs: 50, msPerEndpoint: 0.1 });
+    this.servicePods = new ServicePods(watches);
     this.slices = new SliceIndex(watches, managers.slices);
-    this.nodes = watches.mapped(resources.nodes, () => []).lister;
   }
 
-  async reconcile(key: string): Promise<ReconcileResult | void> {
-    const { namespace, name } = parseKey(key);
-    const service = this.servicePods.services.lister.get(namespace, name);
-    if (service === undefined) return this.forget(key); // The garbage collector deletes its slices.
+  async reconcile(service: Stored<Service>): Promise<ReconcileResult | void> {
+    const key = keyOf(service);
+    const { namespace, name } = objectKey(service);
     if (!selectsPods(service)) return;
 
     const delayMs = this.pace.delayBefore(key);
@@ -104,7 +101,8 @@ export class EndpointSliceReconciler implements Reconciler {
     if (hasUnknownNodes) return { requeueAfterMs: recheckMs };
   }
 
-  private forget(key: string): void {
+  /** The garbage collector deletes its slices. */
+  gone(key: string): void {
     this.expectations.forget(key);
     this.pace.forget(key);
     this.triggerTimes.forget(key);

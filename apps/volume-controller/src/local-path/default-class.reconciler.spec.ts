@@ -4,7 +4,7 @@ import { DefaultClassReconciler } from './default-class.reconciler';
 
 describe('the default StorageClass', () => {
   const classesAfterStart = async (cluster: FakeCluster): Promise<(string | undefined)[]> => {
-    const run = startReconciler(cluster, new DefaultClassReconciler({ clientAs: () => cluster.client }));
+    const run = startReconciler(cluster, DefaultClassReconciler);
     await run.settled();
     run.stop();
     return cluster.list(resources.storageClasses).map(({ metadata }) => metadata?.name);
@@ -17,7 +17,7 @@ describe('the default StorageClass', () => {
   it("comes back when another provisioner's class of its name is deleted", async () => {
     const theirs = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'local-path' } };
     const cluster = new FakeCluster().add(theirs);
-    const run = startReconciler(cluster, new DefaultClassReconciler({ clientAs: () => cluster.client }));
+    const run = startReconciler(cluster, DefaultClassReconciler);
     await run.settled();
     cluster.remove(resources.storageClasses, 'local-path');
     await run.settled();

@@ -1,15 +1,16 @@
 import { Injectable } from '@nestjs/common';
 import { type Node, type PersistentVolume, resources, type StorageClass } from '#api';
+import { type ObjectClient } from '#client';
 import {
-  type ControllerDependencies,
   type EventRecorder,
-  InjectConfig,
-  InjectDependencies,
+  InjectClient,
   type Lister,
+  InjectLister,
+  InjectRecorder,
+  removeFinalizer,
 } from '#controller';
 import { type DeepReadonly, errorMessage, hasReason } from '#machinery';
 import { isReachableFrom, localPath, type RemovalState, volumeAnnotations } from '#volumes';
-import { type VolumeControllerConfig } from '../config';
 import { type ClaimView, type VolumeView } from '../volume-binder';
 import { localVolume, removalFinalizer } from './local-volume';
 
@@ -19,16 +20,12 @@ import { localVolume, removalFinalizer } from './local-volume';
  */
 @Injectable()
 export class LocalVolumes {
-  private readonly nodes: Lister<Node>;
-  private readonly recorder: EventRecorder;
-
   constructor(
-    @InjectDependencies() private readonly deps: ControllerDependencies,
-    @InjectConfig() private readonly config: VolumeControllerConfig,
-  ) {
-    this.nodes = deps.informers.informer(resources.nodes).lister;
-    this.recorder = deps.recorder(localPath.provisioner);
-  }
+    @InjectClient() private readonly client: ObjectClient,
+    @InjectClient('local-path-provisioner') private readonly provisioner: ObjectClient,
+    @InjectRecorder(localPath.provisioner) private readonly recorder: EventRecorder,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+  ) {}
 
   async provision(claim: ClaimView, storageClass: DeepReadonly<StorageClass>): Promise<void> {
     if (claim.metadata?.deletionTimestamp !== undefined) return;
@@ -42,7 +39,7 @@ export class LocalVolumes {
       return this.reschedule(claim);
     }
     try {
-      await this.deps.client.create(resources.persistentVolumes, volume);
+      await this.client.create(resources.persistentVolumes, volume);
     } catch (error) {
       if (hasReason(error, 'AlreadyExists')) return;
       throw error;
@@ -64,7 +61,7 @@ export class LocalVolumes {
     const { [volumeAnnotations.selectedNode]: node, ...annotations } = claim.metadata?.annotations ?? {};
     if (node === undefined) return;
     const next = { ...claim, metadata: { ...claim.metadata, annotations } };
-    await this.deps.client.update(resources.persistentVolumeClaims, next);
+    await this.client.update(resources.persistentVolumeClaims, next);
   }
 
   /**
@@ -92,21 +89,17 @@ export class LocalVolumes {
     }
   }
 
-  async removeFinalizer(volume: VolumeView): Promise<VolumeView> {
-    const { finalizers = [] } = volume.metadata ?? {};
-    if (!finalizers.includes(removalFinalizer)) return volume;
-    const remaining = finalizers.filter((finalizer) => finalizer !== removalFinalizer);
-    const next = { ...volume, metadata: { ...volume.metadata, finalizers: remaining } };
-    return this.deps.client.update(resources.persistentVolumes, next);
+  removeFinalizer(volume: VolumeView): Promise<VolumeView> {
+    return removeFinalizer(this.client, resources.persistentVolumes, volume, removalFinalizer, 'update');
   }
 
   private async deleteObject(volume: VolumeView): Promise<void> {
     const { name = '', uid, deletionTimestamp } = volume.metadata ?? {};
     if (deletionTimestamp === undefined) {
-      await this.deps.client.delete(resources.persistentVolumes, { namespace: '', name }, { preconditions: { uid } });
+      await this.client.delete(resources.persistentVolumes, { namespace: '', name }, { preconditions: { uid } });
     }
     try {
-      const current = await this.deps.client.get(resources.persistentVolumes, { namespace: '', name });
+      const current = await this.client.get(resources.persistentVolumes, { namespace: '', name });
       if (current.metadata?.uid === uid) await this.removeFinalizer(current);
     } catch (error) {
       if (!hasReason(error, 'NotFound')) throw error;
@@ -115,7 +108,7 @@ export class LocalVolumes {
 
   private async annotate(node: DeepReadonly<Node>, name: string, state: RemovalState | null): Promise<void> {
     const key = { namespace: '', name: node.metadata?.name ?? '' };
-    await this.config.clientAs('local-path-provisioner').patch(resources.nodes, key, 'merge', {
+    await this.provisioner.patch(resources.nodes, key, 'merge', {
       metadata: { annotations: { [name]: state } },
     });
   }

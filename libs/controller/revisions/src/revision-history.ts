@@ -6,6 +6,7 @@ import {
   type KubernetesObject,
   type LabelSelector,
   hasReason,
+  ignoring,
   jsonEquals,
   labelSelectorMatcher,
 } from '#machinery';
@@ -42,14 +43,13 @@ export class RevisionHistory<T extends RevisedObject> {
   /** The revisions of an object, oldest first. Adopts matching orphans. */
   async of(owner: DeepReadonly<T>): Promise<RevisionView[]> {
     const { client, ownerResource, revisions } = this.options;
-    const { uid = '', namespace = '' } = owner.metadata ?? {};
     const selector = labelSelectorMatcher(owner.spec?.selector);
     const claimed = await adoptOrRelease<ControllerRevision, T>({
       client,
       owner,
       ownerResource,
       resource: resources.controllerRevisions,
-      candidates: [...revisions.controlledBy(uid), ...revisions.orphans(namespace)],
+      candidates: revisions.candidatesOf(owner),
       matches: ({ metadata }) => selector.matches(metadata?.labels),
     });
     return oldestFirst(claimed);
@@ -84,12 +84,11 @@ export class RevisionHistory<T extends RevisedObject> {
     const { isUseCounted } = this.options;
     for (const { metadata } of expiredRevisions(revisions, isInUse, limit, isUseCounted)) {
       const { namespace = '', name = '', uid } = metadata ?? {};
-      try {
-        const options = { preconditions: { uid } };
-        await this.options.client.delete(resources.controllerRevisions, { namespace, name }, options);
-      } catch (error) {
-        if (!hasReason(error, 'NotFound')) throw error;
-      }
+      const options = { preconditions: { uid } };
+      await ignoring(
+        this.options.client.delete(resources.controllerRevisions, { namespace, name }, options),
+        'NotFound',
+      );
     }
   }
 
