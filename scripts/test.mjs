@@ -28,7 +28,7 @@ const ANY_RUNTIME =
 const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY = /^test\/(cluster|compose\/compose|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
-const CHECKS = ['format', 'layers', 'lint', 'types', 'unused'];
+const CHECKS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 
 /** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one. */
 const SLOTS = 2 * Math.max(2, availableParallelism());

@@ -66,16 +66,17 @@ sub stale_entries {
 }
 
 sub stale {
+  my ($message) = @_;
   # There may be many thousands of entries, and parsing one takes longer than looking for an address in it.
-  return undef if !%frontends && !grep { index($_[0], $_) >= 0 } keys %pods;
-  my ($family) = unpack 'C', $_[0];
-  my $entry = attributes(substr $_[0], 4);
+  return if !%frontends && !grep { index($message, $_) >= 0 } keys %pods;
+  my ($family) = unpack 'C', $message;
+  my $entry = attributes(substr $message, 4);
   my $original = tuple($entry->{+CTA_TUPLE_ORIG});
   my $reply = tuple($entry->{+CTA_TUPLE_REPLY});
   if (!$pods{$reply->{source}}) {
-    return undef if $original->{protocol} != IPPROTO_UDP;
+    return if $original->{protocol} != IPPROTO_UDP;
     my $endpoints = $frontends{$original->{destination} . $original->{port}};
-    return undef if !defined $endpoints || $endpoints->{$reply->{source} . $reply->{source_port}};
+    return if !defined $endpoints || $endpoints->{$reply->{source} . $reply->{source_port}};
   }
   # By the addresses of its answers: the client may have begun a new flow to the Service from the same port meanwhile, and that one leads elsewhere. The
   # entry's identifier does not tell them apart, since the kernel derives it from the place in memory, which the new entry often gets.
@@ -85,7 +86,8 @@ sub stale {
 }
 
 sub tuple {
-  my $parts = attributes($_[0]);
+  my ($bytes) = @_;
+  my $parts = attributes($bytes);
   my ($addresses, $ports) = (attributes($parts->{1}), attributes($parts->{2}));
   return {
     source => $addresses->{1} // $addresses->{3},

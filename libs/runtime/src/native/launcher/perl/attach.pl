@@ -81,7 +81,7 @@ sub flush {
 
 sub has_input { return $_[0]{input} ne '' }
 sub input { return $_[0]{input} }
-sub taken { substr($_[0]{input}, 0, $_[1]) = '' }
+sub taken { substr $_[0]{input}, 0, $_[1], '' }
 sub is_input_over { return $_[0]{isOver} && $_[0]{input} eq '' }
 
 # Sends the remaining output, for at most a second.

@@ -64,7 +64,7 @@ sub call {
 }
 
 # Like `try`, for system calls that write to their argument $_[1].
-sub fill {
+sub fill {    ## no critic (RequireArgUnpacking)
   my $name = shift;
   my $result = syscall($numbers{$name}[$column], @_);
   return $result == -1 ? undef : $result;
@@ -103,7 +103,7 @@ sub receive_descriptor {
   my $vector = pack 'P Q', $byte, length $byte;
   my $message = pack 'Q l x4 P Q P Q l x4', 0, 0, $vector, 1, $control, length $control, 0;
   my $received = try('recvmsg', $socket, $message, 0x40000000);    # MSG_CMSG_CLOEXEC
-  return undef unless $received;
+  return unless $received;
   my ($length, $level, $type, $descriptor) = unpack 'Q l l l', $control;
   undef $descriptor unless $length == 20 && $level == 1 && $type == 1;
   return wantarray ? ($descriptor, substr $byte, 0, $received) : $descriptor;

@@ -24,7 +24,7 @@ sub set_main {
 # The process ID of the container's first process; undef if it has ended.
 sub main {
   my ($self) = @_;
-  my ($pid, $time) = split / /, $self->get('main') // return undef;
+  my ($pid, $time) = split / /, $self->get('main') // return;
   return defined start_time($pid) && start_time($pid) eq $time ? 0 + $pid : undef;
 }
 
@@ -72,16 +72,16 @@ sub processes_of {
 # or is a zombie.
 sub start_time {
   my ($pid) = @_;
-  open my $file, '<', "/proc/$pid/stat" or return undef;
-  my $line = <$file> // return undef;
+  open my $file, '<', "/proc/$pid/stat" or return;
+  my $line = <$file> // return;
   my @fields = split / /, substr $line, rindex($line, ')') + 2;
   return $fields[0] =~ /[ZX]/ ? undef : $fields[19];
 }
 
 sub get {
   my ($self, $name) = @_;
-  open my $file, '<', "$self->{directory}/$name" or return undef;
-  local $/;
+  open my $file, '<', "$self->{directory}/$name" or return;
+  local $/ = undef;
   return <$file>;
 }
 

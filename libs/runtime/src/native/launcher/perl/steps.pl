@@ -191,7 +191,7 @@ sub carry_out {
     return fork_off(\@left) if $step->[0] eq 'fork';
     perform(@$step);
   }
-  return undef;
+  return;
 }
 
 sub fork_off {
@@ -231,13 +231,13 @@ sub perform {
 sub read_file {
   my ($path) = @_;
   open my $file, '<:raw', $path or die "$path: $!\n";
-  local $/;
+  local $/ = undef;
   return [map { [unpack '(N/a*)*', $_] } unpack '(N/a*)*', <$file> // ''];
 }
 
 sub write_value {
   my ($path, $value) = @_;
-  open my $file, '>', $path or return undef;
+  open my $file, '>', $path or return;
   return syswrite $file, $value;
 }
 
@@ -249,7 +249,8 @@ sub enter_groups {
 sub make_path {
   my ($path) = @_;
   return if -d $path;
-  make_path($1) if $path =~ m{^(/.+)/[^/]+$}s;
+  my ($parent) = $path =~ m{^(/.+)/[^/]+$}s;
+  make_path($parent) if defined $parent;
   mkdir $path, 0755 or $! == 17 or die "$path: $!\n";
 }
 
@@ -301,7 +302,7 @@ sub existing {
     # RESOLVE_IN_ROOT | RESOLVE_NO_MAGICLINKS
     my $found = Kernel::try('openat2', $root, $path, pack('Q3', Kernel::O_PATH | Kernel::O_CLOEXEC, 0, 0x12), 24);
     return $found if defined $found;
-    return undef if $! == 2 || $! == 20;
+    return if $! == 2 || $! == 20;
     # EAGAIN: a path component was renamed during the lookup.
     die "$path: $!\n" if $! != 11;
   }

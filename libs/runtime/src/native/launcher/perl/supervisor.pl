@@ -159,7 +159,7 @@ sub become {
   # A restarted agent finds unfinished commands by this name (unfinished.ts).
   $0 = $program;
   @ARGV = @arguments;
-  defined do $program or die $@ || "cannot read $program: $!\n";
+  defined do $program or die($@ || "cannot read $program: $!\n");
   exit 0;
 }
 
@@ -250,11 +250,11 @@ sub is_zombie {
 # the cgroup may be removed before this process ends. Undef without a memory controller.
 sub memory_events {
   my ($pid) = @_;
-  open my $groups, '<', "/proc/$pid/cgroup" or return undef;
+  open my $groups, '<', "/proc/$pid/cgroup" or return;
   my %of = map { /^\d+:([^:]*):(.*)$/ ? ($1 => $2) : () } <$groups>;
   my ($controllers) = grep { /(^|,)memory(,|$)/ } keys %of;
   my $path = defined $controllers ? "/sys/fs/cgroup/memory$of{$controllers}/memory.oom_control" : '/sys/fs/cgroup' . ($of{''} // '') . '/memory.events';
-  open my $file, '<', $path or return undef;
+  open my $file, '<', $path or return;
   return $file;
 }
 

@@ -58,10 +58,11 @@ while (defined(my $request = read_request())) {
 }
 
 sub carry_out {
+  my @steps = @_;
   my $position = 0;
   my $isDone = eval {
     chdir '/' or die "/: $!\n";
-    for (@_) {
+    for (@steps) {
       my ($verb, @values) = @$_;
       ($verbs{$verb} or die "unknown step: $verb\n")->(@values);
       $position++;
@@ -138,7 +139,7 @@ sub connected {
 
 # The next request; undef at the end of standard input.
 sub read_request {
-  my $length = read_bytes(4) // return undef;
+  my $length = read_bytes(4) // return;
   return read_bytes(unpack 'N', $length);
 }
 
@@ -147,7 +148,7 @@ sub read_bytes {
   my $bytes = '';
   while (length $bytes < $wanted) {
     my $read = sysread STDIN, $bytes, $wanted - length $bytes, length $bytes;
-    return undef if defined $read && $read == 0;
+    return if defined $read && $read == 0;
     die "standard input: $!\n" unless defined $read || $! == 4;
   }
   return $bytes;

@@ -55,8 +55,8 @@ sub copy {
       sysread($master, $toOutput, 65536) or last;
     }
     if (vec $readable, 0, 1) { $isOpen = sysread STDIN, $toTerminal, 4096 }
-    if (vec $writable, fileno $master, 1) { substr($toTerminal, 0, syswrite($master, $toTerminal) // last) = '' }
-    if (vec $writable, 1, 1) { substr($toOutput, 0, syswrite(STDOUT, $toOutput) // last) = '' }
+    if (vec $writable, fileno $master, 1) { substr $toTerminal, 0, (syswrite($master, $toTerminal) // last), '' }
+    if (vec $writable, 1, 1) { substr $toOutput, 0, (syswrite(STDOUT, $toOutput) // last), '' }
   }
 }
 

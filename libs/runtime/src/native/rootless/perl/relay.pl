@@ -173,8 +173,8 @@ sub datagrams {
 
 sub flow {
   my ($self, $port, $from, $flows, $open) = @_;
-  return undef if keys %$flows >= MOST_FLOWS || $self->{free} <= 2;
-  my $handle = $open->() // return undef;
+  return if keys %$flows >= MOST_FLOWS || $self->{free} <= 2;
+  my $handle = $open->() // return;
   $self->watch($handle, read => sub {
     # After an error, such as ECONNREFUSED, the next datagram gets a new socket.
     if (!defined recv $handle, my $bytes, 65536, 0) { delete $flows->{$from}; $self->forget($handle) }
@@ -222,7 +222,7 @@ sub open_stream_port {
 sub open_datagram_port {
   my ($self, $port, $target) = @_;
   my $flows = $self->datagrams($port, sub {
-    socket my $socket, AF_INET, SOCK_DGRAM, 0 or return undef;
+    socket my $socket, AF_INET, SOCK_DGRAM, 0 or return;
     Sockets::unblock($socket);
     return connect($socket, $target) ? $socket : undef;
   });
@@ -265,8 +265,9 @@ sub control_socket {
 sub linger_not { setsockopt $_[0], SOL_SOCKET, SO_LINGER, pack 'll', 1, 0 }
 
 sub reset_connection {
-  linger_not($_[0]);
-  close $_[0];
+  my ($socket) = @_;
+  linger_not($socket);
+  close $socket;
 }
 
 1;

@@ -28,10 +28,10 @@ sub serve {
 # Sends a request. @return a socket; undef with the error in $!
 sub ask {
   my ($channel, $request) = @_;
-  send $channel, $request, 0 or return undef;
+  send $channel, $request, 0 or return;
   my ($descriptor, $said) = Kernel::receive_descriptor(fileno $channel);
-  if (!defined $descriptor) { $! = 0 + ($said // EINVAL); return undef }
-  open my $socket, '+<&=', $descriptor or return undef;
+  if (!defined $descriptor) { $! = 0 + ($said // EINVAL); return }
+  open my $socket, '+<&=', $descriptor or return;
   return $socket;
 }
 
