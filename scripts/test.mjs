@@ -17,7 +17,7 @@ const results = join(root, 'test-results');
 const jest = join(root, 'node_modules/jest/bin/jest.js');
 
 /** End-to-end suites of `npm test`. They need only Node and npm. */
-const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|testing|upgrade)/;
+const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|testing|upgrade\/upgrade)/;
 /** Suites that use this machine's Docker, whose networks and ports they share. They run one after the other. */
 const DOCKER =
   /^test\/(compose\/compose|e2e\/(main-job-docker|docker-away)|(network|runtime)\/docker|runtime\/images)\./;

@@ -18,6 +18,26 @@ NESTOR_HOME=$(mktemp -d)
 export NESTOR_HOME KUBECONFIG=$NESTOR_HOME/kubeconfig
 up() { node "$old/bin/nestor" up --runtime fake --detach; }
 down() { node "$old/bin/nestor" down; }
+mkdir -p "$target"
+
+# A local volume, history and logs need a real pod.
+if node "$old/bin/nestor" up --help | grep -q -- --dashboard; then
+  node "$old/bin/nestor" up --runtime native --dashboard --logs --detach
+  sleep 5
+  kubectl apply --server-side -f "$here/with-data.yaml"
+  kubectl wait --for=condition=Ready pod/writer --timeout=60s
+  kubectl annotate secret copied example.com/password='not a secret either'
+  kubectl label secret copied team=office --overwrite
+  # Until the pod's usage is stored.
+  sleep 90
+  kubectl delete pod/writer secret/copied
+  sleep 10
+  pg_dump --host "$NESTOR_HOME/postgres/socket" --username nestor --schema dashboard --schema logs --inserts --no-owner postgres |
+    grep -vE '^($|--|\\|SET |SELECT pg_catalog.set_config)' >"$target/postgres.sql"
+  down
+  # PostgreSQL's files suit only one major version. The runtime creates the others again.
+  rm -r "$NESTOR_HOME"/{postgres,images,native}
+fi
 
 up
 kubectl apply --server-side -f "$here/objects.yaml"
@@ -48,7 +68,6 @@ kubectl -n shop label configmap unicode changed=twice --overwrite
 kubectl -n shop create configmap late --from-literal=a=b
 kubectl -n shop wait --for=condition=Ready pod --all --timeout=30s
 sleep 5
-mkdir -p "$target"
 node "$here/list-objects.mjs" >"$target/objects.json"
 down
 ls -lR "$NESTOR_HOME"
