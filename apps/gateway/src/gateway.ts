@@ -2,20 +2,19 @@ import { NestFactory } from '@nestjs/core';
 import { type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { type Bus } from '#bus';
 import { type ObjectClient } from '#client';
-import { type LeaderElector, Supervisor } from '#controller';
+import { alwaysLeader, type LeaderElector } from '#controller';
 import { type Clock, systemClock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger, type Registry, type RunningComponent } from '#telemetry';
-import type * as audit from './api/audit';
-import { CacheFeed } from './core/cache/cache-feed';
 import { type GatewayConfig } from './config';
-import type * as encryptionAtRest from './storage/encryption';
-import type * as workers from './lifecycle/workers';
+import { GatewayStatus } from './core/gateway-status';
+import { GatewayMetrics } from './core/metrics/gateway-metrics';
 import { GatewayModule } from './gateway.module';
+import type * as workers from './lifecycle/workers';
+import type * as encryptionAtRest from './storage/encryption';
 import { HttpAdapter } from './transport/http/http-adapter';
 import { createAdapter } from './transport/http/server';
-import { GatewayMetrics } from './core/metrics/gateway-metrics';
-import { ServerService } from './transport/server/server.service';
+import { ServerService } from './transport/http/server.service';
 
 export interface GatewayDependencies {
   readonly store: KeyValueStore;
@@ -42,20 +41,19 @@ export interface RunningGateway extends RunningComponent {
  * read or the port is taken.
  */
 export async function createGateway(given: GatewayConfig, deps: GatewayDependencies): Promise<RunningGateway> {
-  const { bus, logger, clock = systemClock, random = Math.random, publisherElector } = deps;
+  const { bus, logger, clock = systemClock, random = Math.random, publisherElector = alwaysLeader } = deps;
   const pool = given.workers ? loadWorkers().createWorkerPool(given, deps.store, clock, logger) : undefined;
   const config = pool === undefined ? given : { ...given, shared: pool };
-  const auditor = config.audit && (await loadAudit().createAuditor(config.audit, clock, logger));
   const encryption =
     config.encryption && (await loadEncryption().createEncryption(config.encryption, deps.store, clock, logger));
   const { store } = encryption ?? deps;
-  const core = { config, store, bus, logger, clock, random };
+  const core = { config, store, bus, logger, clock, random, publisherElector };
   const adapter = createAdapter(config, (request, response) => http.handle(request, response));
-  const app = await NestFactory.create<NestFastifyApplication>(
-    GatewayModule.forRoot({ core, auditor, encryption, publisherElector }),
-    adapter,
-    { logger: false, abortOnError: false, bodyParser: false },
-  );
+  const app = await NestFactory.create<NestFastifyApplication>(GatewayModule.forRoot(core, encryption), adapter, {
+    logger: false,
+    abortOnError: false,
+    bodyParser: false,
+  });
   const http = app.get(HttpAdapter);
   try {
     await app.init();
@@ -74,19 +72,14 @@ export async function createGateway(given: GatewayConfig, deps: GatewayDependenc
     url: `https://${config.host}:${port}`,
     port,
     metrics,
-    problems: () => [...app.get(CacheFeed).problems(), ...app.get(Supervisor).problems()],
+    problems: () => app.get(GatewayStatus).problems(),
     // All processes refuse new connections and finish their requests at the same time.
     stop: () => (stopped ??= Promise.all([app.close(), pool?.stop()]).then(() => undefined)),
   };
 }
 
-// Audit log, encryption and workers are loaded only if they are configured. Not by `import()`: the tools disagree about the file extension that
+// Encryption and workers are loaded only if they are configured. Not by `import()`: the tools disagree about the file extension that
 // it needs for TypeScript sources.
-
-function loadAudit(): typeof audit {
-  // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./api/audit') as typeof audit;
-}
 
 function loadEncryption(): typeof encryptionAtRest {
   // eslint-disable-next-line @typescript-eslint/no-require-imports

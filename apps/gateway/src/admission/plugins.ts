@@ -1,16 +1,17 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type DeviceClass, type LimitRange, type Resource, resources } from '#api';
 import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type ResourceTable } from '../core/resources/resource-table';
-import { type Authorizer } from '../auth/authz/attributes';
+import { type Authorizer, AUTHORIZER } from '../auth/authz/attributes';
+import { RbacAuthorizer } from '../auth/authz/rbac-authorizer';
 import { type GatewayConfig } from '../config';
-import { escalationCheck } from './built-in/escalation';
-import { type RbacAuthorizer } from '../auth/authz/rbac-authorizer';
-import { recordUpdate } from '../storage/registry/ownership';
-import { type Reader } from '../storage/registry/reader';
-import { type ServedResource } from '../core/resources/served-resource';
-import { apiServerUser, systemContext } from '../core/request/write-context';
 import { parseListOptions } from '../core/request/options';
-import { type WebhookCaller } from '../extensions/proxy/webhook-caller';
+import { apiServerUser, systemContext } from '../core/request/write-context';
+import { ResourceTable } from '../core/resources/resource-table';
+import { type ServedResource } from '../core/resources/served-resource';
+import { CLOCK, CONFIG, RANDOM } from '../core/tokens';
+import { WebhookCaller } from '../extensions/proxy/webhook-caller';
+import { recordUpdate } from '../storage/registry/ownership';
+import { Reader } from '../storage/registry/reader';
 import { AdmissionChain, type AdmissionPlugin, type AdmissionRequest, type LookUp } from './admission';
 import {
   certificateApproval,
@@ -21,7 +22,7 @@ import { claimResizeAdmission } from './built-in/claim-resize';
 import { defaultIngressClassAdmission } from './built-in/default-ingress-class';
 import { defaultStorageClassAdmission } from './built-in/default-storage-class';
 import { defaultTolerationSeconds } from './built-in/default-toleration-seconds';
-import type * as dynamic from './dynamic';
+import { escalationCheck } from './built-in/escalation';
 import { extendedResourceToleration } from './built-in/extended-resource-toleration';
 import { limitRanger } from './built-in/limit-ranges/limit-ranger';
 import { namespaceLifecycle } from './built-in/namespace-lifecycle';
@@ -35,104 +36,97 @@ import { resourceQuotaAdmission } from './built-in/resource-quota/resource-quota
 import { runtimeClassAdmission } from './built-in/runtime-class';
 import { serviceAccountAdmission } from './built-in/service-account';
 import { taintNodesByCondition } from './built-in/taint-nodes-by-condition';
-
-export interface AdmissionDependencies {
-  readonly table: ResourceTable;
-  readonly random: () => number;
-  readonly rbac: RbacAuthorizer;
-  readonly authorizer: Authorizer;
-  readonly reader: Reader;
-  readonly clock: Clock;
-  readonly config: Pick<GatewayConfig, 'admission' | 'enabledPlugins'>;
-  readonly webhooks: WebhookCaller;
-}
+import type * as dynamic from './dynamic';
 
 const latest = parseListOptions(new URLSearchParams(), false);
 
 /** All admission controllers in upstream's order. */
-export function admissionPlugins({
-  table,
-  random,
-  rbac,
-  authorizer,
-  reader,
-  clock,
-  config,
-  webhooks,
-}: AdmissionDependencies): readonly AdmissionPlugin[] {
-  const find = <T extends KubernetesObject>(definition: Resource<T>) => {
-    const resource = table.require(definition);
-    return (namespace: string, name: string): DeepReadonly<T> | undefined =>
-      resource.cache.get(resource.key(namespace, name))?.object as DeepReadonly<T> | undefined;
-  };
-  const lookUp = <T extends KubernetesObject>(definition: Resource<T>): LookUp<T> => {
-    const cached = find(definition);
-    return (namespace, name) =>
-      cached(namespace, name) ??
-      reader
-        .find(table.require(definition), namespace, name)
-        .then((found) => found?.object as DeepReadonly<T> | undefined);
-  };
-  const ranges = table.require(resources.limitRanges);
-  const limitRanges = async (namespace: string): Promise<DeepReadonly<LimitRange>[]> => {
-    const cached = [...ranges.cache.range(ranges.keyPrefix(namespace))];
-    // Most namespaces have none. One may have just been written, though, perhaps by another gateway.
-    const found = cached.length > 0 ? cached : (await reader.list(ranges, namespace, latest)).items;
-    return found.map(({ object }) => object as DeepReadonly<LimitRange>);
-  };
-  const quotas = table.require(resources.resourceQuotas);
-  const quotaSource: QuotaSource = {
-    cached: (namespace) => [...quotas.cache.range(quotas.keyPrefix(namespace))],
-    latest: async (namespace) => (await reader.list(quotas, namespace, latest)).items,
-    recordUpdate: (changed, old) => {
-      const { namespace = '', name = '' } = old.metadata ?? {};
-      const context = { ...systemContext(namespace, name), subresource: 'status' };
-      return recordUpdate(quotas, changed, old, context, clock.now());
-    },
-  };
-  const deviceClass = find<DeviceClass>(resources.deviceClasses);
-  const extendedResourceOf = (name: string): string | undefined => deviceClass('', name)?.spec.extendedResourceName;
-  const node = find(resources.nodes);
-  const volume = find(resources.persistentVolumes);
-  const csiDriver = find(resources.csiDrivers);
-  return [
-    namespaceLifecycle(table.require(resources.namespaces).groupResource, lookUp(resources.namespaces)),
-    limitRanger(limitRanges),
-    serviceAccountAdmission(lookUp(resources.serviceAccounts), clock, random),
-    nodeRestriction({
-      authorizer,
-      pod: find(resources.pods),
-      claim: find(resources.persistentVolumeClaims),
-      node: (name) => node('', name),
-      volume: (name) => volume('', name),
-      csiDriver: (name) => csiDriver('', name),
-    }),
-    taintNodesByCondition,
-    podSecurityAdmission(
-      lookUp(resources.namespaces),
-      (namespace) => objectsOf(table.require(resources.pods), namespace),
-      config.admission?.podSecurity,
-    ),
-    priorityAdmission(table.require(resources.priorityClasses)),
-    defaultTolerationSeconds,
-    ...(config.enabledPlugins?.has('ExtendedResourceToleration') === true ? [extendedResourceToleration] : []),
-    defaultStorageClassAdmission(table.require(resources.storageClasses)),
-    claimResizeAdmission(lookUp(resources.storageClasses)),
-    runtimeClassAdmission(lookUp(resources.runtimeClasses)),
-    certificateApproval(authorizer),
-    certificateSigning(authorizer),
-    certificateSubjectRestriction,
-    defaultIngressClassAdmission(table.require(resources.ingressClasses)),
-    podTopologyLabels((name) => node('', name)),
-    podResizeAdmission(lookUp(resources.nodes)),
-    escalationCheck(rbac),
-    ...dynamicAdmission(table, webhooks, authorizer),
-    resourceQuotaAdmission(
-      quotaSource,
-      () => ({ nowMs: clock.now(), extendedResourceOf }),
-      config.admission?.limitedResources,
-    ),
-  ];
+@Injectable()
+export class AdmissionPlugins extends AdmissionChain {
+  constructor(
+    table: ResourceTable,
+    reader: Reader,
+    rbac: RbacAuthorizer,
+    webhooks: WebhookCaller,
+    @Inject(AUTHORIZER) authorizer: Authorizer,
+    @Inject(CONFIG) config: GatewayConfig,
+    @Inject(CLOCK) clock: Clock,
+    @Inject(RANDOM) random: () => number,
+  ) {
+    const find = <T extends KubernetesObject>(definition: Resource<T>) => {
+      const resource = table.require(definition);
+      return (namespace: string, name: string): DeepReadonly<T> | undefined =>
+        resource.cache.get(resource.key(namespace, name))?.object as DeepReadonly<T> | undefined;
+    };
+    const lookUp = <T extends KubernetesObject>(definition: Resource<T>): LookUp<T> => {
+      const cached = find(definition);
+      return (namespace, name) =>
+        cached(namespace, name) ??
+        reader
+          .find(table.require(definition), namespace, name)
+          .then((found) => found?.object as DeepReadonly<T> | undefined);
+    };
+    const ranges = table.require(resources.limitRanges);
+    const limitRanges = async (namespace: string): Promise<DeepReadonly<LimitRange>[]> => {
+      const cached = [...ranges.cache.range(ranges.keyPrefix(namespace))];
+      // Most namespaces have none. One may have just been written, though, perhaps by another gateway.
+      const found = cached.length > 0 ? cached : (await reader.list(ranges, namespace, latest)).items;
+      return found.map(({ object }) => object as DeepReadonly<LimitRange>);
+    };
+    const quotas = table.require(resources.resourceQuotas);
+    const quotaSource: QuotaSource = {
+      cached: (namespace) => [...quotas.cache.range(quotas.keyPrefix(namespace))],
+      latest: async (namespace) => (await reader.list(quotas, namespace, latest)).items,
+      recordUpdate: (changed, old) => {
+        const { namespace = '', name = '' } = old.metadata ?? {};
+        const context = { ...systemContext(namespace, name), subresource: 'status' };
+        return recordUpdate(quotas, changed, old, context, clock.now());
+      },
+    };
+    const deviceClass = find<DeviceClass>(resources.deviceClasses);
+    const extendedResourceOf = (name: string): string | undefined => deviceClass('', name)?.spec.extendedResourceName;
+    const node = find(resources.nodes);
+    const volume = find(resources.persistentVolumes);
+    const csiDriver = find(resources.csiDrivers);
+    super([
+      namespaceLifecycle(table.require(resources.namespaces).groupResource, lookUp(resources.namespaces)),
+      limitRanger(limitRanges),
+      serviceAccountAdmission(lookUp(resources.serviceAccounts), clock, random),
+      nodeRestriction({
+        authorizer,
+        pod: find(resources.pods),
+        claim: find(resources.persistentVolumeClaims),
+        node: (name) => node('', name),
+        volume: (name) => volume('', name),
+        csiDriver: (name) => csiDriver('', name),
+      }),
+      taintNodesByCondition,
+      podSecurityAdmission(
+        lookUp(resources.namespaces),
+        (namespace) => objectsOf(table.require(resources.pods), namespace),
+        config.admission?.podSecurity,
+      ),
+      priorityAdmission(table.require(resources.priorityClasses)),
+      defaultTolerationSeconds,
+      ...(config.enabledPlugins?.has('ExtendedResourceToleration') === true ? [extendedResourceToleration] : []),
+      defaultStorageClassAdmission(table.require(resources.storageClasses)),
+      claimResizeAdmission(lookUp(resources.storageClasses)),
+      runtimeClassAdmission(lookUp(resources.runtimeClasses)),
+      certificateApproval(authorizer),
+      certificateSigning(authorizer),
+      certificateSubjectRestriction,
+      defaultIngressClassAdmission(table.require(resources.ingressClasses)),
+      podTopologyLabels((name) => node('', name)),
+      podResizeAdmission(lookUp(resources.nodes)),
+      escalationCheck(rbac),
+      ...dynamicAdmission(table, webhooks, authorizer),
+      resourceQuotaAdmission(
+        quotaSource,
+        () => ({ nowMs: clock.now(), extendedResourceOf }),
+        config.admission?.limitedResources,
+      ),
+    ]);
+  }
 }
 
 /** What users register: policies and webhooks. Loaded with the first one, since most clusters have none. */

@@ -1,19 +1,21 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type ResourceDefinition } from '#api';
 import { ApiError, type JsonValue, genericServerResponse, notFound } from '#machinery';
-import { type Aggregator } from '../extensions/aggregation/aggregator';
-import { type Attributes, type Authorizer, attributesOf } from '../auth/authz/attributes';
+import { type Attributes, attributesOf, type Authorizer, AUTHORIZER } from '../auth/authz/attributes';
 import { forbiddenBy } from '../auth/authz/forbidden';
-import { type ServedResource } from '../core/resources/served-resource';
 import { offerOf, representation } from '../core/request/accept';
 import { type ApiRequest } from '../core/request/api-request';
 import { type ApiResult, textResult } from '../core/request/api-result';
 import { type RequestAudit } from '../core/request/request-audit';
 import { infoOf, type RequestInfo } from '../core/request/request-info';
 import { checkTimeout } from '../core/request/request-timeout';
-import { type PathHandler } from './non-resource/paths';
-import { type ResourceHandlers, methodNotAllowed } from './resource-handlers';
-import { type ResourceTable } from '../core/resources/resource-table';
+import { ResourceTable } from '../core/resources/resource-table';
+import { type ServedResource } from '../core/resources/served-resource';
+import { Aggregator } from '../extensions/aggregation/aggregator';
+import { PathHandler } from './non-resource/path-handler';
+import { ResourceHandlers, methodNotAllowed } from './resource-handlers';
 import { type SubresourceHandler } from './subresource-handler';
+import { Subresources } from './subresources/subresources';
 import { withWarnings } from './warned-error';
 
 /** Upstream's warnings about deprecated kinds. */
@@ -23,14 +25,15 @@ const deprecations: Readonly<Record<string, string>> = {
 };
 
 /** Handles authenticated requests: authorization, then the handler for the path and verb. */
+@Injectable()
 export class ApiServer {
   constructor(
     private readonly table: ResourceTable,
-    private readonly authorizer: Authorizer,
+    @Inject(AUTHORIZER) private readonly authorizer: Authorizer,
     private readonly handlers: ResourceHandlers,
-    private readonly subresources: ReadonlyMap<string, SubresourceHandler>,
+    private readonly subresources: Subresources,
     private readonly paths: PathHandler,
-    private readonly aggregator: Pick<Aggregator, 'handle'>,
+    private readonly aggregator: Aggregator,
   ) {}
 
   /** Rejects with `ApiError` unless the request succeeds. */
@@ -74,11 +77,9 @@ export class ApiServer {
       if (resource.isCustom) return Promise.resolve(textResult(404, '404 page not found\n'));
       throw genericServerResponse(404);
     }
-    const connect =
-      info.name === ''
-        ? undefined
-        : this.subresources.get(`${info.group}/${info.resource}/${info.subresource}`)?.connect;
-    if (connect !== undefined) return connect(request, info, resource);
+    const handler =
+      info.name === '' ? undefined : this.subresources.get(`${info.group}/${info.resource}/${info.subresource}`);
+    if (handler?.connect !== undefined) return handler.connect(request, info, resource);
     if (request.method === 'HEAD' || request.method === 'OPTIONS') throw methodNotAllowed();
     if (info.subresource !== '') return this.dispatchSubresource(request, info, resource);
     const isCollection = info.parts.length < 2;

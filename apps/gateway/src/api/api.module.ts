@@ -1,79 +1,43 @@
-import { type DynamicModule, Module, type ModuleMetadata } from '@nestjs/common';
+import { Module } from '@nestjs/common';
+import { AdmissionModule } from '../admission/admission.module';
+import { AuthModule } from '../auth/auth.module';
 import { AggregationModule } from '../extensions/aggregation/aggregation.module';
-import { Aggregator } from '../extensions/aggregation/aggregator';
-import { type Authorizer } from '../auth/authz/attributes';
-import { AUTHORIZER, AuthorizationModule } from '../auth/authz/authz.module';
-import { ChangeLog } from '../storage/changes/change-log';
-import { ChangesModule } from '../storage/changes/changes.module';
-import { changesRoute } from '../storage/changes/changes-route';
-import { type GatewayConfig } from '../config';
-import { CONFIG } from '../core/core.module';
-import { GatewayStatus } from '../core/gateway-status';
-import { GatewayMetrics } from '../core/metrics/gateway-metrics';
-import { MetricsModule } from '../core/metrics/metrics.module';
-import { type PathRoute } from '../core/request/path-route';
-import { ResourceTable } from '../core/resources/resource-table';
+import { ProxyModule } from '../extensions/proxy/proxy.module';
+import { Writer } from '../storage/registry/writer';
+import { StorageModule } from '../storage/storage.module';
 import { ApiServer } from './api-server';
-import { DISCOVERY_ROUTES, DiscoveryModule } from './non-resource/discovery.module';
-import { HandlersModule } from './handlers.module';
-import { issuerRoute } from './non-resource/issuer';
-import { PathHandler } from './non-resource/paths';
+import { PathHandler } from './non-resource/path-handler';
+import { Patcher } from './patcher';
 import { ResourceHandlers } from './resource-handlers';
-import { type SubresourceHandler } from './subresource-handler';
-
-export const SUBRESOURCES = Symbol('subresource handlers');
-/** Routes that imported modules provide. */
-export const MORE_ROUTES = Symbol('more routes');
+import { TokenReviewHandler } from './reviews/authentication-reviews';
+import { BindingHandler } from './subresources/binding';
+import { ComponentStatusHandler } from './subresources/component-statuses';
+import { EvictionHandler } from './subresources/eviction';
+import { LogHandler } from './subresources/pod-log';
+import { ScaleHandler } from './subresources/scale';
+import { Subresources } from './subresources/subresources';
+import { TokenHandler } from './subresources/token';
+import { WithoutUpgradeHandler } from './subresources/without-upgrade';
 
 /** The API server, which handles authenticated requests of all transports. */
-@Module({})
-export class ApiModule {
-  /** @param imports modules that provide `SUBRESOURCES` and `MORE_ROUTES` */
-  static with(...imports: NonNullable<ModuleMetadata['imports']>): DynamicModule {
-    return {
-      module: ApiModule,
-      global: true,
-      imports: [
-        ...[AggregationModule, AuthorizationModule, ChangesModule, DiscoveryModule, HandlersModule, MetricsModule],
-        ...imports,
-      ],
-      providers: [
-        {
-          provide: PathHandler,
-          inject: [DISCOVERY_ROUTES, CONFIG, GatewayStatus, GatewayMetrics, ChangeLog, MORE_ROUTES],
-          useFactory: (
-            discovery: readonly PathRoute[],
-            { serviceAccounts: { issuer, keyPem, verificationKeyPems = [] }, shared, tls }: GatewayConfig,
-            status: GatewayStatus,
-            metrics: GatewayMetrics,
-            changes: ChangeLog,
-            more: readonly PathRoute[],
-          ) =>
-            new PathHandler([
-              ...discovery,
-              issuerRoute(
-                { issuer, keyPems: [keyPem, ...verificationKeyPems], certificatePem: tls.certificatePem },
-                () => status.address,
-              ),
-              metrics.route(shared && (() => shared.renderMetrics())),
-              changesRoute(changes),
-              ...more,
-            ]),
-        },
-        {
-          provide: ApiServer,
-          inject: [ResourceTable, AUTHORIZER, ResourceHandlers, SUBRESOURCES, PathHandler, Aggregator],
-          useFactory: (
-            table: ResourceTable,
-            authorizer: Authorizer,
-            handlers: ResourceHandlers,
-            subresources: ReadonlyMap<string, SubresourceHandler>,
-            paths: PathHandler,
-            aggregator: Aggregator,
-          ) => new ApiServer(table, authorizer, handlers, subresources, paths, aggregator),
-        },
-      ],
-      exports: [ApiServer],
-    };
-  }
-}
+@Module({
+  imports: [AdmissionModule, AggregationModule, AuthModule, ProxyModule, StorageModule],
+  providers: [
+    ApiServer,
+    BindingHandler,
+    ComponentStatusHandler,
+    EvictionHandler,
+    LogHandler,
+    Patcher,
+    PathHandler,
+    ResourceHandlers,
+    ScaleHandler,
+    Subresources,
+    TokenHandler,
+    TokenReviewHandler,
+    WithoutUpgradeHandler,
+    Writer,
+  ],
+  exports: [ApiServer, Writer],
+})
+export class ApiModule {}

@@ -1,51 +1,54 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { formatGroupVersion } from '#api';
 import {
   ApiError,
-  DecodeError,
-  type DeepReadonly,
-  type JsonObject,
-  type JsonPatchResult,
-  JsonSyntaxError,
-  type JsonValue,
-  type KubernetesObject,
-  type ParsedText,
-  type StructSchema,
-  YamlSyntaxError,
   applyConfiguration,
   applyJsonPatch,
   applyMergePatch,
   applyStrategicMergePatch,
   badRequest,
+  type Clock,
   conflict,
   copyJson,
+  DecodeError,
+  type DeepReadonly,
   duplicatesIn,
   encodeJson,
   field,
-  invalid,
   formatKind,
   genericServerResponse,
   goJsonKind,
   goValue,
+  invalid,
   isObject,
+  type JsonObject,
+  type JsonPatchResult,
+  JsonSyntaxError,
+  type JsonValue,
   kindOf,
+  type KubernetesObject,
+  nodesOf,
   notFound,
+  type ParsedText,
   parseJson,
   requireBoundedGrowth,
-  nodesOf,
   strictErrorsOf,
   strictText,
+  type StructSchema,
   unsupportedMediaType,
+  YamlSyntaxError,
 } from '#machinery';
 import { type Expected, decodeObject } from '../core/codec/decode-body';
 import { parseYamlBody } from '../core/codec/parse-text';
-import { ConvertedObjects } from '../core/resources/converted-objects';
-import { ownershipContext, recordUpdate } from '../storage/registry/ownership';
-import { type ServedResource } from '../core/resources/served-resource';
-import { type WriteContext } from '../core/request/write-context';
-import { type UpdateSource } from '../storage/registry/writer';
+import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
 import { type ApiRequest } from '../core/request/api-request';
 import { nextStep } from '../core/request/pacing';
-import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
+import { type WriteContext } from '../core/request/write-context';
+import { ConvertedObjects } from '../core/resources/converted-objects';
+import { type ServedResource } from '../core/resources/served-resource';
+import { CLOCK } from '../core/tokens';
+import { ownershipContext, recordUpdate } from '../storage/registry/ownership';
+import { type UpdateSource } from '../storage/registry/writer';
 
 const strategicMediaType = 'application/strategic-merge-patch+json';
 export const applyMediaType = 'application/apply-patch+yaml';
@@ -103,8 +106,9 @@ export function requirePatchType(mediaType: string, isCustom = false): void {
 }
 
 /** Turns a PATCH request into a source for `Writer.update`. */
+@Injectable()
 export class Patcher {
-  constructor(private readonly now: () => number) {}
+  constructor(@Inject(CLOCK) private readonly clock: Clock) {}
 
   async source(
     request: ApiRequest,
@@ -150,7 +154,7 @@ export class Patcher {
         const config = first ?? (await read());
         if (old === undefined) requireCreatable(resource, config, context);
         if (request.body.isLarge === true) await nextStep();
-        const now = this.now();
+        const now = this.clock.now();
         const applied = await ConvertedObjects.compute((converted) =>
           applyConfiguration(old, config, {
             ...ownershipContext(resource, context, now, converted),
@@ -183,7 +187,7 @@ export class Patcher {
     resource.strategy.setDefaults?.(object);
     checkName(object, context.name);
     checkNamespace(object, resource, context.namespace);
-    await recordUpdate(resource, object, old, context, this.now());
+    await recordUpdate(resource, object, old, context, this.clock.now());
     return object;
   }
 }

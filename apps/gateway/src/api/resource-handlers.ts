@@ -1,3 +1,5 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { deleteAnswersObject, schemaFor } from '#api';
 import {
   ApiError,
   type Clock,
@@ -11,29 +13,29 @@ import {
   goQuote,
   unsupportedMediaType,
 } from '#machinery';
-import { deleteAnswersObject, schemaFor } from '#api';
-import { type CacheFeed } from '../core/cache/cache-feed';
+import { CacheFeed } from '../core/cache/cache-feed';
+import { type VersionedObject } from '../core/cache/versioned-object';
 import { decodeBody, decodeObject, decodeProtobufOptions, mediaTypeOf } from '../core/codec/decode-body';
 import { parseAhead } from '../core/codec/parse-text';
-import { type DeleteOptions, validateDeleteOptions } from '../storage/registry/deletion';
-import { type Freshness } from '../storage/registry/freshness';
-import { recordUpdate } from '../storage/registry/ownership';
-import { uidMismatch } from '../storage/registry/preconditions';
-import { type Reader } from '../storage/registry/reader';
-import { parseSelection } from '../storage/registry/selection';
-import { type ServedResource } from '../core/resources/served-resource';
-import { Watcher } from '../storage/registry/watcher';
-import { type WriteContext, managerFromUserAgent } from '../core/request/write-context';
-import { type UpdateSource, type Writer } from '../storage/registry/writer';
+import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
 import { type ApiRequest } from '../core/request/api-request';
 import { type ApiResult, type ListResult, type ObjectResult, type WatchResult } from '../core/request/api-result';
 import { knownMediaTypes, protobufMediaType } from '../core/request/media-types';
 import { parseListOptions, parseRevision, parseWriteOptions, type WriteOptions } from '../core/request/options';
 import { isTrue, type RequestInfo } from '../core/request/request-info';
-import { type VersionedObject } from '../core/cache/versioned-object';
-import { applyMediaType, type Patcher, requirePatchType } from './patcher';
+import { type WriteContext, managerFromUserAgent } from '../core/request/write-context';
+import { type ServedResource } from '../core/resources/served-resource';
+import { CLOCK, RANDOM } from '../core/tokens';
+import { type DeleteOptions, validateDeleteOptions } from '../storage/registry/deletion';
+import { Freshness } from '../storage/registry/freshness';
+import { recordUpdate } from '../storage/registry/ownership';
+import { uidMismatch } from '../storage/registry/preconditions';
+import { Reader } from '../storage/registry/reader';
+import { parseSelection } from '../storage/registry/selection';
+import { Watcher } from '../storage/registry/watcher';
+import { type UpdateSource, Writer } from '../storage/registry/writer';
+import { applyMediaType, Patcher, requirePatchType } from './patcher';
 import { failWith } from './warned-error';
-import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
 
 /**
  * Watches without `timeoutSeconds` end after a random time between this and twice this, so that clients do not
@@ -45,24 +47,22 @@ const parallelDeletions = 128;
 /** More than fit into the headers of a response. */
 const maximumWarnings = 500;
 
-/** Services that the handlers use. */
-export interface HandlerDependencies {
-  readonly feed: CacheFeed;
-  readonly freshness: Freshness;
-  readonly reader: Reader;
-  readonly writer: Writer;
-  readonly patcher: Patcher;
-  readonly clock: Clock;
-  readonly random: () => number;
-}
-
 /** Implements the verbs for objects of any resource. */
+@Injectable()
 export class ResourceHandlers {
-  constructor(private readonly deps: HandlerDependencies) {}
+  constructor(
+    private readonly feed: CacheFeed,
+    private readonly freshness: Freshness,
+    private readonly reader: Reader,
+    private readonly writer: Writer,
+    private readonly patcher: Patcher,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+  ) {}
 
   async get(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
     const resourceVersion = request.query.get('resourceVersion') ?? '';
-    const found = await this.deps.reader.get(resource, info.namespace, nameOf(info, resource), resourceVersion);
+    const found = await this.reader.get(resource, info.namespace, nameOf(info, resource), resourceVersion);
     // Helm refuses a chart with an object that exists. If it finds none, it creates its own, which replaces a stand-in.
     if (
       resource.strategy.isStandIn?.(found.object) === true &&
@@ -75,12 +75,12 @@ export class ResourceHandlers {
 
   async list(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ListResult> {
     const options = parseListOptions(request.query, false);
-    const page = await this.deps.reader.list(resource, info.namespace, options, request.maximumListBytes);
+    const page = await this.reader.list(resource, info.namespace, options, request.maximumListBytes);
     return { type: 'list', resource, ...page };
   }
 
   async watch(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<WatchResult> {
-    const { feed, freshness, clock, random } = this.deps;
+    const { feed, freshness, clock, random } = this;
     const options = parseListOptions(request.query, true);
     const name = info.parts[1] ?? '';
     const isCollection = name === '' || (info.parts[0] === 'namespaces' && resource.definition.plural !== 'namespaces');
@@ -112,7 +112,7 @@ export class ResourceHandlers {
     const options = parseWriteOptions(request.query, 'CreateOptions');
     const { context, warnings } = this.context(request, info, options, '');
     const object = await this.decode(request, resource, options, context);
-    const created = await this.deps.writer.create(resource, object, context).catch(failWith(warnings));
+    const created = await this.writer.create(resource, object, context).catch(failWith(warnings));
     return objectResult(201, created, resource, warnings);
   }
 
@@ -131,11 +131,11 @@ export class ResourceHandlers {
         checkNamespace(next, resource, info.namespace);
         const { uid = '' } = next.metadata ?? {};
         if (old !== undefined && uid !== '' && uid !== old.metadata?.uid) throw uidMismatch(resource, old, uid);
-        await recordUpdate(resource, next, old, context, this.deps.clock.now());
+        await recordUpdate(resource, next, old, context, this.clock.now());
         return next;
       },
     };
-    const outcome = await this.deps.writer.update(resource, name, source, context).catch(failWith(warnings));
+    const outcome = await this.writer.update(resource, name, source, context).catch(failWith(warnings));
     return objectResult(outcome.created ? 201 : 200, outcome.object, resource, warnings);
   }
 
@@ -146,8 +146,8 @@ export class ResourceHandlers {
     const options = parseWriteOptions(request.query, 'PatchOptions', isApply);
     const name = nameOf(info, resource);
     const { context, warnings } = this.context(request, info, options, name);
-    const source = await this.deps.patcher.source(request, resource, context, mediaType);
-    const outcome = await this.deps.writer.update(resource, name, source, context).catch(failWith(warnings));
+    const source = await this.patcher.source(request, resource, context, mediaType);
+    const outcome = await this.writer.update(resource, name, source, context).catch(failWith(warnings));
     return objectResult(outcome.created ? 201 : 200, outcome.object, resource, warnings);
   }
 
@@ -156,7 +156,7 @@ export class ResourceHandlers {
     const name = nameOf(info, resource);
     const { context, warnings } = this.context(request, info, writeOptionsOf(options), name);
     for (const warning of deletionWarnings(resource, options)) context.warn(warning);
-    const outcome = this.deps.writer.delete(resource, name, options, context);
+    const outcome = this.writer.delete(resource, name, options, context);
     const { object, removed } = await outcome.catch(failWith(warnings));
     if (!removed || (resource.strategy.returnsDeletedObject ?? deleteAnswersObject(resource.definition))) {
       const isPendingCascade = !removed && options.orphanDependents === false;
@@ -169,7 +169,7 @@ export class ResourceHandlers {
   async deleteCollection(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ListResult> {
     const listOptions = parseListOptions(request.query, false);
     const options = await decodeDeleteOptions(request);
-    const page = await this.deps.reader.list(resource, info.namespace, listOptions);
+    const page = await this.reader.list(resource, info.namespace, listOptions);
     const warnings = [...deletionWarnings(resource, options)];
     // All loops below take their objects from one generator. If a deletion fails, `for … of` closes it, and the other loops stop, too.
     const rest = (function* () {
@@ -180,7 +180,7 @@ export class ResourceHandlers {
         const { name = '', namespace = '' } = object.metadata ?? {};
         const one = this.context(request, { ...info, namespace }, writeOptionsOf(options), name);
         try {
-          await this.deps.writer.delete(resource, name, options, one.context);
+          await this.writer.delete(resource, name, options, one.context);
         } catch (error) {
           if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
         }

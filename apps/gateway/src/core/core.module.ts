@@ -1,36 +1,35 @@
 import { type DynamicModule, Global, Module } from '@nestjs/common';
-import { type Bus } from '#bus';
-import { Supervisor } from '#controller';
+import { type Bus, createInProcessBus } from '#bus';
+import { createBusClient, type ObjectClient } from '#client';
+import { type LeaderElector, Supervisor } from '#controller';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
 import { type GatewayConfig } from '../config';
+import { CacheFeed } from './cache/cache-feed';
 import { GatewayStatus } from './gateway-status';
+import { GatewayMetrics } from './metrics/gateway-metrics';
+import { apiServerUser } from './request/write-context';
+import { ResourceTable } from './resources/resource-table';
+import { BUS, CLIENT, CLOCK, CONFIG, ELECTOR, LOGGER, LOOPBACK, RANDOM, STORE } from './tokens';
 
-// Injection tokens for providers whose type is an interface.
-export const CONFIG = Symbol('GatewayConfig');
-export const STORE = Symbol('KeyValueStore');
-export const BUS = Symbol('Bus');
-export const LOGGER = Symbol('Logger');
-export const CLOCK = Symbol('Clock');
-export const RANDOM = Symbol('random');
-/** The gateway's own `ObjectClient` with all permissions. */
-export const CLIENT = Symbol('ObjectClient');
-
-export interface Core {
+export interface CoreOptions {
   readonly config: GatewayConfig;
   readonly store: KeyValueStore;
   readonly bus: Bus;
   readonly logger: Logger;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly publisherElector: (client: ObjectClient) => LeaderElector;
 }
 
-/** What the caller of `createGateway` provides, for all modules. */
+/** What all modules use: the arguments of `createGateway`, the watch cache and the metrics. It starts first and stops last. */
 @Global()
 @Module({})
 export class CoreModule {
-  static forRoot({ config, store, bus, logger, clock, random }: Core): DynamicModule {
+  static forRoot({ config, store, bus, logger, clock, random, publisherElector }: CoreOptions): DynamicModule {
+    const loopback = createInProcessBus({ clock, random, logger });
+    const client = createBusClient({ bus: loopback, user: apiServerUser, clock, random, userAgent: 'kube-apiserver' });
     const providers = [
       { provide: CONFIG, useValue: config },
       { provide: STORE, useValue: store },
@@ -38,7 +37,13 @@ export class CoreModule {
       { provide: LOGGER, useValue: logger },
       { provide: CLOCK, useValue: clock },
       { provide: RANDOM, useValue: random },
+      { provide: LOOPBACK, useValue: loopback },
+      { provide: CLIENT, useValue: client },
+      { provide: ELECTOR, useValue: publisherElector(client) },
       { provide: Supervisor, useValue: new Supervisor({ clock, random, logger }) },
+      CacheFeed,
+      ResourceTable,
+      GatewayMetrics,
       GatewayStatus,
     ];
     return { module: CoreModule, providers, exports: providers };

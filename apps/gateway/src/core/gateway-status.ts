@@ -1,4 +1,6 @@
 import { Injectable } from '@nestjs/common';
+import { Supervisor } from '#controller';
+import { CacheFeed } from './cache/cache-feed';
 
 /** State of the running gateway that several modules need. */
 @Injectable()
@@ -7,4 +9,14 @@ export class GatewayStatus {
   address = '';
   /** Makes `/readyz` fail. */
   isStopping = false;
+
+  constructor(
+    private readonly feed: CacheFeed,
+    private readonly supervisor: Supervisor,
+  ) {}
+
+  /** Why the watch caches are outdated, or their events are not published. */
+  problems(): string[] {
+    return [...this.feed.problems(), ...this.supervisor.problems()];
+  }
 }

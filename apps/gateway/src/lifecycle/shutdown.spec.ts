@@ -1,8 +1,10 @@
+import { resources } from '#api';
 import { createBusClient } from '#client';
 import { type LeaderElector } from '#controller';
-import { resources } from '#api';
 import { systemClock } from '#machinery';
-import { type Gateways, startGateways } from '../testing/harness';
+import { createMemoryStore } from '#store';
+import { silentLogger } from '#telemetry';
+import { type Gateways, startGateways, startHarness } from '../testing/harness';
 
 it('a gateway leaves default/kubernetes, then stops publishing events, and answers requests until then', async () => {
   const seen: unknown[] = [];
@@ -38,4 +40,20 @@ it('a gateway that cannot start cleans up', async () => {
   const { port } = set.gateways[0]!.gateway;
   await expect(startGateways(1, { port })).rejects.toThrow('EADDRINUSE');
   await set.stop();
+});
+
+it('a gateway with an unreadable authentication configuration writes nothing and ends its watch on the store', async () => {
+  const store = createMemoryStore({ clock: systemClock, logger: silentLogger() });
+  const watch = store.watch.bind(store);
+  const cancel = jest.fn();
+  store.watch = (...parameters) => {
+    const running = watch(...parameters);
+    cancel.mockImplementation(running.cancel.bind(running));
+    return Object.assign(running, { cancel });
+  };
+  const config = { authenticationConfigPath: '/missing/authentication.yaml' };
+  await expect(startHarness(undefined, config, store)).rejects.toThrow('/missing/authentication.yaml');
+  expect(cancel).toHaveBeenCalledTimes(1);
+  expect((await store.range({ key: '\0', rangeEnd: '\0' })).kvs).toEqual([]);
+  await store.close();
 });

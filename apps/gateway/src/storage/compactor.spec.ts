@@ -9,7 +9,7 @@ describe('Compactor', () => {
     const store = createMemoryStore({ clock, logger: silentLogger() });
     // They take turns, so that two gateways keep as much history as one.
     const compactors = [1, 2].map(() => new Compactor(store, clock, silentLogger()));
-    for (const compactor of compactors) compactor.start();
+    for (const compactor of compactors) compactor.onApplicationBootstrap();
     await clock.advance(90_000);
     const { revision } = await store.put({ key: 'a', value: Buffer.from('1') });
     await store.put({ key: 'a', value: Buffer.from('2') });
@@ -22,7 +22,7 @@ describe('Compactor', () => {
     expect(await readable()).toBe(true);
     await clock.advance(60_000);
     expect(await readable()).toBe(false);
-    for (const compactor of compactors) compactor.stop();
+    for (const compactor of compactors) compactor.onApplicationShutdown();
     await store.close();
     expect(clock.pending).toBe(0);
   });

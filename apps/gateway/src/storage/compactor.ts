@@ -1,7 +1,9 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { type Clock, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError } from '#store';
 import { type Logger } from '#telemetry';
 import { compactionKey } from '../core/cache/cache-feed';
+import { CLOCK, LOGGER, STORE } from '../core/tokens';
 
 const everyMs = 60_000;
 /** History is kept for this many rounds. */
@@ -13,7 +15,8 @@ const key = compactionKey;
  * All gateways compete for a transaction on the shared key. The winner compacts to the revision that was current five
  * rounds before.
  */
-export class Compactor {
+@Injectable()
+export class Compactor implements OnApplicationBootstrap, OnApplicationShutdown {
   private timer: Timer | undefined;
   private stopped = false;
   /** The key's version as last seen by this gateway. */
@@ -22,24 +25,28 @@ export class Compactor {
   private readonly revisions: number[] = [];
 
   constructor(
-    private readonly store: KeyValueStore,
-    private readonly clock: Clock,
-    private readonly logger: Logger,
+    @Inject(STORE) private readonly store: KeyValueStore,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
-  start(): void {
+  onApplicationBootstrap(): void {
+    this.schedule();
+  }
+
+  onApplicationShutdown(): void {
+    this.stopped = true;
+    this.timer?.cancel();
+  }
+
+  private schedule(): void {
     this.timer = this.clock.setTimer(everyMs, () => {
       this.round()
         .catch((error: unknown) => this.logger.warn({ err: error }, 'cannot compact the store'))
         .finally(() => {
-          if (!this.stopped) this.start();
+          if (!this.stopped) this.schedule();
         });
     });
-  }
-
-  stop(): void {
-    this.stopped = true;
-    this.timer?.cancel();
   }
 
   private async round(): Promise<void> {

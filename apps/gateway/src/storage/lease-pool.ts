@@ -1,5 +1,7 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
+import { CLOCK, STORE } from '../core/tokens';
 
 /** Time for which a lease accepts new objects. Its lifetime is longer by the same time. */
 const reuseSeconds = 60;
@@ -16,12 +18,13 @@ interface OpenLease {
  * Provides leases for objects that expire (Events). Objects written close together share a lease, since separate leases
  * would cost more than the events themselves.
  */
+@Injectable()
 export class LeasePool {
   private readonly open = new Map<number, OpenLease>();
 
   constructor(
-    private readonly store: KeyValueStore,
-    private readonly clock: Clock,
+    @Inject(STORE) private readonly store: KeyValueStore,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   /** Returns a lease that lasts for `ttlSeconds` to `ttlSeconds` plus a minute. Rejects with `StoreError`. */

@@ -1,4 +1,5 @@
-import { type DeepReadonly, type KubernetesObject, serviceUnavailable, timeout, unknownError } from '#machinery';
+import { Inject, Injectable } from '@nestjs/common';
+import { type KubernetesObject, serviceUnavailable, timeout, unknownError } from '#machinery';
 import {
   type Compare,
   type KeyValueStore,
@@ -7,12 +8,15 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '#store';
-import { type CacheFeed, resourcePrefix } from '../core/cache/cache-feed';
-import { type WriteContext } from '../core/request/write-context';
-import { FenceGuard } from './fence-guard';
-import { type LeasePool } from './lease-pool';
+import { type GatewayConfig } from '../config';
+import { CacheFeed, resourcePrefix } from '../core/cache/cache-feed';
 import { decodeValue, type StoredValue } from '../core/cache/stored-value';
 import { type VersionedObject, decodeStored, encodeForStore, storedAs } from '../core/cache/versioned-object';
+import { type WriteContext } from '../core/request/write-context';
+import { CONFIG, STORE } from '../core/tokens';
+import { ChangeLog } from './changes/change-log';
+import { FenceGuard } from './fence-guard';
+import { LeasePool } from './lease-pool';
 
 /** Additional comparisons and operations for a write's transaction, such as the allocation of addresses and ports. */
 export interface TransactionPart {
@@ -59,29 +63,18 @@ export interface Outcome {
   readonly written: boolean;
 }
 
-/** Records who writes. The operation becomes a part of the write's transaction. */
-export interface ChangeRecorder {
-  operationFor(
-    key: string,
-    before: DeepReadonly<KubernetesObject> | undefined,
-    after: DeepReadonly<KubernetesObject> | undefined,
-    objectBytes: number,
-    context: WriteContext,
-  ): RequestOp | undefined;
-}
-
 /** Attempts before a request fails. Each conflict means that another writer has succeeded. */
 const maximumAttempts = 100;
 
 /** Writes objects with optimistic transactions on one key, beginning with the cached state. */
+@Injectable()
 export class ObjectStorage {
   constructor(
-    private readonly store: KeyValueStore,
+    @Inject(STORE) private readonly store: KeyValueStore,
     private readonly feed: CacheFeed,
     private readonly leases: LeasePool,
-    private readonly changes?: ChangeRecorder,
-    /** Values may be encrypted with a former key. */
-    private readonly isEncrypted = false,
+    private readonly changes: ChangeLog,
+    @Inject(CONFIG) private readonly config: GatewayConfig,
   ) {}
 
   /**
@@ -114,7 +107,8 @@ export class ObjectStorage {
         decision.part === undefined &&
         current?.hasState(decision.object, value) === true
       ) {
-        const stored = isCurrent && !this.isEncrypted ? undefined : await this.readValue(key);
+        // An encrypted value may have been written with a former key.
+        const stored = isCurrent && this.config.encryption === undefined ? undefined : await this.readValue(key);
         const latest = isCurrent && stored === undefined ? current : this.decode(stored);
         isCurrent = true;
         if (latest?.revision !== current.revision) {
@@ -160,7 +154,7 @@ export class ObjectStorage {
         decision.type === 'put' && value !== undefined
           ? { type: 'put', request: { key, value, ...(await this.leaseOf(decision.ttlSeconds)) } }
           : { type: 'delete', request: { key } };
-      const record = this.changes?.operationFor(key, current?.object, after, value?.byteLength ?? 0, context);
+      const record = this.changes.operationFor(key, current?.object, after, value?.byteLength ?? 0, context);
       const answer = await this.txn({
         compare: [
           { key, target: 'mod', result: 'equal', operand: current?.revision ?? 0 },

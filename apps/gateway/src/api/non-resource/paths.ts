@@ -12,8 +12,7 @@ import {
 } from '#api';
 import { genericServerResponse } from '#machinery';
 import { aggregatedDiscoveryEncoding } from '../../core/request/accept';
-import { type ApiRequest } from '../../core/request/api-request';
-import { type ApiResult, type RawResult, textResult } from '../../core/request/api-result';
+import { type ApiResult, type RawResult } from '../../core/request/api-result';
 import { protobufMediaType } from '../../core/request/media-types';
 import { type PathRoute } from '../../core/request/path-route';
 import { withoutTrailingSlashes } from '../../core/request/request-info';
@@ -22,19 +21,6 @@ import { type ResourceTable } from '../../core/resources/resource-table';
 /** The group versions of extension API servers. The array is the same until something changes. */
 export interface RemoteVersions {
   readonly versions: readonly RemoteVersion[];
-}
-
-/** Tries the routes for paths that are not resources: discovery, OpenAPI, version, health, metrics. */
-export class PathHandler {
-  constructor(private readonly routes: readonly PathRoute[]) {}
-
-  async handle(request: ApiRequest): Promise<ApiResult> {
-    for (const route of this.routes) {
-      const answer = await route(request);
-      if (answer !== undefined) return answer;
-    }
-    return textResult(404, '404 page not found\n');
-  }
 }
 
 /** Serves legacy and aggregated discovery. */

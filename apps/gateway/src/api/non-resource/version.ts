@@ -6,31 +6,24 @@ import { type PathRoute } from '../../core/request/path-route';
 /** The Kubernetes version whose API is served, which clients check for compatibility. Not Nestor's own version. */
 export const serverVersion = { major: '1', minor: '36', gitVersion: 'v1.36.2' } as const;
 
-export interface BuildInfo {
-  readonly gitCommit: string;
-  readonly buildDate: string;
-}
-
-export function versionRoute(build: BuildInfo): PathRoute {
-  return (request) => {
-    if (request.path.replace(/\/$/, '') !== '/version') return undefined;
-    if (request.method !== 'GET') throw genericServerResponse(405);
-    requireJson(request.header('accept'));
-    const { major, minor, gitVersion } = serverVersion;
-    return jsonResult(200, {
-      major,
-      minor,
-      emulationMajor: major,
-      emulationMinor: minor,
-      minCompatibilityMajor: major,
-      minCompatibilityMinor: String(Number(minor) - 1),
-      gitVersion,
-      gitCommit: build.gitCommit,
-      gitTreeState: 'clean',
-      buildDate: build.buildDate,
-      goVersion: process.version,
-      compiler: 'node',
-      platform: `${process.platform}/${process.arch === 'x64' ? 'amd64' : process.arch}`,
-    });
-  };
-}
+export const versionRoute: PathRoute = (request) => {
+  if (request.path.replace(/\/$/, '') !== '/version') return undefined;
+  if (request.method !== 'GET') throw genericServerResponse(405);
+  requireJson(request.header('accept'));
+  const { major, minor, gitVersion } = serverVersion;
+  return jsonResult(200, {
+    major,
+    minor,
+    emulationMajor: major,
+    emulationMinor: minor,
+    minCompatibilityMajor: major,
+    minCompatibilityMinor: String(Number(minor) - 1),
+    gitVersion,
+    gitCommit: '',
+    gitTreeState: 'clean',
+    buildDate: '1970-01-01T00:00:00Z',
+    goVersion: process.version,
+    compiler: 'node',
+    platform: `${process.platform}/${process.arch === 'x64' ? 'amd64' : process.arch}`,
+  });
+};

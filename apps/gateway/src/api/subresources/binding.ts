@@ -1,55 +1,66 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Binding, type Pod, type PodCondition, resources, schemaFor } from '#api';
 import {
-  type DeepReadonly,
-  type KubernetesObject,
   badRequest,
+  type Clock,
   conflict,
+  type DeepReadonly,
   field,
   formatFieldError,
   formatTime,
+  type KubernetesObject,
   notFound,
   unknownError,
 } from '#machinery';
+import { AdmissionChain } from '../../admission/admission';
 import { decodeBody } from '../../core/codec/decode-body';
 import { checkNamespace } from '../../core/codec/request-checks';
-import { type SubresourceDependencies } from './subresource-list';
-import { admissionRequest } from '../../storage/registry/admission-request';
-import { type SubresourceHandler } from '../subresource-handler';
-import { uidMismatch } from '../../storage/registry/preconditions';
-import { type ServedResource } from '../../core/resources/served-resource';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult } from '../../core/request/api-result';
 import { parseWriteOptions } from '../../core/request/options';
+import { type RequestInfo } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { CLOCK } from '../../core/tokens';
+import { admissionRequest } from '../../storage/registry/admission-request';
+import { uidMismatch } from '../../storage/registry/preconditions';
+import { Writer } from '../../storage/registry/writer';
+import { ResourceHandlers } from '../resource-handlers';
+import { type SubresourceHandler } from '../subresource-handler';
 import { createdStatus } from './success';
 
+const schema = schemaFor('', 'v1', 'Binding');
+
 /** Handles `pods/binding`, and the older `bindings` with the pod's name in the body: assigns a pod to a node. */
-export function bindingHandler({
-  table,
-  writer,
-  handlers,
-  admission,
-  clock,
-}: SubresourceDependencies): SubresourceHandler {
-  const pods = table.require(resources.pods);
-  const bindings = table.require(resources.bindings);
-  const schema = schemaFor('', 'v1', 'Binding');
-  return {
-    async create(request, info) {
-      const options = parseWriteOptions(request.query, 'CreateOptions');
-      const { context, warnings } = handlers.context(request, info, options, info.name);
-      const expected = { group: '', version: 'v1', kind: 'Binding', schema };
-      const binding = (await decodeBody(request, expected, options.fieldValidation, (text) =>
-        context.warn(text),
-      )) as Binding;
-      checkNamespace(binding, bindings, info.namespace);
-      const name = binding.metadata?.name ?? '';
-      const admitted = admissionRequest('CREATE', pods, { ...context, subresource: 'binding' }, binding, undefined);
-      await admission.mutate(admitted);
-      if (info.name !== '' && name !== info.name) throw badRequest('name in URL does not match name in Binding object');
-      requireNode(binding);
-      await admission.validate(admitted);
-      await writer.modify(pods, name, context, (old) => bind(pods, old, binding, clock.now()));
-      return createdStatus(warnings);
-    },
-  };
+@Injectable()
+export class BindingHandler implements SubresourceHandler {
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly writer: Writer,
+    private readonly handlers: ResourceHandlers,
+    private readonly admission: AdmissionChain,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {}
+
+  async create(request: ApiRequest, info: RequestInfo): Promise<ApiResult> {
+    const pods = this.table.require(resources.pods);
+    const bindings = this.table.require(resources.bindings);
+    const options = parseWriteOptions(request.query, 'CreateOptions');
+    const { context, warnings } = this.handlers.context(request, info, options, info.name);
+    const expected = { group: '', version: 'v1', kind: 'Binding', schema };
+    const binding = (await decodeBody(request, expected, options.fieldValidation, (text) =>
+      context.warn(text),
+    )) as Binding;
+    checkNamespace(binding, bindings, info.namespace);
+    const name = binding.metadata?.name ?? '';
+    const admitted = admissionRequest('CREATE', pods, { ...context, subresource: 'binding' }, binding, undefined);
+    await this.admission.mutate(admitted);
+    if (info.name !== '' && name !== info.name) throw badRequest('name in URL does not match name in Binding object');
+    requireNode(binding);
+    await this.admission.validate(admitted);
+    await this.writer.modify(pods, name, context, (old) => bind(pods, old, binding, this.clock.now()));
+    return createdStatus(warnings);
+  }
 }
 
 function requireNode({ target }: Binding): void {

@@ -1,9 +1,15 @@
+import { Injectable } from '@nestjs/common';
 import { type ComponentStatus, resources } from '#api';
 import { ApiError, notFound } from '#machinery';
-import { type SubresourceHandler } from '../subresource-handler';
 import { versioned } from '../../core/cache/versioned-object';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult } from '../../core/request/api-result';
+import { type RequestInfo } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { Reader } from '../../storage/registry/reader';
 import { parseSelection } from '../../storage/registry/selection';
-import { type SubresourceDependencies } from './subresource-list';
+import { type SubresourceHandler } from '../subresource-handler';
 
 const storeName = 'etcd-0';
 
@@ -11,9 +17,27 @@ const storeName = 'etcd-0';
  * The deprecated `componentstatuses`, with the health of the store under upstream's name for it. Scheduler and controllers
  * are not listed: the gateway cannot connect to them.
  */
-export function componentStatusHandler({ table, reader }: SubresourceDependencies): SubresourceHandler {
-  const ofStore = async (): Promise<ComponentStatus> => {
-    const health = await reader.find(table.require(resources.namespaces), '', 'default').then(
+@Injectable()
+export class ComponentStatusHandler implements SubresourceHandler {
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly reader: Reader,
+  ) {}
+
+  async get(_request: ApiRequest, { name }: RequestInfo, resource: ServedResource): Promise<ApiResult> {
+    if (name !== storeName) throw notFound(resource.groupResource, name);
+    return { type: 'object', status: 200, object: await this.ofStore(), resource };
+  }
+
+  async list({ query }: ApiRequest, _info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
+    const selection = parseSelection(resource, query.get('labelSelector') ?? '', query.get('fieldSelector') ?? '');
+    const status = await this.ofStore();
+    const items = selection.matches(status) ? [versioned(storeName, status, 0)] : [];
+    return { type: 'list', resource, metadata: { resourceVersion: '' }, items };
+  }
+
+  private async ofStore(): Promise<ComponentStatus> {
+    const health = await this.reader.find(this.table.require(resources.namespaces), '', 'default').then(
       () => ({ status: 'True', message: 'ok' }),
       (error: unknown) => {
         if (error instanceof ApiError) return { status: 'False', message: error.message };
@@ -22,17 +46,5 @@ export function componentStatusHandler({ table, reader }: SubresourceDependencie
     );
     const conditions = [{ type: 'Healthy', ...health }];
     return { kind: 'ComponentStatus', apiVersion: 'v1', metadata: { name: storeName }, conditions };
-  };
-  return {
-    async get(_request, { name }, resource) {
-      if (name !== storeName) throw notFound(resource.groupResource, name);
-      return { type: 'object', status: 200, object: await ofStore(), resource };
-    },
-    async list({ query }, _info, resource) {
-      const selection = parseSelection(resource, query.get('labelSelector') ?? '', query.get('fieldSelector') ?? '');
-      const status = await ofStore();
-      const items = selection.matches(status) ? [versioned(storeName, status, 0)] : [];
-      return { type: 'list', resource, metadata: { resourceVersion: '' }, items };
-    },
-  };
+  }
 }

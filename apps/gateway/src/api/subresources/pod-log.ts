@@ -1,29 +1,38 @@
+import { Injectable } from '@nestjs/common';
 import { type FieldError, badRequest, field, goQuote, invalid } from '#machinery';
-import { type SubresourceHandler } from '../subresource-handler';
+import { type ApiRequest } from '../../core/request/api-request';
 import { type ApiResult } from '../../core/request/api-result';
-import { isTrue } from '../../core/request/request-info';
-import { refusalOf } from '../../extensions/proxy/node-connection';
-import { type PodRequestDependencies, targetContainer, targetPod } from './pod-target';
+import { isTrue, type RequestInfo } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { NodeConnection, refusalOf } from '../../extensions/proxy/node-connection';
+import { Reader } from '../../storage/registry/reader';
+import { type SubresourceHandler } from '../subresource-handler';
+import { targetContainer, targetPod } from './pod-target';
 
 /** Options that are forwarded to the agent unchanged. */
 const numbers = ['sinceSeconds', 'tailLines', 'limitBytes'] as const;
 const switches = ['follow', 'previous', 'timestamps'] as const;
 
 /** Serves `pods/log`: streams a container's log from its node. */
-export function logHandler({ table, reader, nodes }: PodRequestDependencies): SubresourceHandler {
-  return {
-    async get(request, info): Promise<ApiResult> {
-      const { query } = request;
-      const pod = await targetPod(table, reader, info);
-      const options = logOptions(query, info.name);
-      const container = targetContainer(pod, query.get('container') ?? '');
-      const agent = nodes.agentOf(pod);
-      const path = `/containerLogs/${info.namespace}/${info.name}/${container}?${options.toString()}`;
-      const response = await nodes.get(agent, path, request.signal);
-      if (response.statusCode !== 200) throw await refusalOf(response);
-      return { type: 'stream', status: 200, headers: { 'content-type': 'text/plain' }, body: response };
-    },
-  };
+@Injectable()
+export class LogHandler implements SubresourceHandler {
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly reader: Reader,
+    private readonly nodes: NodeConnection,
+  ) {}
+
+  async get(request: ApiRequest, info: RequestInfo): Promise<ApiResult> {
+    const { query } = request;
+    const pod = await targetPod(this.table, this.reader, info);
+    const options = logOptions(query, info.name);
+    const container = targetContainer(pod, query.get('container') ?? '');
+    const agent = this.nodes.agentOf(pod);
+    const path = `/containerLogs/${info.namespace}/${info.name}/${container}?${options.toString()}`;
+    const response = await this.nodes.get(agent, path, request.signal);
+    if (response.statusCode !== 200) throw await refusalOf(response);
+    return { type: 'stream', status: 200, headers: { 'content-type': 'text/plain' }, body: response };
+  }
 }
 
 function logOptions(query: URLSearchParams, name: string): URLSearchParams {

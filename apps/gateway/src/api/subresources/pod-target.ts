@@ -1,16 +1,8 @@
 import { type Pod, resources } from '#api';
 import { type DeepReadonly, badRequest } from '#machinery';
-import { type NodeConnection } from '../../extensions/proxy/node-connection';
+import { type RequestInfo } from '../../core/request/request-info';
 import { type ResourceTable } from '../../core/resources/resource-table';
 import { type Reader } from '../../storage/registry/reader';
-import { type RequestInfo } from '../../core/request/request-info';
-
-/** What the handlers of streaming requests need. */
-export interface PodRequestDependencies {
-  readonly table: ResourceTable;
-  readonly reader: Reader;
-  readonly nodes: NodeConnection;
-}
 
 const defaultContainer = 'kubectl.kubernetes.io/default-container';
 

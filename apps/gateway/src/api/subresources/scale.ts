@@ -1,56 +1,111 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Scale, schemaFor } from '#api';
 import {
-  type DeepReadonly,
-  type JsonObject,
-  type KubernetesObject,
-  type ObjectMeta,
   applyConfiguration,
+  type Clock,
   copyJson,
+  type DeepReadonly,
   field,
   formatTime,
   goQuote,
   internalError,
   invalid,
+  type JsonObject,
+  type KubernetesObject,
+  type LabelSelector,
   labelSelectorMatcher,
   labelsMatcher,
-  type LabelSelector,
+  type ObjectMeta,
 } from '#machinery';
 import { decodeBody, decodeObject, mediaTypeOf } from '../../core/codec/decode-body';
-import { applyMediaType, applyPatch, readConfiguration, readPatch, requireKind, requirePatchType } from '../patcher';
 import { checkName, checkNamespace } from '../../core/codec/request-checks';
-import { type SubresourceDependencies } from './subresource-list';
-import { type SubresourceHandler } from '../subresource-handler';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult, type ObjectResult } from '../../core/request/api-result';
+import { parseWriteOptions } from '../../core/request/options';
+import { type RequestInfo } from '../../core/request/request-info';
+import { type WriteContext } from '../../core/request/write-context';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { CLOCK } from '../../core/tokens';
+import { valueAt, withValueAt } from '../../extensions/custom-resources/scale-paths';
 import { recordUpdate } from '../../storage/registry/ownership';
 import { uidMismatch } from '../../storage/registry/preconditions';
-import { type ServedResource } from '../../core/resources/served-resource';
-import { valueAt, withValueAt } from '../../extensions/custom-resources/scale-paths';
+import { Reader } from '../../storage/registry/reader';
+import { Writer } from '../../storage/registry/writer';
+import { applyMediaType, applyPatch, readConfiguration, readPatch, requireKind, requirePatchType } from '../patcher';
+import { ResourceHandlers } from '../resource-handlers';
+import { type SubresourceHandler } from '../subresource-handler';
 import { ownersOfScale, ownersOfWorkload, withoutTimes } from './scale-ownership';
-import { type WriteContext } from '../../core/request/write-context';
-import { type ObjectResult } from '../../core/request/api-result';
-import { parseWriteOptions } from '../../core/request/options';
 
 interface Scalable extends KubernetesObject {
   spec?: { replicas?: number; selector?: unknown };
   status?: { replicas?: number };
 }
 
+const expected = {
+  group: 'autoscaling',
+  version: 'v1',
+  kind: 'Scale',
+  schema: schemaFor('autoscaling', 'v1', 'Scale'),
+};
+
 /** Handles `scale`: shows a workload's replicas and selector as a Scale, and changes the replicas. */
-export function scaleHandler({ reader, writer, handlers, clock }: SubresourceDependencies): SubresourceHandler {
-  const expected = {
-    group: 'autoscaling',
-    version: 'v1',
-    kind: 'Scale',
-    schema: schemaFor('autoscaling', 'v1', 'Scale'),
-  };
-  const write = async (
+@Injectable()
+export class ScaleHandler implements SubresourceHandler {
+  constructor(
+    private readonly reader: Reader,
+    private readonly writer: Writer,
+    private readonly handlers: ResourceHandlers,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {}
+
+  async get(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
+    const found = await this.reader.get(
+      resource,
+      info.namespace,
+      info.name,
+      request.query.get('resourceVersion') ?? '',
+    );
+    const object = scaleOf(resource, found.object);
+    return { type: 'object', status: 200, object: object };
+  }
+
+  async update(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
+    const options = parseWriteOptions(request.query, 'UpdateOptions');
+    const { context, warnings } = this.handlers.context(request, info, options, info.name);
+    const scale = (await decodeBody(request, expected, options.fieldValidation, (text) => context.warn(text))) as Scale;
+    checkName(scale, info.name);
+    return this.write(resource, context, warnings, () => scale);
+  }
+
+  async patch(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
+    const mediaType = mediaTypeOf(request);
+    requirePatchType(mediaType, resource.isCustom);
+    const options = parseWriteOptions(request.query, 'PatchOptions', mediaType === applyMediaType);
+    const { context, warnings } = this.handlers.context(request, info, options, info.name);
+    // A body over the size limit is reported before a missing object.
+    await request.body.bytes();
+    if (mediaType === applyMediaType) {
+      const source = async (current: Scale, live: DeepReadonly<Scalable>): Promise<Scale> => {
+        const configuration = await readConfiguration(request, context);
+        requireKind(configuration, expected);
+        return this.apply(current, live, configuration, context);
+      };
+      return this.write(resource, context, warnings, source, true);
+    }
+    return this.write(resource, context, warnings, async (current) =>
+      applyPatch(mediaType, current as unknown as JsonObject, await readPatch(request), expected, context),
+    );
+  }
+
+  private async write(
     resource: ServedResource,
     context: WriteContext,
     warnings: readonly string[],
     next: (current: Scale, live: DeepReadonly<Scalable>) => Scale | Promise<Scale>,
     /** Take the managers of the replicas from the result of `next`. */
     isApplied = false,
-  ): Promise<ObjectResult> => {
-    const outcome = await writer.update(
+  ): Promise<ObjectResult> {
+    const outcome = await this.writer.update(
       resource,
       context.name,
       {
@@ -73,7 +128,7 @@ export function scaleHandler({ reader, writer, handlers, clock }: SubresourceDep
           // Upstream omits `replicas: 0` in a Scale, so the field has no manager.
           else if (replicas === 0 && old.spec?.replicas !== 0) own.managedFields = ownersOfWorkload(old);
           else {
-            await recordUpdate(resource, object, old, context, clock.now());
+            await recordUpdate(resource, object, old, context, this.clock.now());
             own.managedFields = withoutTimes(own.managedFields ?? []);
           }
           return object;
@@ -90,8 +145,9 @@ export function scaleHandler({ reader, writer, handlers, clock }: SubresourceDep
     );
     const object = scaleOf(resource, outcome.object.object);
     return { type: 'object', status: 200, object: object, warnings };
-  };
-  const apply = (current: Scale, live: DeepReadonly<Scalable>, config: JsonObject, context: WriteContext): Scale => {
+  }
+
+  private apply(current: Scale, live: DeepReadonly<Scalable>, config: JsonObject, context: WriteContext): Scale {
     const managedFields = ownersOfScale(live.metadata?.managedFields);
     // The status is computed and has no managers.
     const { status: _status, ...configured } = config;
@@ -99,48 +155,13 @@ export function scaleHandler({ reader, writer, handlers, clock }: SubresourceDep
       schema: expected.schema,
       apiVersion: 'autoscaling/v1',
       subresource: 'scale',
-      now: formatTime(clock.now()),
+      now: formatTime(this.clock.now()),
       manager: context.manager,
       force: context.options.force === true,
       normalize: (merged) => decodeObject(merged, expected, 'Ignore', () => undefined),
     });
     return copyJson(applied as unknown as JsonObject);
-  };
-  return {
-    async get(request, info, resource) {
-      const found = await reader.get(resource, info.namespace, info.name, request.query.get('resourceVersion') ?? '');
-      const object = scaleOf(resource, found.object);
-      return { type: 'object', status: 200, object: object };
-    },
-    async update(request, info, resource) {
-      const options = parseWriteOptions(request.query, 'UpdateOptions');
-      const { context, warnings } = handlers.context(request, info, options, info.name);
-      const scale = (await decodeBody(request, expected, options.fieldValidation, (text) =>
-        context.warn(text),
-      )) as Scale;
-      checkName(scale, info.name);
-      return write(resource, context, warnings, () => scale);
-    },
-    async patch(request, info, resource) {
-      const mediaType = mediaTypeOf(request);
-      requirePatchType(mediaType, resource.isCustom);
-      const options = parseWriteOptions(request.query, 'PatchOptions', mediaType === applyMediaType);
-      const { context, warnings } = handlers.context(request, info, options, info.name);
-      // A body over the size limit is reported before a missing object.
-      await request.body.bytes();
-      if (mediaType === applyMediaType) {
-        const source = async (current: Scale, live: DeepReadonly<Scalable>): Promise<Scale> => {
-          const configuration = await readConfiguration(request, context);
-          requireKind(configuration, expected);
-          return apply(current, live, configuration, context);
-        };
-        return write(resource, context, warnings, source, true);
-      }
-      return write(resource, context, warnings, async (current) =>
-        applyPatch(mediaType, current as unknown as JsonObject, await readPatch(request), expected, context),
-      );
-    },
-  };
+  }
 }
 
 function withReplicas(

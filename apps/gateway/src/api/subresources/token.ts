@@ -1,90 +1,122 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type AuthenticationTokenRequest as TokenRequest, resources, schemaFor } from '#api';
-import { type FieldError, badRequest, conflict, field, formatKind, formatTime, invalid, kindOf } from '#machinery';
-import { type BoundClaims } from '#pki';
+import {
+  badRequest,
+  type Clock,
+  conflict,
+  field,
+  type FieldError,
+  formatKind,
+  formatTime,
+  invalid,
+  kindOf,
+} from '#machinery';
+import { type BoundClaims, createTokenIssuer, type TokenIssuer } from '#pki';
+import { AdmissionChain } from '../../admission/admission';
+import { type GatewayConfig } from '../../config';
 import { decodeBody } from '../../core/codec/decode-body';
-import { type SubresourceDependencies } from './subresource-list';
-import { admissionRequest } from '../../storage/registry/admission-request';
-import { type SubresourceHandler } from '../subresource-handler';
-import { recordCreation } from '../../storage/registry/ownership';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult } from '../../core/request/api-result';
 import { parseWriteOptions } from '../../core/request/options';
+import { type RequestInfo } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLOCK, CONFIG } from '../../core/tokens';
+import { admissionRequest } from '../../storage/registry/admission-request';
+import { recordCreation } from '../../storage/registry/ownership';
+import { Reader } from '../../storage/registry/reader';
+import { ResourceHandlers } from '../resource-handlers';
+import { type SubresourceHandler } from '../subresource-handler';
 
 const defaultSeconds = 3600;
 const minimumSeconds = 600;
 const maximumSeconds = 2 ** 32;
 
+const expected = {
+  group: 'authentication.k8s.io',
+  version: 'v1',
+  kind: 'TokenRequest',
+  schema: schemaFor('authentication.k8s.io', 'v1', 'TokenRequest'),
+};
+
 /** Handles `serviceaccounts/token`: issues a signed token, optionally bound to a pod, Secret or node (KEP-1205). */
-export function tokenHandler(deps: SubresourceDependencies): SubresourceHandler {
-  const { table, reader, handlers, admission, tokenIssuer, audiences, clock } = deps;
-  const accounts = table.require(resources.serviceAccounts);
-  const bindable = {
-    Pod: table.require(resources.pods),
-    Secret: table.require(resources.secrets),
-    Node: table.require(resources.nodes),
-  };
-  const expected = {
-    group: 'authentication.k8s.io',
-    version: 'v1',
-    kind: 'TokenRequest',
-    schema: schemaFor('authentication.k8s.io', 'v1', 'TokenRequest'),
-  };
-  const findNode = async (name: string): Promise<string | undefined> =>
-    (await reader.find(bindable.Node, '', name))?.object.metadata?.uid;
-  return {
-    async create(request, info) {
-      const options = parseWriteOptions(request.query, 'CreateOptions');
-      const { context, warnings } = handlers.context(request, info, options, info.name);
-      const body = (await decodeBody(request, expected, options.fieldValidation, (text) =>
-        context.warn(text),
-      )) as TokenRequest;
-      const admitted = admissionRequest('CREATE', accounts, context, body, undefined);
-      await admission.mutate(admitted);
-      const account = (await reader.get(accounts, info.namespace, info.name, '')).object;
-      const { name = '', namespace = '', uid = '' } = account.metadata ?? {};
-      checkMetadata(body, name, namespace);
-      const spec = (body.spec ??= {} as NonNullable<TokenRequest['spec']>);
-      spec.expirationSeconds ??= defaultSeconds;
-      await admission.validate(admitted);
-      recordCreation(body, expected.schema, context.manager, 'token', clock.now());
-      const expirationSeconds = spec.expirationSeconds ?? defaultSeconds;
-      checkExpiration(expirationSeconds);
-      const asked = spec.audiences ?? [];
-      const wanted = asked.length === 0 ? audiences : asked;
-      const reference = spec.boundObjectRef ?? undefined;
-      let bound: BoundClaims = { namespace, serviceaccount: { name, uid } };
-      if (reference !== undefined) {
-        const gvk = kindOf(reference);
-        const isBindable = gvk.group === '' && gvk.version === 'v1' && Object.hasOwn(bindable, gvk.kind);
-        const served = isBindable ? bindable[gvk.kind as keyof typeof bindable] : undefined;
-        if (served === undefined) throw badRequest(`cannot bind token to object of type ${formatKind(gvk)}`);
-        const target = (await reader.get(served, gvk.kind === 'Node' ? '' : namespace, reference.name ?? '', ''))
-          .object;
-        const identity = { name: target.metadata?.name ?? '', uid: target.metadata?.uid ?? '' };
-        if (reference.uid !== undefined && reference.uid !== '' && reference.uid !== identity.uid) {
-          throw conflict(
-            { group: '', resource: gvk.kind },
-            reference.name ?? '',
-            `the UID in the bound object reference (${reference.uid}) does not match the UID in record. The object might have been deleted and then recreated`,
-          );
-        }
-        bound = { ...bound, ...(await boundTo(gvk.kind, identity, target, findNode)) };
+@Injectable()
+export class TokenHandler implements SubresourceHandler {
+  private readonly issuer: TokenIssuer;
+
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly reader: Reader,
+    private readonly handlers: ResourceHandlers,
+    private readonly admission: AdmissionChain,
+    @Inject(CONFIG) private readonly config: GatewayConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {
+    const { issuer, keyPem } = config.serviceAccounts;
+    this.issuer = createTokenIssuer({ issuer, keyPem, clock });
+  }
+
+  async create(request: ApiRequest, info: RequestInfo): Promise<ApiResult> {
+    const accounts = this.table.require(resources.serviceAccounts);
+    const bindable = {
+      Pod: this.table.require(resources.pods),
+      Secret: this.table.require(resources.secrets),
+      Node: this.table.require(resources.nodes),
+    };
+    const options = parseWriteOptions(request.query, 'CreateOptions');
+    const { context, warnings } = this.handlers.context(request, info, options, info.name);
+    const body = (await decodeBody(request, expected, options.fieldValidation, (text) =>
+      context.warn(text),
+    )) as TokenRequest;
+    const admitted = admissionRequest('CREATE', accounts, context, body, undefined);
+    await this.admission.mutate(admitted);
+    const account = (await this.reader.get(accounts, info.namespace, info.name, '')).object;
+    const { name = '', namespace = '', uid = '' } = account.metadata ?? {};
+    checkMetadata(body, name, namespace);
+    const spec = (body.spec ??= {} as NonNullable<TokenRequest['spec']>);
+    spec.expirationSeconds ??= defaultSeconds;
+    await this.admission.validate(admitted);
+    recordCreation(body, expected.schema, context.manager, 'token', this.clock.now());
+    const expirationSeconds = spec.expirationSeconds ?? defaultSeconds;
+    checkExpiration(expirationSeconds);
+    const asked = spec.audiences ?? [];
+    const wanted = asked.length === 0 ? this.config.serviceAccounts.audiences : asked;
+    const reference = spec.boundObjectRef ?? undefined;
+    let bound: BoundClaims = { namespace, serviceaccount: { name, uid } };
+    if (reference !== undefined) {
+      const gvk = kindOf(reference);
+      const isBindable = gvk.group === '' && gvk.version === 'v1' && Object.hasOwn(bindable, gvk.kind);
+      const served = isBindable ? bindable[gvk.kind as keyof typeof bindable] : undefined;
+      if (served === undefined) throw badRequest(`cannot bind token to object of type ${formatKind(gvk)}`);
+      const target = (await this.reader.get(served, gvk.kind === 'Node' ? '' : namespace, reference.name ?? '', ''))
+        .object;
+      const identity = { name: target.metadata?.name ?? '', uid: target.metadata?.uid ?? '' };
+      if (reference.uid !== undefined && reference.uid !== '' && reference.uid !== identity.uid) {
+        throw conflict(
+          { group: '', resource: gvk.kind },
+          reference.name ?? '',
+          `the UID in the bound object reference (${reference.uid}) does not match the UID in record. The object might have been deleted and then recreated`,
+        );
       }
-      const issued = await tokenIssuer.issue({ bound, audiences: wanted, expirationSeconds });
-      const object = {
-        kind: 'TokenRequest',
-        apiVersion: 'authentication.k8s.io/v1',
-        metadata: {
-          name,
-          namespace,
-          uid,
-          creationTimestamp: formatTime(clock.now()),
-          managedFields: body.metadata?.managedFields,
-        },
-        spec: { audiences: wanted, expirationSeconds, boundObjectRef: reference ?? null },
-        status: { token: issued.token, expirationTimestamp: formatTime(issued.expiresAt * 1000) },
-      };
-      return { type: 'object', status: 201, object, warnings };
-    },
-  };
+      const findNode = async (node: string): Promise<string | undefined> =>
+        (await this.reader.find(bindable.Node, '', node))?.object.metadata?.uid;
+      bound = { ...bound, ...(await boundTo(gvk.kind, identity, target, findNode)) };
+    }
+    const issued = await this.issuer.issue({ bound, audiences: wanted, expirationSeconds });
+    const object = {
+      kind: 'TokenRequest',
+      apiVersion: 'authentication.k8s.io/v1',
+      metadata: {
+        name,
+        namespace,
+        uid,
+        creationTimestamp: formatTime(this.clock.now()),
+        managedFields: body.metadata?.managedFields,
+      },
+      spec: { audiences: wanted, expirationSeconds, boundObjectRef: reference ?? null },
+      status: { token: issued.token, expirationTimestamp: formatTime(issued.expiresAt * 1000) },
+    };
+    return { type: 'object', status: 201, object, warnings };
+  }
 }
 
 /**

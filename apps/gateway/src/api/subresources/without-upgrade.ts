@@ -1,20 +1,28 @@
+import { Injectable } from '@nestjs/common';
 import { badRequest } from '#machinery';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { NodeConnection } from '../../extensions/proxy/node-connection';
+import { Reader } from '../../storage/registry/reader';
 import { type SubresourceHandler } from '../subresource-handler';
-import { type PodRequestDependencies, targetContainer, targetPod } from './pod-target';
+import { targetContainer, targetPod } from './pod-target';
 
 /**
  * Handles `exec`, `attach` and `portforward` requests without an upgrade. It reports other errors first, then that an
  * upgrade is required. Upgrade requests never reach this handler.
  */
-export function withoutUpgradeHandler(
-  { table, reader, nodes }: PodRequestDependencies,
-  needsContainer: boolean,
-): SubresourceHandler {
-  const refuse: SubresourceHandler['get'] = async (request, info) => {
-    const pod = await targetPod(table, reader, info);
-    if (needsContainer) targetContainer(pod, request.query.get('container') ?? '');
-    nodes.agentOf(pod);
+@Injectable()
+export class WithoutUpgradeHandler implements SubresourceHandler {
+  constructor(
+    private readonly table: ResourceTable,
+    private readonly reader: Reader,
+    private readonly nodes: NodeConnection,
+  ) {}
+
+  readonly get: SubresourceHandler['get'] = async (request, info) => {
+    const pod = await targetPod(this.table, this.reader, info);
+    if (info.subresource !== 'portforward') targetContainer(pod, request.query.get('container') ?? '');
+    this.nodes.agentOf(pod);
     throw badRequest('Upgrade request required');
   };
-  return { get: refuse, create: refuse };
+  readonly create = this.get;
 }

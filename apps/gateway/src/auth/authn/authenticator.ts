@@ -1,30 +1,52 @@
 import { type IncomingMessage } from 'node:http';
 import { type TLSSocket } from 'node:tls';
+import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { type UserInfo } from '#kinds';
-import { unauthorized } from '#machinery';
+import { type Clock, unauthorized } from '#machinery';
 import { identityOf } from '#pki';
-
-/** Authenticates tokens of one type. */
-export interface TokenAuthenticator {
-  /**
-   * @returns undefined if the token is of another type
-   * @throws Unauthorized if the token is invalid or has expired
-   */
-  authenticate(token: string): Promise<UserInfo | undefined>;
-}
+import { type Logger } from '#telemetry';
+import { type GatewayConfig } from '../../config';
+import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
+import { CLOCK, CONFIG, LOGGER } from '../../core/tokens';
+import { BootstrapTokenAuthenticator } from './bootstrap-tokens';
+import type * as jwt from './jwt';
+import { SecretTokenAuthenticator } from './secret-tokens';
+import { ServiceAccountTokenAuthenticator } from './service-account-tokens';
+import { StaticTokenAuthenticator } from './static-tokens';
+import { type TokenAuthenticator } from './token-authenticator';
 
 export const anonymous: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 
 /** Authenticates HTTP requests by client certificate or bearer token. Requests without credentials are anonymous. */
-export class Authenticator {
+@Injectable()
+export class Authenticator implements OnModuleInit, OnApplicationShutdown {
   private readonly byConnection = new WeakMap<TLSSocket, UserInfo | null>();
+  private readonly tokens: TokenAuthenticator[];
+  private oidc: jwt.JwtAuthentication | undefined;
 
   constructor(
-    private readonly tokens: readonly TokenAuthenticator[],
-    /** Called once for each connection, with the expiry of its client certificate in milliseconds since the epoch. */
-    private readonly onCertificate: (validTo: number) => void = () => undefined,
-    private readonly allowsAnonymous: (path: string) => boolean = () => true,
-  ) {}
+    @Inject(CONFIG) private readonly config: GatewayConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly metrics: GatewayMetrics,
+    staticTokens: StaticTokenAuthenticator,
+    bootstrapTokens: BootstrapTokenAuthenticator,
+    serviceAccountTokens: ServiceAccountTokenAuthenticator,
+    secretTokens: SecretTokenAuthenticator,
+  ) {
+    this.tokens = [staticTokens, bootstrapTokens, serviceAccountTokens, secretTokens];
+  }
+
+  /** Rejects if the authentication configuration is invalid. */
+  async onModuleInit(): Promise<void> {
+    if (this.config.oidc === undefined && this.config.authenticationConfigPath === undefined) return;
+    this.oidc = await loadJwt().JwtAuthentication.start(this.config, this.clock, this.logger);
+    this.tokens.push(this.oidc);
+  }
+
+  async onApplicationShutdown(): Promise<void> {
+    await this.oidc?.stop();
+  }
 
   /** Only tokens need a promise. @throws Unauthorized for invalid credentials, or if the path needs some */
   authenticate(request: IncomingMessage, path: string): UserInfo | Promise<UserInfo> {
@@ -32,7 +54,7 @@ export class Authenticator {
     if (byCertificate !== undefined) return byCertificate;
     const token = bearerToken(request);
     if (token !== undefined) return this.authenticateToken(token);
-    if (this.allowsAnonymous(path)) return anonymous;
+    if (this.oidc?.allowsAnonymous(path) ?? true) return anonymous;
     throw unauthorized();
   }
 
@@ -52,7 +74,7 @@ export class Authenticator {
       const certificate = socket.getPeerX509Certificate();
       user = certificate === undefined ? null : userOf(certificate.raw);
       this.byConnection.set(socket, user);
-      if (certificate !== undefined) this.onCertificate(Date.parse(certificate.validTo));
+      if (certificate !== undefined) this.metrics.certificateUsed(Date.parse(certificate.validTo));
     }
     return user ?? undefined;
   }
@@ -76,4 +98,10 @@ function bearerToken(request: IncomingMessage): string | undefined {
   const protocols = request.headers['sec-websocket-protocol'] ?? '';
   const encoded = /base64url\.bearer\.authorization\.k8s\.io\.([A-Za-z0-9_-]+)/.exec(protocols)?.[1];
   return encoded === undefined ? undefined : Buffer.from(encoded, 'base64url').toString('utf8');
+}
+
+/** Loads OIDC and the expression language only if they are configured. */
+function loadJwt(): typeof jwt {
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  return require('./jwt') as typeof jwt;
 }

@@ -1,6 +1,7 @@
-import { type Secret } from '#api';
-import { ResourceCache } from '../../core/cache/resource-cache';
+import { resources, type Secret } from '#api';
+import { systemClock } from '#machinery';
 import { versioned } from '../../core/cache/versioned-object';
+import { emptyTable } from '../../testing/empty-table';
 import { BootstrapTokenAuthenticator } from './bootstrap-tokens';
 
 const now = Date.parse('2026-01-01T00:00:00Z');
@@ -13,7 +14,8 @@ const good = {
 };
 
 function authenticate(data: Record<string, string>, change: Partial<Secret> = {}, text = token) {
-  const cache = new ResourceCache('/registry/core/secrets/', 1, { events: 10, bytes: 1000 }, jest.fn());
+  const table = emptyTable();
+  const { cache } = table.require(resources.secrets);
   const secret: Secret = {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -24,7 +26,7 @@ function authenticate(data: Record<string, string>, change: Partial<Secret> = {}
   };
   const { metadata } = secret;
   cache.put(versioned(`/registry/core/secrets/${metadata?.namespace}/${metadata?.name}`, secret, 1));
-  return new BootstrapTokenAuthenticator(cache, () => now).authenticate(text);
+  return new BootstrapTokenAuthenticator(table, { ...systemClock, now: () => now }).authenticate(text);
 }
 
 describe('bootstrap tokens', () => {

@@ -1,9 +1,11 @@
-import { type Secret } from '#api';
+import { Inject, Injectable } from '@nestjs/common';
+import { resources, type Secret } from '#api';
 import { type UserInfo } from '#kinds';
-import { type DeepReadonly } from '#machinery';
+import { type Clock, type DeepReadonly } from '#machinery';
 import { bootstrapTokens, expirationOf, parseBootstrapToken, secretsEqual } from '#pki';
-import { type ResourceCache } from '../../core/cache/resource-cache';
-import { type TokenAuthenticator } from './authenticator';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLOCK } from '../../core/tokens';
+import { type TokenAuthenticator } from './token-authenticator';
 
 const { namespace, secretPrefix, secretType, userPrefix, group, keys } = bootstrapTokens;
 const extraGroup = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
@@ -12,10 +14,11 @@ const extraGroup = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/;
  * Authenticates bootstrap tokens, with which nodes join: Secrets of type `bootstrap.kubernetes.io/token` in
  * kube-system. Invalid tokens are treated as unknown, and nothing about them is logged.
  */
+@Injectable()
 export class BootstrapTokenAuthenticator implements TokenAuthenticator {
   constructor(
-    private readonly secrets: ResourceCache,
-    private readonly now: () => number,
+    private readonly table: ResourceTable,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   authenticate(text: string): Promise<UserInfo | undefined> {
@@ -25,12 +28,13 @@ export class BootstrapTokenAuthenticator implements TokenAuthenticator {
   private find(text: string): UserInfo | undefined {
     const token = parseBootstrapToken(text);
     if (token === undefined) return undefined;
-    const key = `${this.secrets.prefix}${namespace}/${secretPrefix}${token.id}`;
-    const secret: DeepReadonly<Secret> | undefined = this.secrets.get(key)?.object;
+    const secrets = this.table.require(resources.secrets).cache;
+    const key = `${secrets.prefix}${namespace}/${secretPrefix}${token.id}`;
+    const secret: DeepReadonly<Secret> | undefined = secrets.get(key)?.object;
     if (secret?.type !== secretType || secret.metadata?.deletionTimestamp !== undefined) return undefined;
     const value = (name: string): string => Buffer.from(secret.data?.[name] ?? '', 'base64').toString('utf8');
     if (!secretsEqual(value(keys.secret), token.secret) || value(keys.id) !== token.id) return undefined;
-    if (expirationOf(value(keys.expiration)) <= this.now()) return undefined;
+    if (expirationOf(value(keys.expiration)) <= this.clock.now()) return undefined;
     if (value(keys.authentication) !== 'true') return undefined;
     const groups = value(keys.extraGroups) === '' ? [] : value(keys.extraGroups).split(',');
     if (!groups.every((name) => extraGroup.test(name))) return undefined;

@@ -1,9 +1,13 @@
-import { type Secret } from '#api';
+import { Inject, Injectable } from '@nestjs/common';
+import { resources, type Secret } from '#api';
 import { type UserInfo } from '#kinds';
 import { type DeepReadonly, type KubernetesObject, unauthorized } from '#machinery';
-import { type LegacyTokenClaims, secretsEqual, TokenError } from '#pki';
-import { type ResourceCache } from '../../core/cache/resource-cache';
-import { type TokenAuthenticator } from './authenticator';
+import { createLegacyTokenReader, type LegacyTokenClaims, secretsEqual, TokenError } from '#pki';
+import { type GatewayConfig } from '../../config';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { CONFIG } from '../../core/tokens';
+import { type TokenAuthenticator, verificationKeys } from './token-authenticator';
 
 /** Label with the date since which an unused token is invalid (KEP-2799). */
 const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since';
@@ -12,12 +16,17 @@ const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since';
  * ServiceAccount tokens in Secrets of type `kubernetes.io/service-account-token`. A token is valid as long as its Secret has it and its
  * ServiceAccount exists.
  */
+@Injectable()
 export class SecretTokenAuthenticator implements TokenAuthenticator {
-  /** @param read rejects with `TokenError` for what is not such a token */
+  /** Rejects with `TokenError` for what is not such a token. */
+  private readonly read: (token: string) => Promise<LegacyTokenClaims>;
+
   constructor(
-    private readonly read: (token: string) => Promise<LegacyTokenClaims>,
-    private readonly caches: { readonly serviceAccounts: ResourceCache; readonly secrets: ResourceCache },
-  ) {}
+    private readonly table: ResourceTable,
+    @Inject(CONFIG) config: GatewayConfig,
+  ) {
+    this.read = createLegacyTokenReader(verificationKeys(config));
+  }
 
   async authenticate(token: string): Promise<UserInfo | undefined> {
     let claims: LegacyTokenClaims;
@@ -29,8 +38,8 @@ export class SecretTokenAuthenticator implements TokenAuthenticator {
       throw unauthorized();
     }
     const { namespace, serviceAccount, secretName } = claims;
-    const secret: DeepReadonly<Secret> | undefined = find(this.caches.secrets, namespace, secretName);
-    const account = find(this.caches.serviceAccounts, namespace, serviceAccount.name);
+    const secret: DeepReadonly<Secret> | undefined = find(this.table.require(resources.secrets), namespace, secretName);
+    const account = find(this.table.require(resources.serviceAccounts), namespace, serviceAccount.name);
     const stored = Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString('utf8');
     const isValid =
       secretsEqual(stored, token) &&
@@ -46,7 +55,7 @@ export class SecretTokenAuthenticator implements TokenAuthenticator {
 }
 
 /** The object, unless it is being deleted. */
-function find(cache: ResourceCache, namespace: string, name: string): DeepReadonly<KubernetesObject> | undefined {
+function find({ cache }: ServedResource, namespace: string, name: string): DeepReadonly<KubernetesObject> | undefined {
   const object = cache.get(`${cache.prefix}${namespace}/${name}`)?.object;
   return object?.metadata?.deletionTimestamp === undefined ? object : undefined;
 }

@@ -1,30 +1,32 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type ResourceDefinition, resources } from '#api';
 import { type UserInfo } from '#kinds';
-import { type DeepReadonly, type KubernetesObject, unauthorized } from '#machinery';
-import { TokenError, type TokenClaims, type TokenVerifier } from '#pki';
-import { type ResourceCache } from '../../core/cache/resource-cache';
-import { type TokenAuthenticator } from './authenticator';
-
-/** Caches of the objects to which tokens can be bound. */
-export interface BoundObjectCaches {
-  readonly serviceAccounts: ResourceCache;
-  readonly pods: ResourceCache;
-  readonly secrets: ResourceCache;
-}
+import { type Clock, type DeepReadonly, type KubernetesObject, unauthorized } from '#machinery';
+import { createTokenVerifier, type TokenClaims, TokenError, type TokenVerifier } from '#pki';
+import { type GatewayConfig } from '../../config';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLOCK, CONFIG } from '../../core/tokens';
+import { type TokenAuthenticator, verificationKeys } from './token-authenticator';
 
 /**
  * Authenticates tokens issued by TokenRequest. A token is valid as long as the objects that it is bound to exist
  * (KEP-1205).
  */
+@Injectable()
 export class ServiceAccountTokenAuthenticator implements TokenAuthenticator {
+  private readonly verifier: TokenVerifier;
+
   constructor(
-    private readonly verifier: TokenVerifier,
-    private readonly audiences: readonly string[],
-    private readonly caches: BoundObjectCaches,
-    private readonly now: () => number,
-  ) {}
+    private readonly table: ResourceTable,
+    @Inject(CONFIG) private readonly config: GatewayConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {
+    const { issuer } = config.serviceAccounts;
+    this.verifier = createTokenVerifier({ issuer, keyPems: verificationKeys(config), clock });
+  }
 
   async authenticate(token: string): Promise<UserInfo | undefined> {
-    return this.verify(token, this.audiences).then(
+    return this.verify(token, this.config.serviceAccounts.audiences).then(
       (verified) => verified?.user,
       (error: unknown) => {
         throw error instanceof TokenError ? unauthorized() : error;
@@ -52,17 +54,18 @@ export class ServiceAccountTokenAuthenticator implements TokenAuthenticator {
 
   private requireBoundObjects({ bound }: TokenClaims): void {
     const { namespace, serviceaccount, pod, secret } = bound;
-    this.require(this.caches.serviceAccounts, namespace, serviceaccount, 'service account');
-    if (pod !== undefined) this.require(this.caches.pods, namespace, pod, 'pod');
-    if (secret !== undefined) this.require(this.caches.secrets, namespace, secret, 'secret');
+    this.require(resources.serviceAccounts, namespace, serviceaccount, 'service account');
+    if (pod !== undefined) this.require(resources.pods, namespace, pod, 'pod');
+    if (secret !== undefined) this.require(resources.secrets, namespace, secret, 'secret');
   }
 
   private require(
-    cache: ResourceCache,
+    resource: ResourceDefinition,
     namespace: string,
     wanted: { readonly name: string; readonly uid: string },
     what: string,
   ): void {
+    const { cache } = this.table.require(resource);
     const object = cache.get(`${cache.prefix}${namespace}/${wanted.name}`)?.object;
     if (object === undefined) throw new TokenError(`${what} ${wanted.name} does not exist`, false);
     if (object.metadata?.uid !== wanted.uid) throw new TokenError(`${what} ${wanted.name} is another one`, false);
@@ -72,7 +75,7 @@ export class ServiceAccountTokenAuthenticator implements TokenAuthenticator {
   /** Tokens stay valid for the grace period of a deleted object and a minute more. */
   private isGone(object: DeepReadonly<KubernetesObject>): boolean {
     const { deletionTimestamp } = object.metadata ?? {};
-    return deletionTimestamp !== undefined && Date.parse(deletionTimestamp) + 60_000 < this.now();
+    return deletionTimestamp !== undefined && Date.parse(deletionTimestamp) + 60_000 < this.clock.now();
   }
 }
 

@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
+import { Inject, Injectable } from '@nestjs/common';
 import { type UserInfo } from '#kinds';
-import { type StaticToken } from '../../config';
-import { type TokenAuthenticator } from './authenticator';
+import { type GatewayConfig, type StaticToken } from '../../config';
+import { CONFIG } from '../../core/tokens';
+import { type TokenAuthenticator } from './token-authenticator';
 
 /** Parses a token file in upstream's format: `token,user,uid,"group1,group2"` on each line. */
 export function parseTokenFile(text: string): StaticToken[] {
@@ -22,10 +24,11 @@ export function parseTokenFile(text: string): StaticToken[] {
  * Authenticates tokens from the configuration. Tokens are looked up by hash, so that response times reveal nothing
  * about them.
  */
+@Injectable()
 export class StaticTokenAuthenticator implements TokenAuthenticator {
   private readonly users: ReadonlyMap<string, UserInfo>;
 
-  constructor(tokens: readonly StaticToken[]) {
+  constructor(@Inject(CONFIG) { tokens = [] }: GatewayConfig) {
     this.users = new Map(
       tokens.map(({ token, user, uid, groups }) => [digest(token), { name: user, uid, groups } satisfies UserInfo]),
     );

@@ -56,3 +56,6 @@ function selectorOf(text: string | null): readonly FieldRequirement[] | undefine
     throw error;
   }
 }
+
+/** The `Authorizer` that decides about all requests. RBAC alone is `RbacAuthorizer`. */
+export const AUTHORIZER = Symbol('Authorizer');

@@ -1,19 +1,18 @@
+import { resources } from '#api';
 import { type KubernetesObject } from '#machinery';
-import { authenticated } from '../authn/authenticator';
 import { ResourceCache } from '../../core/cache/resource-cache';
 import { versioned } from '../../core/cache/versioned-object';
+import { emptyTable } from '../../testing/empty-table';
+import { authenticated } from '../authn/authenticator';
 import { type Verdict } from './attributes';
 import { RbacAuthorizer } from './rbac-authorizer';
 
-const cacheOf = (plural: string): ResourceCache =>
-  new ResourceCache(`/registry/rbac/${plural}/`, 0, { events: 10, bytes: 1000 }, jest.fn());
+const table = emptyTable();
 const caches = {
-  roles: cacheOf('roles'),
-  roleBindings: cacheOf('rolebindings'),
-  clusterRoles: cacheOf('clusterroles'),
-  clusterRoleBindings: cacheOf('clusterrolebindings'),
+  clusterRoles: table.require(resources.clusterRoles).cache,
+  clusterRoleBindings: table.require(resources.clusterRoleBindings).cache,
 };
-const authorizer = new RbacAuthorizer(caches);
+const authorizer = new RbacAuthorizer(table);
 let revision = 0;
 
 function put(cache: ResourceCache, name: string, object: object): void {

@@ -1,8 +1,10 @@
+import { Injectable } from '@nestjs/common';
 import {
   type ClusterRole,
   type ClusterRoleBinding,
   type PolicyRule,
   type RbacSubject,
+  resources,
   type Role,
   type RoleBinding,
   type RoleRef,
@@ -10,19 +12,12 @@ import {
 import { type UserInfo } from '#kinds';
 import { type DeepReadonly, goQuote } from '#machinery';
 import { type ResourceCache } from '../../core/cache/resource-cache';
+import { ResourceTable } from '../../core/resources/resource-table';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
 import { ruleAllows } from './rules';
 
 type Rule = DeepReadonly<PolicyRule>;
 type Binding = DeepReadonly<RoleBinding | ClusterRoleBinding>;
-
-/** Caches of roles and bindings. */
-export interface RbacCaches {
-  readonly roles: ResourceCache;
-  readonly roleBindings: ResourceCache;
-  readonly clusterRoles: ResourceCache;
-  readonly clusterRoleBindings: ResourceCache;
-}
 
 /** The rules that a user has through one binding; `error` if the binding references a missing role. */
 interface Grant {
@@ -32,14 +27,23 @@ interface Grant {
 }
 
 /** Upstream's `RBAC` authorization mode on the watch caches. It does no I/O and is as fresh as the caches. */
+@Injectable()
 export class RbacAuthorizer implements Authorizer {
+  private readonly roles: ResourceCache;
+  private readonly roleBindings: ResourceCache;
+  private readonly clusterRoles: ResourceCache;
+  private readonly clusterRoleBindings: ResourceCache;
   /** Undefined after a change. */
   private clusterBindings: BindingIndex | undefined;
 
-  constructor(private readonly caches: RbacCaches) {
+  constructor(table: ResourceTable) {
+    this.roles = table.require(resources.roles).cache;
+    this.roleBindings = table.require(resources.roleBindings).cache;
+    this.clusterRoles = table.require(resources.clusterRoles).cache;
+    this.clusterRoleBindings = table.require(resources.clusterRoleBindings).cache;
     const forget = (): void => void (this.clusterBindings = undefined);
     // Never unsubscribed: the authorizer lives as long as the caches.
-    caches.clusterRoleBindings.subscribe({ onEvents: forget, onReset: forget });
+    this.clusterRoleBindings.subscribe({ onEvents: forget, onReset: forget });
   }
 
   authorize(attributes: Attributes): Verdict {
@@ -72,7 +76,7 @@ export class RbacAuthorizer implements Authorizer {
 
   /** The rules of the role that a binding in `namespace` refers to; undefined if it does not exist. */
   rulesOfRole(reference: DeepReadonly<RoleRef>, namespace: string): readonly Rule[] | undefined {
-    const { clusterRoles, roles } = this.caches;
+    const { clusterRoles, roles } = this;
     const found =
       reference.kind === 'ClusterRole'
         ? clusterRoles.get(`${clusterRoles.prefix}${reference.name}`)
@@ -81,7 +85,7 @@ export class RbacAuthorizer implements Authorizer {
   }
 
   private *grants(user: UserInfo, namespace: string): Generator<Grant> {
-    const { clusterRoleBindings, roleBindings } = this.caches;
+    const { clusterRoleBindings, roleBindings } = this;
     this.clusterBindings ??= new BindingIndex(
       Array.from(clusterRoleBindings.range(clusterRoleBindings.prefix), ({ object }) => object as Binding),
     );

@@ -1,13 +1,25 @@
+import { Injectable } from '@nestjs/common';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
+import { NodeAuthorizer } from './node/node-authorizer';
+import { RbacAuthorizer } from './rbac-authorizer';
+
+/** Path at which components request NATS credentials. Everybody may call it, since its handler checks the user. */
+export const busCredentialsPath = '/nestor/v1/bus-credentials';
 
 /**
  * Asks the authorizers in order; the first that allows decides. A denial has the reasons of all of them, as upstream's
  * union.
  */
+@Injectable()
 export class UnionAuthorizer implements Authorizer {
-  constructor(private readonly authorizers: readonly Authorizer[]) {}
+  private readonly authorizers: readonly Authorizer[];
+
+  constructor(nodes: NodeAuthorizer, rbac: RbacAuthorizer) {
+    this.authorizers = [nodes, rbac];
+  }
 
   authorize(attributes: Attributes): Verdict {
+    if (!attributes.isResourceRequest && attributes.path === busCredentialsPath) return { allowed: true, reason: '' };
     const reasons: string[] = [];
     for (const authorizer of this.authorizers) {
       const verdict = authorizer.authorize(attributes);

@@ -46,10 +46,10 @@ describe('CacheFeed', () => {
     await put('a');
     feed = new CacheFeed(store, clock, silentLogger());
     feed.cache(prefix);
-    await feed.start();
+    await feed.onModuleInit();
   });
   afterEach(async () => {
-    feed.stop();
+    feed.onApplicationShutdown();
     await store.close();
   });
 
@@ -71,8 +71,8 @@ describe('CacheFeed', () => {
       await feed.waitFor(revision, 1000);
     }
     const restarted = new CacheFeed(store, clock, silentLogger());
-    await restarted.start();
-    restarted.stop();
+    await restarted.onModuleInit();
+    restarted.onApplicationShutdown();
     for (const cache of [feed.cache(prefix), restarted.cache(prefix)]) {
       const [, b, c] = cache.range(prefix).map(({ object }) => (object as { data?: object }).data);
       expect(b).toEqual(data);
@@ -150,8 +150,8 @@ describe('CacheFeed', () => {
   it('starts although a stored value is no object', async () => {
     await store.put({ key: `${prefix}default/damaged`, value: Buffer.from('{"kind') });
     const restarted = new CacheFeed(store, clock, silentLogger());
-    await restarted.start();
-    restarted.stop();
+    await restarted.onModuleInit();
+    restarted.onApplicationShutdown();
     expect(restarted.cache(prefix).size).toBe(1);
   });
 

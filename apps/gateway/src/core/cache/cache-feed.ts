@@ -1,15 +1,18 @@
+import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { backoffMs, type Clock, errorMessage, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
-import { backoffMs, type Clock, type Timer, errorMessage } from '#machinery';
 import { type Logger } from '#telemetry';
+import { CLOCK, LOGGER, STORE } from '../tokens';
 import { OwnWrites } from './own-writes';
+import { type CacheEvent, type CacheLimits, ResourceCache } from './resource-cache';
 import { decodeValue, type StoredValue, UnreadableValue } from './stored-value';
 import { type SimilarObjects, type VersionedObject } from './versioned-object';
-import { type CacheEvent, type CacheLimits, ResourceCache } from './resource-cache';
 
 const root = '/registry/';
 /** Key with which API servers coordinate compaction. Same name as upstream's, so that both can share a store. */
 export const compactionKey = 'compact_rev_key';
 const pageSize = 1000;
+const limits: CacheLimits = { events: 10_000, bytes: 64 << 20 };
 const retryDelays = { firstMs: 200, maxMs: 10_000 };
 /** A new watch that has not ended for so long counts as working, even if nothing is written. */
 const provenAfterMs = 1000;
@@ -21,7 +24,8 @@ export type RevisionListener = (revision: number) => void;
  * Fills the caches of all resources from one watch on the whole key space. All caches are therefore always at the same
  * revision, and every revision reaches them.
  */
-export class CacheFeed {
+@Injectable()
+export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
   readonly ownWrites = new OwnWrites();
   private readonly caches = new Map<string, ResourceCache>();
   private readonly waiters = new Set<{ revision: number; done: (reached: boolean) => void }>();
@@ -38,10 +42,9 @@ export class CacheFeed {
   private compacted = 0;
 
   constructor(
-    private readonly store: KeyValueStore,
-    private readonly clock: Clock,
-    private readonly logger: Logger,
-    private readonly limits: CacheLimits = { events: 10_000, bytes: 64 << 20 },
+    @Inject(STORE) private readonly store: KeyValueStore,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   /** The store revision of all caches. */
@@ -60,12 +63,12 @@ export class CacheFeed {
     return [...lost, ...[...this.failing].map(({ prefix }) => `a subscriber to ${prefix} keeps failing`)];
   }
 
-  /** Loads all objects. Rejects if the store cannot be read. */
-  async start(): Promise<void> {
+  /** Loads all objects, which subscribers see as a reset. Rejects if the store cannot be read. */
+  async onModuleInit(): Promise<void> {
     await this.load();
   }
 
-  stop(): void {
+  onApplicationShutdown(): void {
     this.stopped = true;
     this.watch?.cancel();
     this.restart?.cancel();
@@ -77,7 +80,7 @@ export class CacheFeed {
   cache(prefix: string): ResourceCache {
     let cache = this.caches.get(prefix);
     if (cache === undefined) {
-      cache = new ResourceCache(prefix, this.reached, this.limits, (err) => {
+      cache = new ResourceCache(prefix, this.reached, limits, (err) => {
         this.logger.error({ err, prefix }, 'a subscriber to the watch cache failed');
         this.failing.add(this.cache(prefix));
       });

@@ -1,10 +1,11 @@
 import { FakeClock } from '#testing';
+import { emptyTable } from '../../testing/empty-table';
 import { type ApiRequest } from '../request/api-request';
 import { GatewayMetrics } from './gateway-metrics';
 
 function setUp() {
   const clock = new FakeClock();
-  const metrics = new GatewayMetrics(clock, () => [[{ group: 'apps', plural: 'deployments' }, 3]]);
+  const metrics = new GatewayMetrics(clock, emptyTable());
   const linesOf = async (name: string): Promise<string[]> =>
     (await metrics.registry.metrics()).split('\n').filter((line) => line.startsWith(name));
   return { clock, metrics, linesOf };

@@ -1,12 +1,14 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { type Clock } from '#machinery';
 import { renderMetrics } from '#telemetry';
 import { type ApiRequest } from '../request/api-request';
 import { isLongRunning } from '../request/long-running';
 import { dryRunErrors } from '../request/options';
-import { infoOf, type RequestInfo } from '../request/request-info';
-import { type RequestObserver } from '../request/request-metrics';
 import { type PathRoute } from '../request/path-route';
+import { infoOf, type RequestInfo } from '../request/request-info';
+import { ResourceTable } from '../resources/resource-table';
+import { CLOCK } from '../tokens';
 import { type Latencies, LatencyHistogram } from './latency-histogram';
 
 const verbs: Readonly<Record<string, string>> = {
@@ -42,7 +44,8 @@ interface Requests {
 const maximumSeries = 5_000;
 
 /** The metrics of kube-apiserver that dashboards and alerts use. */
-export class GatewayMetrics implements RequestObserver {
+@Injectable()
+export class GatewayMetrics {
   private readonly requests = new Map<string, Requests>();
   private readonly running = { readOnly: 0, mutating: 0 };
   /** Other parts of the gateway add their metrics. */
@@ -73,11 +76,8 @@ export class GatewayMetrics implements RequestObserver {
   });
 
   constructor(
-    private readonly clock: Clock,
-    /** Number of objects by resource, computed on each scrape. */
-    objectCounts: () => Iterable<
-      readonly [resource: { readonly group: string; readonly plural: string }, count: number]
-    >,
+    @Inject(CLOCK) private readonly clock: Clock,
+    table: ResourceTable,
   ) {
     const { requests, running } = this;
     new Counter({
@@ -106,7 +106,7 @@ export class GatewayMetrics implements RequestObserver {
       aggregator: 'max',
       registers: [this.registry],
       collect: () => {
-        for (const [{ plural }, count] of objectCounts()) objects.set({ resource: plural }, count);
+        for (const { definition, cache } of table.all) objects.set({ resource: definition.plural }, cache.size);
       },
     });
     const byGroup = new Gauge({
@@ -116,12 +116,18 @@ export class GatewayMetrics implements RequestObserver {
       aggregator: 'max',
       registers: [this.registry],
       collect: () => {
-        for (const [{ group, plural }, count] of objectCounts()) byGroup.set({ group, resource: plural }, count);
+        for (const { definition, cache } of table.all) {
+          byGroup.set({ group: definition.group, resource: definition.plural }, cache.size);
+        }
       },
     });
   }
 
-  begin(method: string, url: string): ReturnType<RequestObserver['begin']> {
+  /**
+   * Call it when a request starts, and the returned function once when it ends.
+   * @param url path and query
+   */
+  begin(method: string, url: string): (request: ApiRequest | undefined, code: number) => void {
     const start = this.clock.monotonic();
     // A watch is not in flight until it ends: it would occupy a place for minutes.
     const isCounted = !/[?&](?:watch|follow)=/.test(url);

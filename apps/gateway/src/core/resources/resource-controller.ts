@@ -4,7 +4,7 @@ import { type ObjectClient } from '#client';
 import { WorkQueue } from '#controller';
 import { type Clock, type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
 import { type Logger } from '#telemetry';
-import { CLIENT, CLOCK, LOGGER, RANDOM } from '../core.module';
+import { CLIENT, CLOCK, LOGGER, RANDOM } from '../tokens';
 import { ResourceTable } from './resource-table';
 
 const maxDelayMs = 10_000;

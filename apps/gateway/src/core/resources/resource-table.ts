@@ -1,10 +1,11 @@
+import { Injectable } from '@nestjs/common';
 import { type ResourceDefinition, allResources, schemaFor } from '#api';
 import { type ResourceStrategy, strategyFor } from '#kinds';
 import { type StructSchema } from '#machinery';
-import { type CacheFeed } from '../cache/cache-feed';
+import { CacheFeed } from '../cache/cache-feed';
+import { resourceKeyPrefix } from '../cache/keys';
 import { podAddressesView } from './pod-addresses-view';
 import { ServedResource } from './served-resource';
-import { resourceKeyPrefix } from '../cache/keys';
 
 /** What a resource needs besides its cache. */
 export interface ResourceDescription {
@@ -17,6 +18,7 @@ export interface ResourceDescription {
  * All served resources, by group, version and plural. Built-in resources stay; custom resources come and go with their
  * definitions.
  */
+@Injectable()
 export class ResourceTable {
   private readonly served = new Map<string, ServedResource>();
   /** Reduced forms of built-in resources for Nestor's components. They are served, but not part of `all` and discovery. */
@@ -27,12 +29,9 @@ export class ResourceTable {
   private groupVersions: ReadonlySet<string>;
   private listed: readonly ResourceDefinition[] | undefined;
 
-  constructor(
-    private readonly feed: CacheFeed,
-    definitions: readonly ResourceDefinition[] = allResources,
-  ) {
+  constructor(private readonly feed: CacheFeed) {
     this.add(
-      definitions.map((definition) => {
+      allResources.map((definition) => {
         const { group, version, kind } = definition;
         return { definition, strategy: strategyFor(definition), schema: schemaFor(group, version, kind) };
       }),

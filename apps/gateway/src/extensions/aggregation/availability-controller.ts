@@ -1,46 +1,60 @@
+import { type BeforeApplicationShutdown, Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type APIService, type EndpointSlice, type ResourceDefinition, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import { WorkQueue } from '#controller';
 import { type Clock, type DeepReadonly, formatTime, hasReason, type KubernetesObject } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { type Logger } from '#telemetry';
-import { type ResourceTable } from '../../core/resources/resource-table';
 import { type CacheEvent } from '../../core/cache/resource-cache';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../core/tokens';
 import { checkDiscovery, type DiscoveryCheck } from './discovery-check';
-import { type AggregationMetrics } from './metrics';
-import { isAvailable, type RemoteApi, type RemoteApis } from './remote-apis';
+import { AggregationMetrics } from './metrics';
+import { isAvailable, type RemoteApi, RemoteApis } from './remote-apis';
 import { type Availability, checkService } from './service-check';
 
 /** A server may become unreachable without any change in the cluster. */
 const recheckMs = 30_000;
 const workers = 4;
 
-export interface AvailabilityOptions {
-  readonly apis: RemoteApis;
-  readonly table: ResourceTable;
-  readonly client: ObjectClient;
-  readonly metrics: AggregationMetrics;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
-}
-
 /**
  * Checks whether extension API servers answer, and reports it in the condition `Available` of their APIServices. As
  * upstream, every gateway does this, because each needs the resources for its discovery documents.
  */
-export class AvailabilityController {
+@Injectable()
+export class AvailabilityController implements OnApplicationBootstrap, BeforeApplicationShutdown {
   private readonly queue: WorkQueue;
   private readonly ends: (() => void)[] = [];
   private readonly running: Promise<void>[] = [];
 
-  constructor(private readonly options: AvailabilityOptions) {
-    const { clock, random } = options;
+  constructor(
+    private readonly apis: RemoteApis,
+    private readonly table: ResourceTable,
+    private readonly metrics: AggregationMetrics,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+    @Inject(RANDOM) random: () => number,
+  ) {
     this.queue = new WorkQueue({ clock, random, maxDelayMs: recheckMs });
   }
 
-  start(): void {
-    const { apis } = this.options;
+  /** Checks begin with the first APIService that names a Service. */
+  onApplicationBootstrap(): void {
+    this.start();
+    this.apis.onChange(() => this.start());
+  }
+
+  /** Resolves when running checks have ended. They end at once, since `RemoteApis` closes their connections. */
+  async beforeApplicationShutdown(): Promise<void> {
+    for (const end of this.ends) end();
+    this.queue.close();
+    await Promise.all(this.running);
+  }
+
+  private start(): void {
+    const { apis } = this;
+    if (apis.isEmpty || this.running.length > 0) return;
     this.follow(resources.services, ({ metadata }) => metadata?.name);
     this.follow(resources.endpointSlices, ({ metadata }) => metadata?.labels?.[serviceNameLabel]);
     apis.onChange((names) => names.forEach((name) => this.queue.add(name)));
@@ -48,19 +62,12 @@ export class AvailabilityController {
     for (let worker = 0; worker < workers; worker++) this.running.push(this.work());
   }
 
-  /** Resolves when running checks have ended. Close the servers first, so that they end at once. */
-  async stop(): Promise<void> {
-    for (const end of this.ends) end();
-    this.queue.close();
-    await Promise.all(this.running);
-  }
-
   /** Checks an API again when its Service or the Service's endpoints change. */
   private follow(
     definition: ResourceDefinition,
     serviceOf: (object: DeepReadonly<KubernetesObject>) => string | undefined,
   ): void {
-    const { apis, table } = this.options;
+    const { apis, table } = this;
     const onEvents = (events: readonly CacheEvent[]): void => {
       const changed = new Set(events.map(({ object: { object } }) => serviceKey(object, serviceOf(object))));
       for (const name of apis.names) {
@@ -79,7 +86,7 @@ export class AvailabilityController {
         else this.queue.addRateLimited(name);
       } catch (error) {
         const isExpected = hasReason(error, 'Conflict') || hasReason(error, 'NotFound');
-        if (!isExpected) this.options.logger.warn({ err: error, name }, 'status of an APIService not written');
+        if (!isExpected) this.logger.warn({ err: error, name }, 'status of an APIService not written');
         this.queue.addRateLimited(name);
       } finally {
         this.queue.done(name);
@@ -89,7 +96,7 @@ export class AvailabilityController {
 
   /** @returns false to check again soon */
   private async check(name: string): Promise<boolean> {
-    const { apis } = this.options;
+    const { apis } = this;
     const api = apis.get(name);
     if (api === undefined) return true;
     const { availability, resources: found } = await this.ask(api);
@@ -103,7 +110,7 @@ export class AvailabilityController {
   }
 
   private async ask(api: RemoteApi): Promise<DiscoveryCheck> {
-    const { table } = this.options;
+    const { table } = this;
     const reference = api.definition.spec?.service ?? {};
     const { namespace = '', name = '' } = reference;
     const services = table.require(resources.services);
@@ -118,7 +125,7 @@ export class AvailabilityController {
 
   /** Writes the condition if it has changed. */
   private async report(definition: DeepReadonly<APIService>, availability: Availability): Promise<void> {
-    const { client, clock, metrics } = this.options;
+    const { client, clock, metrics } = this;
     const conditions = definition.status?.conditions ?? [];
     const old = conditions.find(({ type }) => type === 'Available');
     const { status, reason, message } = availability;

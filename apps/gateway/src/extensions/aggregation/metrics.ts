@@ -1,14 +1,18 @@
-import { Counter, Gauge, type Registry } from 'prom-client';
-import { type APIService } from '#api';
+import { Injectable } from '@nestjs/common';
+import { Counter, Gauge } from 'prom-client';
+import { type APIService, resources } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { type ResourceCache } from '../../core/cache/resource-cache';
+import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
+import { ResourceTable } from '../../core/resources/resource-table';
 import { isAvailable } from './remote-apis';
 
 /** The metrics of kube-aggregator about the availability of APIServices. */
+@Injectable()
 export class AggregationMetrics {
   private readonly losses: Counter<'name' | 'reason'>;
 
-  constructor(registry: Registry, apiServices: ResourceCache) {
+  constructor({ registry }: GatewayMetrics, table: ResourceTable) {
+    const apiServices = table.require(resources.apiServices).cache;
     this.losses = new Counter({
       name: 'aggregator_unavailable_apiservice_total',
       help: 'Counter of APIServices which are marked as unavailable broken down by APIService name and reason.',

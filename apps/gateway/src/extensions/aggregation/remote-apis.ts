@@ -1,7 +1,11 @@
+import { type BeforeApplicationShutdown, Inject, Injectable } from '@nestjs/common';
 import { type APIService, type RemoteVersion, resources } from '#api';
 import { type DeepReadonly, jsonEquals } from '#machinery';
-import { type ResourceTable } from '../../core/resources/resource-table';
-import { type ExtensionServer } from './extension-server';
+import { type GatewayConfig } from '../../config';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CONFIG } from '../../core/tokens';
+import { Backends } from '../proxy/backends';
+import { ExtensionServer } from './extension-server';
 
 /** A group version that an extension API server serves. */
 export interface RemoteApi {
@@ -9,13 +13,12 @@ export interface RemoteApi {
   readonly server: ExtensionServer;
 }
 
-type Connect = (definition: DeepReadonly<APIService>) => ExtensionServer;
-
 /**
  * The group versions with an APIService that names a Service, except for those of built-in resources, which the gateway
  * always serves itself.
  */
-export class RemoteApis {
+@Injectable()
+export class RemoteApis implements BeforeApplicationShutdown {
   private readonly byName = new Map<string, RemoteApi>();
   /** The resources of each API in the form of aggregated discovery, while its server answers. */
   private readonly discovered = new Map<string, readonly object[]>();
@@ -25,11 +28,11 @@ export class RemoteApis {
 
   constructor(
     private readonly table: ResourceTable,
-    private readonly connect: Connect,
+    private readonly backends: Backends,
+    @Inject(CONFIG) private readonly config: GatewayConfig,
   ) {
     const { cache } = table.require(resources.apiServices);
     this.end = cache.subscribe({ onEvents: () => this.read(), onReset: () => this.read() });
-    this.read();
   }
 
   get isEmpty(): boolean {
@@ -74,7 +77,7 @@ export class RemoteApis {
     this.listeners.add(listener);
   }
 
-  stop(): void {
+  beforeApplicationShutdown(): void {
     this.end();
     for (const { server } of this.byName.values()) server.close();
   }
@@ -95,7 +98,10 @@ export class RemoteApis {
         known?.server.retire();
         changed.push(name);
       }
-      this.byName.set(name, { definition, server: isSameServer ? known.server : this.connect(definition) });
+      const server = isSameServer
+        ? known.server
+        : new ExtensionServer(definition, this.backends, this.config.frontProxy);
+      this.byName.set(name, { definition, server });
     }
     for (const [name, { server }] of this.byName) {
       if (seen.has(name)) continue;

@@ -1,9 +1,11 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { customResources, type CustomResourceDefinition, resources, storedVersion } from '#api';
 import { type DeepReadonly, jsonEquals } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type ResourceTable } from '../../core/resources/resource-table';
 import { type CacheEvent } from '../../core/cache/resource-cache';
-import { type WebhookCaller } from '../proxy/webhook-caller';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { LOGGER } from '../../core/tokens';
+import { WebhookCaller } from '../proxy/webhook-caller';
 import type * as strategies from './custom-strategy';
 import { isTerminating } from './definition-status';
 
@@ -17,26 +19,21 @@ function loadStrategies(): typeof strategies {
 }
 
 /** Keeps the resource table in step with the established CustomResourceDefinitions. */
+@Injectable()
 export class CustomResources {
   private readonly served = new Map<string, Definition>();
-  private readonly end: () => void;
 
   /** @param webhooks calls the webhooks that convert objects between versions */
   constructor(
     private readonly table: ResourceTable,
     private readonly webhooks: WebhookCaller,
-    private readonly logger: Logger,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {
     const { cache } = table.require(resources.customResourceDefinitions);
-    this.end = cache.subscribe({
+    cache.subscribe({
       onEvents: (events) => events.forEach((event) => this.follow(event)),
       onReset: () => this.readAll(),
     });
-    this.readAll();
-  }
-
-  stop(): void {
-    this.end();
   }
 
   private readAll(): void {

@@ -1,14 +1,16 @@
 import { type Duplex } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
 import ipaddr from 'ipaddr.js';
 import { type EndpointSlice, type Node, type Pod, type Service, resources } from '#api';
 import { ApiError, badRequest, type DeepReadonly, goQuote, serviceUnavailable } from '#machinery';
 import { serviceNameLabel } from '#network';
-import { type ResourceTable } from '../../core/resources/resource-table';
-import { type Reader } from '../../storage/registry/reader';
-import { type ServedResource } from '../../core/resources/served-resource';
 import { type RequestInfo } from '../../core/request/request-info';
-import { type NodeConnection } from './node-connection';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { RANDOM } from '../../core/tokens';
+import { Reader } from '../../storage/registry/reader';
 import { type Backend, dial, secure, unreachable } from './backend';
+import { NodeConnection } from './node-connection';
 import { parseProxyName, type ProxyName } from './proxy-name';
 
 const defaultKubeletPort = 10250;
@@ -27,12 +29,13 @@ interface Endpoint {
 }
 
 /** Finds the backend of requests to pods, Services and nodes, by the rules of upstream's `ResourceLocation`. */
+@Injectable()
 export class Backends {
   constructor(
     private readonly table: ResourceTable,
     private readonly reader: Reader,
     private readonly nodes: NodeConnection,
-    private readonly random: () => number,
+    @Inject(RANDOM) private readonly random: () => number,
   ) {}
 
   /** @throws BadRequest, NotFound, ServiceUnavailable */

@@ -2,11 +2,13 @@ import { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { isIPv6 } from 'node:net';
 import { type Duplex } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
 import WebSocket from 'ws';
 import { type Node, type Pod, resources } from '#api';
 import { ApiError, type DeepReadonly, badRequest, goQuote, internalError, notFound } from '#machinery';
-import { type ResourceTable } from '../../core/resources/resource-table';
 import { type GatewayConfig } from '../../config';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CONFIG } from '../../core/tokens';
 import { dial, secure } from './backend';
 
 const connectMs = 10_000;
@@ -20,10 +22,11 @@ export interface AgentAddress {
 }
 
 /** Connects to node agents over mutual TLS. */
+@Injectable()
 export class NodeConnection {
   constructor(
     private readonly table: ResourceTable,
-    private readonly credentials: GatewayConfig['agents'],
+    @Inject(CONFIG) private readonly config: GatewayConfig,
   ) {}
 
   /** The agent of the pod's node. @throws BadRequest, NotFound */
@@ -135,8 +138,8 @@ export class NodeConnection {
   }
 
   private options(agent: AgentAddress) {
-    if (this.credentials === undefined) throw internalError('the gateway has no credentials for node agents');
-    const { certificatePem, keyPem, caPem } = this.credentials();
+    if (this.config.agents === undefined) throw internalError('the gateway has no credentials for node agents');
+    const { certificatePem, keyPem, caPem } = this.config.agents();
     return {
       ...{ host: agent.host, port: agent.port, cert: certificatePem, key: keyPem, ca: caPem },
       ...{ agent: false, maxHeaderSize: maximumHeaderBytes },

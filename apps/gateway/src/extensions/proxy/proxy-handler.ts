@@ -1,16 +1,18 @@
 import { type Duplex } from 'node:stream';
+import { Injectable } from '@nestjs/common';
 import { internalError } from '#machinery';
-import { type ServedResource } from '../../core/resources/served-resource';
 import { type ApiRequest } from '../../core/request/api-request';
 import { type ApiResult } from '../../core/request/api-result';
 import { type RequestInfo } from '../../core/request/request-info';
+import { type ServedResource } from '../../core/resources/served-resource';
 import { type Backend } from './backend';
-import { type Backends } from './backends';
+import { Backends } from './backends';
 import { forward, forwardUpgrade, type Passage } from './forward';
 
 /** Serves `pods/proxy`, `services/proxy` and `nodes/proxy`: forwards requests of any method to the backend. */
+@Injectable()
 export class ProxyHandler {
-  constructor(private readonly backends: Pick<Backends, 'find'>) {}
+  constructor(private readonly backends: Backends) {}
 
   /** @throws BadRequest, NotFound, ServiceUnavailable */
   readonly connect = async (request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> => {

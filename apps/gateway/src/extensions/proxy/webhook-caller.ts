@@ -1,11 +1,11 @@
 import { hash } from 'node:crypto';
-import { type OnApplicationShutdown } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import { type AdmissionregistrationWebhookClientConfig as ClientConfig } from '#api';
 import { type DeepReadonly, goQuote } from '#machinery';
-import { readBody } from './read-body';
 import { type Backend, dial, secure, unreachableReason } from './backend';
-import { type Backends } from './backends';
+import { Backends } from './backends';
 import { ConnectionPool, type Destination } from './connection-pool';
+import { readBody } from './read-body';
 
 /** A webhook that could not be called, or that answered something else than a review. */
 export class WebhookError extends Error {
@@ -27,10 +27,11 @@ const maximumShown = 2048;
 type Endpoint = Pick<Backend, 'authority' | 'connect'>;
 
 /** Sends reviews to webhooks, by URL or by Service, over TLS. Connections are reused. */
+@Injectable()
 export class WebhookCaller implements OnApplicationShutdown {
   private readonly connections = new ConnectionPool();
 
-  constructor(private readonly backends: Pick<Backends, 'endpointsOf'>) {}
+  constructor(@Inject(Backends) private readonly backends: Pick<Backends, 'endpointsOf'>) {}
 
   /**
    * @param review the request as JSON

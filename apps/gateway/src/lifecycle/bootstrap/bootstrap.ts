@@ -1,3 +1,4 @@
+import { Inject, Injectable } from '@nestjs/common';
 import {
   type ClusterRole,
   type ClusterRoleBinding,
@@ -23,20 +24,22 @@ import {
 } from '#api';
 import { type DeepReadonly, type KubernetesObject, decodeValue, hasReason } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type ResourceTable } from '../../core/resources/resource-table';
 import { covers } from '../../auth/authz/rules';
 import { systemContext } from '../../core/request/write-context';
-import { type Writer } from '../../storage/registry/writer';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { LOGGER } from '../../core/tokens';
+import { Writer } from '../../storage/registry/writer';
 
 const autoUpdate = 'rbac.authorization.kubernetes.io/autoupdate';
 const obsoleteBinding = 'nestor:node';
 
 /** Creates and reconciles the default objects of every cluster, as the API server's own identity. */
+@Injectable()
 export class Bootstrap {
   constructor(
     private readonly table: ResourceTable,
     private readonly writer: Writer,
-    private readonly logger: Logger,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   /**

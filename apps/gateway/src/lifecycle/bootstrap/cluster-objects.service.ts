@@ -5,18 +5,18 @@ import { nthAddress } from '#network';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
 import { type GatewayConfig } from '../../config';
-import { CLIENT, CLOCK, CONFIG, LOGGER, RANDOM, STORE } from '../../core/core.module';
 import { GatewayStatus } from '../../core/gateway-status';
 import { ResourceTable } from '../../core/resources/resource-table';
-import { ServerService } from '../../transport/server/server.service';
+import { CLIENT, CLOCK, CONFIG, LOGGER, RANDOM, STORE } from '../../core/tokens';
+import { ServerService } from '../../transport/http/server.service';
 import { Bootstrap } from './bootstrap';
 import { ClusterInfoPublisher } from './cluster-info';
 import { ensureDefaultServiceCidr } from './default-service-cidr';
 import { ensureExtensionAuthentication } from './extension-authentication';
-import { PeriodicTask } from './periodic-task';
 import { ensureKubernetesService, isReachable } from './kubernetes-service';
 import { ensureLegacyTokenTracking } from './legacy-token-tracking';
 import { LiveGateways } from './live-gateways';
+import { PeriodicTask } from './periodic-task';
 import { repairServiceAddresses } from './service-addresses';
 import { writeAtStart } from './write-at-start';
 
@@ -36,10 +36,10 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
     @Inject(CONFIG) private readonly config: GatewayConfig,
-    @Inject(ResourceTable) private readonly table: ResourceTable,
-    @Inject(Bootstrap) private readonly bootstrap: Bootstrap,
-    @Inject(ServerService) private readonly server: ServerService,
-    @Inject(GatewayStatus) private readonly status: GatewayStatus,
+    private readonly table: ResourceTable,
+    private readonly bootstrap: Bootstrap,
+    private readonly server: ServerService,
+    private readonly status: GatewayStatus,
     @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM) private readonly random: () => number,

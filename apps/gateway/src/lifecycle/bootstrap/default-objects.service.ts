@@ -9,12 +9,12 @@ import { resources } from '#api';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
-import { CLOCK, LOGGER, RANDOM, STORE } from '../../core/core.module';
 import { ResourceTable } from '../../core/resources/resource-table';
+import { CLOCK, LOGGER, RANDOM, STORE } from '../../core/tokens';
 import { moveOldKeys } from '../../storage/move-old-keys';
 import { Bootstrap } from './bootstrap';
-import { PeriodicTask } from './periodic-task';
 import { ensureLocalApiServices, keepLocalApiServices } from './local-api-services';
+import { PeriodicTask } from './periodic-task';
 import { retryWhileStoreUnavailable } from './retry-while-store-unavailable';
 import { writeAtStart } from './write-at-start';
 
@@ -26,8 +26,8 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
 
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
-    @Inject(ResourceTable) private readonly table: ResourceTable,
-    @Inject(Bootstrap) private readonly bootstrap: Bootstrap,
+    private readonly table: ResourceTable,
+    private readonly bootstrap: Bootstrap,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(LOGGER) private readonly logger: Logger,

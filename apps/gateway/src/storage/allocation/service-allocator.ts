@@ -1,4 +1,5 @@
-import { type Service, type ServicePort, type ServiceSpec } from '#api';
+import { Inject, Injectable } from '@nestjs/common';
+import { resources, type Service, type ServicePort, type ServiceSpec } from '#api';
 import {
   type ApiError,
   type Clock,
@@ -12,14 +13,18 @@ import {
 } from '#machinery';
 import { canonicalIp, parseAddress } from '#network';
 import { type Compare, type RequestOp } from '#store';
+import { type GatewayConfig } from '../../config';
 import { type ResourceCache } from '../../core/cache/resource-cache';
 import { encodeForStore } from '../../core/cache/versioned-object';
-import { type Reservations } from '../registry/writer';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { CLOCK, CONFIG, RANDOM } from '../../core/tokens';
 import { type TransactionPart } from '../object-storage';
-import { setFamilies } from './service-families';
+import { type Reservations } from '../registry/writer';
 import { ipAddressKey, ipAddressOf, storedIpAddress } from './ip-addresses';
 import { chooseAddress, chooseFree } from './service-cidr';
-import { type ServiceRanges } from './service-ranges';
+import { setFamilies } from './service-families';
+import { ServiceRanges } from './service-ranges';
 
 type Spec = DeepReadonly<ServiceSpec>;
 
@@ -31,7 +36,11 @@ const portKey = (port: number): string => `/nestor/allocations/nodeport/${port}`
  * an address or port is taken, so both are unique. The transaction also writes an IPAddress for each cluster IP. The
  * cache only helps to choose a candidate that is probably free.
  */
+@Injectable()
 export class ServiceAllocator implements Reservations {
+  readonly resource: ServedResource;
+  private readonly ipAddresses: ResourceCache;
+  private readonly portRange: readonly [number, number];
   private readonly addresses = new Map<string, string>();
   private readonly ports = new Map<number, string>();
   /** Addresses and ports chosen for a Service that is not written yet. A retry chooses again. */
@@ -42,16 +51,15 @@ export class ServiceAllocator implements Reservations {
 
   constructor(
     private readonly ranges: ServiceRanges,
-    private readonly portRange: readonly [number, number],
-    services: ResourceCache,
-    private readonly ipAddresses: ResourceCache,
-    private readonly clock: Clock,
-    private readonly random: () => number,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+    table: ResourceTable,
+    @Inject(CONFIG) config: GatewayConfig,
   ) {
-    const takeAll = (): void => {
-      for (const { key, object } of services.range(services.prefix)) this.take(key, (object as Service).spec);
-    };
-    takeAll();
+    this.resource = table.require(resources.services);
+    this.ipAddresses = table.require(resources.ipAddresses).cache;
+    this.portRange = config.nodePortRange;
+    const services = this.resource.cache;
     services.subscribe({
       onEvents: (events) => {
         for (const { object, previous, type } of events) {
@@ -62,7 +70,7 @@ export class ServiceAllocator implements Reservations {
       onReset: () => {
         this.addresses.clear();
         this.ports.clear();
-        takeAll();
+        for (const { key, object } of services.range(services.prefix)) this.take(key, (object as Service).spec);
       },
     });
   }

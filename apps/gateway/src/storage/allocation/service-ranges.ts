@@ -1,23 +1,28 @@
-import { type ServiceCIDR } from '#api';
+import { Inject, Injectable } from '@nestjs/common';
+import { resources, type ServiceCIDR } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { type Address, type AddressBlock, type IpFamily } from '#network';
+import { type GatewayConfig } from '../../config';
+import { ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
+import { CONFIG } from '../../core/tokens';
 import { contains, parseCidr } from './service-cidr';
 
 /** The ServiceCIDR with the configured range. */
 export const defaultServiceCidr = 'kubernetes';
 
 /** The ranges from which cluster IPs are allocated: those of all ServiceCIDRs that are ready (KEP-1880). */
+@Injectable()
 export class ServiceRanges {
   /** The IP families of the cluster. Services without a preference get the first one. */
   readonly families: readonly IpFamily[];
+  private readonly configured: readonly AddressBlock[];
+  private readonly serviceCidrs: ServedResource;
 
-  /** @param configured one range, or one of each family */
-  constructor(
-    private readonly configured: readonly AddressBlock[],
-    private readonly serviceCidrs: ServedResource,
-  ) {
-    this.families = configured.map(({ family }) => family);
+  constructor(@Inject(CONFIG) config: GatewayConfig, table: ResourceTable) {
+    this.configured = config.serviceCidrs.map(parseCidr);
+    this.families = this.configured.map(({ family }) => family);
+    this.serviceCidrs = table.require(resources.serviceCIDRs);
   }
 
   available(): readonly AddressBlock[] {

@@ -1,11 +1,13 @@
 import { randomUUID } from 'node:crypto';
+import { Inject, Injectable } from '@nestjs/common';
 import { type Lease, resources } from '#api';
 import { type Clock, type DeepReadonly, encodeJson, type KubernetesObject } from '#machinery';
 import { type KeyValueStore, type RequestOp } from '#store';
-import { type WriteContext } from '../../core/request/write-context';
 import { objectKey, prefixEnd, resourceKeyPrefix } from '../../core/cache/keys';
 import { type StoredValue } from '../../core/cache/stored-value';
-import { type VersionedObject } from '../../core/cache/versioned-object';
+import { type WriteContext } from '../../core/request/write-context';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLOCK, STORE } from '../../core/tokens';
 import { type ChangeRecord, describeChange } from './change-record';
 
 /** A change that a reader has not acknowledged yet. */
@@ -37,15 +39,16 @@ const MAX_ANSWER = 500;
  * Keeps changes of objects until a reader has acknowledged them. A change is written in the transaction of the object, so that neither exists
  * without the other. Without a reader it costs nothing.
  */
+@Injectable()
 export class ChangeLog {
   /** Bytes that this gateway has written since the log was last known to be empty. */
   private pendingBytes = 0;
   private isCounting = false;
 
   constructor(
-    private readonly store: KeyValueStore,
-    private readonly clock: Clock,
-    private readonly cached: (key: string) => VersionedObject | undefined,
+    @Inject(STORE) private readonly store: KeyValueStore,
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly table: ResourceTable,
   ) {}
 
   /** The operation that records a write, for its transaction. Undefined if nobody reads, or the change is not worth recording. */
@@ -98,7 +101,7 @@ export class ChangeLog {
   }
 
   private hasReader(now: number): boolean {
-    const stored = this.cached(leaseKey);
+    const stored = this.table.require(resources.leases).cache.get(leaseKey);
     if (stored === undefined) return false;
     const { renewTime, leaseDurationSeconds = 0 } = (stored.object as DeepReadonly<Lease>).spec ?? {};
     return renewTime !== undefined && now < Date.parse(renewTime) + leaseDurationSeconds * 1000;

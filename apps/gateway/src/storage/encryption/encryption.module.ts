@@ -6,7 +6,6 @@ import {
   type OnApplicationShutdown,
 } from '@nestjs/common';
 import { CacheFeed } from '../../core/cache/cache-feed';
-import { ResourcesModule } from '../../core/resources/resources.module';
 import { type EncryptionAtRest } from '.';
 
 const ENCRYPTION = Symbol('EncryptionAtRest');
@@ -15,21 +14,19 @@ const ENCRYPTION = Symbol('EncryptionAtRest');
 @Module({})
 export class EncryptionModule implements OnApplicationBootstrap, OnApplicationShutdown {
   constructor(
-    @Inject(ENCRYPTION) private readonly encryption: EncryptionAtRest | undefined,
-    @Inject(CacheFeed) private readonly feed: CacheFeed,
+    @Inject(ENCRYPTION) private readonly encryption: EncryptionAtRest,
+    private readonly feed: CacheFeed,
   ) {}
 
-  /** @param encryption undefined if objects are stored as they are */
-  static with(encryption: EncryptionAtRest | undefined): DynamicModule {
-    const providers = [{ provide: ENCRYPTION, useFactory: () => encryption }];
-    return { module: EncryptionModule, imports: [ResourcesModule], providers };
+  static with(encryption: EncryptionAtRest): DynamicModule {
+    return { module: EncryptionModule, providers: [{ provide: ENCRYPTION, useValue: encryption }] };
   }
 
   onApplicationBootstrap(): void {
-    this.encryption?.watch(() => this.feed.retryUnreadable());
+    this.encryption.watch(() => this.feed.retryUnreadable());
   }
 
   onApplicationShutdown(): void {
-    this.encryption?.stop();
+    this.encryption.stop();
   }
 }

@@ -1,19 +1,22 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { ApiError } from '#machinery';
 import { type KeyValueStore } from '#store';
-import { type CacheFeed } from '../../core/cache/cache-feed';
+import { CacheFeed } from '../../core/cache/cache-feed';
+import { STORE } from '../../core/tokens';
 import { guard } from '../object-storage';
 
 /** Time for which a read waits for the cache before it reads the store. */
 const cacheWaitMs = 3000;
 
 /** Makes reads from the cache linearizable: gets the store's revision, then waits until the cache has reached it. */
+@Injectable()
 export class Freshness {
   /** Settles when the last request to the store has been answered. */
   private current: Promise<unknown> = Promise.resolve();
   private next: Promise<number> | undefined;
 
   constructor(
-    private readonly store: KeyValueStore,
+    @Inject(STORE) private readonly store: KeyValueStore,
     private readonly feed: CacheFeed,
   ) {}
 

@@ -1,16 +1,19 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { ApiError, badRequest, expired, notFound } from '#machinery';
 import { type KeyValueStore, StoreError } from '#store';
-import { type ObjectTree, objectsIn } from '../../core/cache/resource-cache';
-import { type ListMetadata } from '../../core/request/api-result';
-import { type ListOptions, parseRevision } from '../../core/request/options';
+import { CacheFeed } from '../../core/cache/cache-feed';
 import { prefixEnd } from '../../core/cache/keys';
-import { guard } from '../object-storage';
+import { type ObjectTree, objectsIn } from '../../core/cache/resource-cache';
 import { decodeValue, UnreadableValue } from '../../core/cache/stored-value';
 import { type VersionedObject } from '../../core/cache/versioned-object';
-import { decodeContinue, encodeContinue } from './continue-token';
-import { type Freshness } from './freshness';
-import { type Selection, parseSelection } from './selection';
+import { type ListMetadata } from '../../core/request/api-result';
+import { type ListOptions, parseRevision } from '../../core/request/options';
 import { type ServedResource } from '../../core/resources/served-resource';
+import { STORE } from '../../core/tokens';
+import { guard } from '../object-storage';
+import { decodeContinue, encodeContinue } from './continue-token';
+import { Freshness } from './freshness';
+import { type Selection, parseSelection } from './selection';
 
 const storePage = 500;
 /** Number of snapshots kept for paged lists, so that later pages need not be read from the store. */
@@ -29,14 +32,14 @@ export interface ListPage {
 }
 
 /** GET and LIST with upstream's semantics of resourceVersion, resourceVersionMatch, limit and continue. */
+@Injectable()
 export class Reader {
   private readonly snapshots = new Map<string, ObjectTree>();
 
   constructor(
-    private readonly store: KeyValueStore,
+    @Inject(STORE) private readonly store: KeyValueStore,
     private readonly freshness: Freshness,
-    private readonly cacheRevision: () => number,
-    private readonly compactedRevision: () => number,
+    private readonly feed: CacheFeed,
   ) {}
 
   /** @throws NotFound */
@@ -84,7 +87,7 @@ export class Reader {
       }
       const token = decodeContinue(options.continue);
       if (token.revision < 0) {
-        const revision = this.cacheRevision();
+        const revision = this.feed.revision;
         return this.page(
           resource,
           resource.cache.range(prefix, prefix + token.start),
@@ -111,7 +114,7 @@ export class Reader {
       await this.freshness.atLeast(revision);
     }
     requireReadable(resource, prefix);
-    const now = this.cacheRevision();
+    const now = this.feed.revision;
     const pending = this.page(resource, resource.cache.range(prefix), selection, prefix, limit, now);
     // The cache may have changed when a conversion webhook has answered.
     const isPartial = pending instanceof Promise || pending.metadata.continue !== undefined;
@@ -151,10 +154,10 @@ export class Reader {
   ): Promise<ListPage> {
     const snapshot = this.snapshots.get(`${resource.cache.prefix}@${revision}`);
     // Tokens expire when their revision is compacted, on every gateway.
-    if (snapshot !== undefined && revision >= this.compactedRevision()) {
+    if (snapshot !== undefined && revision >= this.feed.compactedRevision) {
       return this.page(resource, objectsIn(snapshot, prefix, from), selection, prefix, limit, revision);
     }
-    if (revision === this.cacheRevision()) {
+    if (revision === this.feed.revision) {
       return this.page(resource, resource.cache.range(prefix, from), selection, prefix, limit, revision);
     }
     try {

@@ -1,3 +1,4 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type FeatureGate, type StrategyContext } from '#kinds';
 import {
   ApiError,
@@ -15,28 +16,26 @@ import {
   notFound,
   unknownError,
 } from '#machinery';
-import {
-  type Decision,
-  joinParts,
-  type ObjectStorage,
-  type PutDecision,
-  type TransactionPart,
-} from '../object-storage';
+import { type GatewayConfig } from '../../config';
 import { type VersionedObject, versioned } from '../../core/cache/versioned-object';
+import { largeBytes, nextStep } from '../../core/request/pacing';
+import { type WriteContext, strategyContext } from '../../core/request/write-context';
+import { type ServedResource } from '../../core/resources/served-resource';
+import { CLOCK, CONFIG, RANDOM } from '../../core/tokens';
+import { type Decision, joinParts, ObjectStorage, type PutDecision, type TransactionPart } from '../object-storage';
 import { type Admission, type AdmissionRequest, admissionRequest } from './admission-request';
 import { type DeleteOptions, checkPreconditions, isDeletedByUpdate, planDeletion } from './deletion';
 import { generateName } from './names';
 import { recordUpdate } from './ownership';
 import { matchNamespace, prepareChanged, prepareNew } from './prepare';
-import { type ServedResource } from '../../core/resources/served-resource';
-import { largeBytes, nextStep } from '../../core/request/pacing';
-import { type WriteContext, strategyContext } from '../../core/request/write-context';
 
 /** Attempts to find a free name for `generateName`. */
 const nameAttempts = 8;
 
 /** Reserves cluster IPs and node ports in the transaction that writes their object. */
 export interface Reservations {
+  /** The resource whose objects need reservations. */
+  readonly resource: ServedResource;
   /** Called before all other checks of a new object. Throws errors that upstream reports first. */
   begin?(object: DeepReadonly<KubernetesObject>): void;
   /**
@@ -47,8 +46,8 @@ export interface Reservations {
   release(old: DeepReadonly<KubernetesObject>): TransactionPart | undefined;
 }
 
-/** Finds what reserves addresses and ports for the objects of a resource. */
-export type ReservationsOf = (resource: ServedResource) => Reservations | undefined;
+export const RESERVATIONS = Symbol('Reservations');
+export const ADMISSION = Symbol('Admission');
 
 /** Computes the new state of an object from the current one, for update, patch and apply. */
 export interface UpdateSource {
@@ -82,16 +81,22 @@ export interface DeleteOutcome {
 }
 
 /** Create, update and delete of any resource: `registry/generic/registry.Store`. */
+@Injectable()
 export class Writer {
+  private readonly featureGates: ReadonlySet<FeatureGate>;
+  private readonly eventTtlMs: number;
+
   constructor(
     private readonly storage: ObjectStorage,
-    private readonly admission: Admission,
-    private readonly clock: Clock,
-    private readonly random: () => number,
-    private readonly reservationsOf: ReservationsOf,
-    private readonly featureGates: ReadonlySet<FeatureGate>,
-    private readonly eventTtlMs = 3_600_000,
-  ) {}
+    @Inject(ADMISSION) private readonly admission: Admission,
+    @Inject(RESERVATIONS) private readonly reservations: Reservations,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+    @Inject(CONFIG) { featureGates = new Set(), eventTtlMs = 3_600_000 }: GatewayConfig,
+  ) {
+    this.featureGates = featureGates;
+    this.eventTtlMs = eventTtlMs;
+  }
 
   /** @param object decoded and with defaults; the writer modifies it */
   async create(resource: ServedResource, object: KubernetesObject, context: WriteContext): Promise<VersionedObject> {
@@ -346,6 +351,10 @@ export class Writer {
 
   private strategyContext(context: WriteContext): StrategyContext {
     return strategyContext(context, this.clock, this.featureGates);
+  }
+
+  private reservationsOf(resource: ServedResource): Reservations | undefined {
+    return resource === this.reservations.resource ? this.reservations : undefined;
   }
 
   private checkRevision(

@@ -9,7 +9,8 @@ test.each([[null], [[]], ['GET /'], [7]])('answers %j with a bad request, and ke
   const finished: number[] = [];
   const service = await serveBus(bus, {
     api: { handle: () => Promise.resolve({ type: 'bytes', status: 200, body: Buffer.from('{}') }) },
-    observer: { begin: () => (_request: unknown, status: number) => finished.push(status) },
+    audit: {},
+    metrics: { begin: () => (_request: unknown, status: number) => finished.push(status) },
     feed: { revision: 0, waitFor: () => Promise.resolve() },
     groupsOf: () => [],
   } as never);

@@ -6,8 +6,8 @@ import { type Bus, type EventMessage, type Payload as Message } from '#bus';
 import { BusServer } from '#bus/nest';
 import { badRequest, type Clock, decodeJson, encodeJson, type Timer } from '#machinery';
 import { statusOf } from '../../api/api-server';
-import { type CacheFeed } from '../../core/cache/cache-feed';
 import { anonymous } from '../../auth/authn/authenticator';
+import { type CacheFeed } from '../../core/cache/cache-feed';
 import { type ApiRequest } from '../../core/request/api-request';
 import { type ApiResult, type WatchResult } from '../../core/request/api-result';
 import { type AuditTrail } from '../../core/request/request-audit';
@@ -37,15 +37,16 @@ export interface RunningBusServer {
 class BusRequests {
   constructor(
     @Inject(OPTIONS) private readonly options: BusRequestOptions,
-    @Inject(Senders) private readonly senders: Senders,
+    private readonly senders: Senders,
   ) {}
 
   @MessagePattern(subject)
   async handle(@Payload() payload: Message, @Ctx() context: BusRequestContext): Promise<Reply> {
-    const { api, auditor, feed, observer } = this.options;
+    const { api, feed, metrics } = this.options;
+    const { auditor } = this.options.audit;
     const { method, path } = (payload ?? {}) as { method?: unknown; path?: unknown };
     // Not in an interceptor, because Nest's take 5 % of the CPU time in which a pod is created.
-    const finish = observer.begin(String(method), String(path));
+    const finish = metrics.begin(String(method), String(path));
     let audit: AuditTrail | undefined;
     let status = 500;
     try {
@@ -83,12 +84,12 @@ class BusRequests {
 }
 
 @Module({})
-class BusRequestsModule {}
+class MicroserviceModule {}
 
 /** Serves the API on the bus, as a Nest microservice. */
 export async function serveBus(bus: Bus, options: BusRequestOptions): Promise<RunningBusServer> {
   const module = {
-    module: BusRequestsModule,
+    module: MicroserviceModule,
     controllers: [BusRequests],
     providers: [{ provide: OPTIONS, useValue: options }, Senders],
   };

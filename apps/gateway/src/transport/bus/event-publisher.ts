@@ -1,8 +1,11 @@
 import {
   type BeforeApplicationShutdown,
+  Inject,
+  Injectable,
   type OnApplicationBootstrap,
   type OnApplicationShutdown,
 } from '@nestjs/common';
+import { resources } from '#api';
 import {
   type Bus,
   type BusSubscription,
@@ -12,13 +15,13 @@ import {
   eventSubject,
   isEventMessage,
 } from '#bus';
-import { resources } from '#api';
-import { type LeaderElector, type Supervisor } from '#controller';
+import { type LeaderElector, Supervisor } from '#controller';
 import { type Clock, delay } from '#machinery';
-import { type ResourceTable } from '../../core/resources/resource-table';
-import { type CacheFeed } from '../../core/cache/cache-feed';
+import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
+import { ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
+import { BUS, CLOCK, ELECTOR } from '../../core/tokens';
 import { publishedObject } from './published-object';
 
 /** Interval between heartbeats: empty intervals that show that no event was lost. */
@@ -46,6 +49,7 @@ interface Stream {
  * Two publishers at once do no harm: intervals are made of store revisions, and informers drop intervals that they
  * already know.
  */
+@Injectable()
 export class EventPublisher implements OnApplicationBootstrap, BeforeApplicationShutdown, OnApplicationShutdown {
   private readonly streams: { resource: ServedResource; stream: Stream; unsubscribe: () => void }[] = [];
   private readonly nodeStreams = new Map<string, Stream>();
@@ -57,11 +61,11 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private publishing: Promise<void> = Promise.resolve();
 
   constructor(
-    private readonly bus: Bus,
+    @Inject(BUS) private readonly bus: Bus,
     private readonly feed: CacheFeed,
     private readonly table: ResourceTable,
-    private readonly clock: Clock,
-    private readonly elector: LeaderElector,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(ELECTOR) private readonly elector: LeaderElector,
     private readonly supervisor: Supervisor,
   ) {}
 

@@ -1,7 +1,7 @@
 import { type BusCredentials, type BusIdentity } from '#bus';
 import { type Clock, type Timer } from '#machinery';
 import { createBusKey, issueBusToken } from '#pki';
-import { gatewayPermissions } from './bus-credentials';
+import { gatewayPermissions } from '../../api/non-resource/bus-credentials';
 
 export interface GatewayIdentityOptions {
   /** Seed of the NATS account key (`SA…`). Secret. */

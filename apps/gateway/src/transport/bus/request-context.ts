@@ -1,19 +1,17 @@
 import { type BaseRpcContext } from '@nestjs/microservices';
 import { type UserInfo } from '#kinds';
 import { type ApiServer } from '../../api/api-server';
+import { type AuditService } from '../../api/audit/audit.service';
 import { type CacheFeed } from '../../core/cache/cache-feed';
+import { type GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { type ApiRequest } from '../../core/request/api-request';
-import { type Auditor } from '../../core/request/request-audit';
-import { type RequestObserver } from '../../core/request/request-metrics';
-
-/** Groups of a component's user, besides `system:authenticated`. */
-export type GroupsOf = (user: string) => readonly string[];
 
 export interface BusRequestOptions {
   readonly api: ApiServer;
-  readonly groupsOf: GroupsOf;
-  readonly observer: RequestObserver;
-  readonly auditor?: Auditor;
+  /** Groups of a component's user, besides `system:authenticated`. */
+  readonly groupsOf: (user: string) => readonly string[];
+  readonly metrics: GatewayMetrics;
+  readonly audit: AuditService;
   readonly feed: Pick<CacheFeed, 'revision' | 'waitFor'>;
 }
 

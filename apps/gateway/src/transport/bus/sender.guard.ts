@@ -16,7 +16,7 @@ export class SenderGuard implements CanActivate {
 
   constructor(
     @Inject(OPTIONS) private readonly options: BusRequestOptions,
-    @Inject(Senders) private readonly senders: Senders,
+    private readonly senders: Senders,
   ) {}
 
   canActivate(execution: ExecutionContext): boolean {
@@ -27,7 +27,7 @@ export class SenderGuard implements CanActivate {
     if (!this.senders.enter(sender)) {
       const { method, path } = rpc.getData<{ method?: unknown; path?: unknown } | null>() ?? {};
       // The controller does not see requests that a guard refuses.
-      this.options.observer.begin(String(method), String(path))(undefined, 429);
+      this.options.metrics.begin(String(method), String(path))(undefined, 429);
       throw tooManyRequests('too many requests, please try again later', 1);
     }
     context.sender = sender;

@@ -1,35 +1,39 @@
-import { type FlowSchema, type PriorityLevelConfiguration } from '#api';
+import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import { type FlowSchema, type PriorityLevelConfiguration, resources } from '#api';
 import { type Clock, type DeepReadonly, type Timer } from '#machinery';
-import { type Registry } from '#telemetry';
+import { type GatewayConfig } from '../../config';
 import { type ResourceCache } from '../../core/cache/resource-cache';
+import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { type ApiRequest } from '../../core/request/api-request';
-import { type FlowGate, type Ticket } from '../../core/request/flow-gate';
 import { isLongRunning } from '../../core/request/long-running';
 import { type RequestInfo, infoOf } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLOCK, CONFIG } from '../../core/tokens';
 import { type Classifier, createClassifier, type Flow } from './classification';
 import { FlowMetrics, type LevelStatus } from './metrics';
 import { PriorityLevel, type Turn } from './priority-level';
 import { Seats, seatLimits } from './seats';
 import { estimateWork, type ResourceLoad } from './work-estimate';
 
-export interface FlowControlOptions {
-  readonly schemas: ResourceCache;
-  readonly levels: ResourceCache;
-  readonly loadOf: (info: RequestInfo) => ResourceLoad;
-  /** Upstream's `--max-requests-inflight` plus `--max-mutating-requests-inflight`. */
-  readonly seats: number;
-  readonly clock: Clock;
-  readonly registry: Registry;
-}
-
 /** Upstream's default: 400 requests that read and 200 that write. */
-export const defaultSeats = 600;
+const defaultSeats = 600;
+
+/** The decision of flow control about a request. */
+export interface Ticket {
+  /** Headers that name the flow schema and the priority level in the response. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Set if the request is rejected: the number of seconds after which the client may try again. */
+  readonly retryAfterSeconds?: number;
+  /** Call it when the request is answered; for a watch, when it has started. Further calls have no effect. */
+  end(): void;
+}
 
 /**
  * API Priority and Fairness (KEP-1040): classifies each request by the FlowSchemas, and lets it wait while its priority level has no
  * free seat. Flows of a level get their turn one after the other.
  */
-export class FlowControl implements FlowGate {
+@Injectable()
+export class FlowControl implements OnApplicationShutdown {
   private readonly seats = new Seats();
   private readonly levels = new Map<string, PriorityLevel>();
   private readonly metrics: FlowMetrics;
@@ -37,21 +41,28 @@ export class FlowControl implements FlowGate {
   private isOutdated = true;
   /** Requests that keep their seats after the answer. */
   private readonly lingering = new Set<Timer>();
-  private readonly unsubscribe: readonly (() => void)[];
 
-  constructor(private readonly options: FlowControlOptions) {
+  constructor(
+    private readonly table: ResourceTable,
+    @Inject(CONFIG) private readonly config: GatewayConfig,
+    @Inject(CLOCK) private readonly clock: Clock,
+    { registry }: GatewayMetrics,
+  ) {
     const outdated = (): void => void (this.isOutdated = true);
-    this.unsubscribe = [options.schemas, options.levels].map((cache) =>
-      cache.subscribe({ onEvents: outdated, onReset: outdated }),
-    );
-    this.metrics = new FlowMetrics(options.registry, () => this.status());
+    for (const resource of [resources.flowSchemas, resources.priorityLevelConfigurations]) {
+      table.require(resource).cache.subscribe({ onEvents: outdated, onReset: outdated });
+    }
+    this.metrics = new FlowMetrics(registry, () => this.status());
   }
 
-  stop(): void {
-    for (const end of this.unsubscribe) end();
+  onApplicationShutdown(): void {
     for (const timer of this.lingering) timer.cancel();
   }
 
+  /**
+   * Resolves when the request may run, or is rejected. Does not return a promise if it may run at once.
+   * @returns undefined for requests without limits
+   */
   admit(request: ApiRequest): Ticket | Promise<Ticket> | undefined {
     const info = infoOf(request);
     if (info.verb !== 'watch' && isLongRunning(info)) return undefined;
@@ -60,7 +71,7 @@ export class FlowControl implements FlowGate {
     const level = flow && this.levels.get(flow.schema.level);
     if (flow === undefined || level === undefined) return undefined;
     const maximum = level.maximumSeats(this.seats.limitsOf(level.name)?.nominal ?? 0);
-    const work = estimateWork(info, request.query, () => this.options.loadOf(info), maximum);
+    const work = estimateWork(info, request.query, () => loadOf(this.table, info), maximum);
     const turn = level.enter(flow, work.seats, request, work.isList && work.seats > 1);
     return turn instanceof Promise
       ? turn.then((next) => this.ticket(flow, level, next, work.extraMs))
@@ -88,7 +99,7 @@ export class FlowControl implements FlowGate {
         if (hasEnded) return;
         hasEnded = true;
         if (extraMs === 0) return release();
-        const timer = this.options.clock.setTimer(extraMs, () => {
+        const timer = this.clock.setTimer(extraMs, () => {
           this.lingering.delete(timer);
           release();
         });
@@ -104,9 +115,11 @@ export class FlowControl implements FlowGate {
 
   private configure(): void {
     this.isOutdated = false;
-    const { schemas, levels, clock } = this.options;
+    const schemas = this.table.require(resources.flowSchemas).cache;
+    const levels = this.table.require(resources.priorityLevelConfigurations).cache;
+    const { clock } = this;
     const found = objectsOf<PriorityLevelConfiguration>(levels);
-    this.seats.configure(seatLimits(found, this.options.seats));
+    this.seats.configure(seatLimits(found, this.config.requestSeats ?? defaultSeats));
     for (const object of found) {
       const name = object.metadata?.name ?? '';
       const level = this.levels.get(name);
@@ -135,4 +148,19 @@ export class FlowControl implements FlowGate {
 
 function objectsOf<T>(cache: ResourceCache): DeepReadonly<T>[] {
   return [...cache.range(cache.prefix)].map(({ object }) => object as DeepReadonly<T>);
+}
+
+/** How many objects are measured to estimate the average size. */
+const samples = 10;
+
+function loadOf(table: ResourceTable, { group, version, resource }: RequestInfo): ResourceLoad {
+  const cache = table.find(group, version, resource)?.cache;
+  if (cache === undefined) return { objects: 0, averageBytes: () => 0, watchers: 0 };
+  return { objects: cache.size, averageBytes: () => averageBytes(cache), watchers: cache.subscriberCount };
+}
+
+function averageBytes(cache: ResourceCache): number {
+  const measured = cache.range(cache.prefix, cache.prefix, samples);
+  const bytes = measured.reduce((sum, { value }) => sum + value.byteLength, 0);
+  return measured.length === 0 ? 0 : bytes / measured.length;
 }

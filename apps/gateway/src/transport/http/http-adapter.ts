@@ -2,23 +2,26 @@ import { randomUUID } from 'node:crypto';
 import { type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
+import { Inject, Injectable } from '@nestjs/common';
 import { type Fence, fenceHeader, parseFence } from '#client';
 import { type Clock, type KubernetesObject, badRequest } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type ApiServer, statusOf } from '../../api/api-server';
+import { ApiServer, statusOf } from '../../api/api-server';
+import { AuditService } from '../../api/audit/audit.service';
 import { WarnedError } from '../../api/warned-error';
-import { type Authenticator } from '../../auth/authn/authenticator';
+import { Authenticator } from '../../auth/authn/authenticator';
 import { impersonate } from '../../auth/authn/impersonation';
 import { joinParts } from '../../core/cache/encoded-parts';
-import { type ApiRequest, noBody } from '../../core/request/api-request';
+import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { negotiate, offerOf, representation, watchRepresentation } from '../../core/request/accept';
+import { type ApiRequest, noBody } from '../../core/request/api-request';
 import { type ApiResult } from '../../core/request/api-result';
 import { decodePath } from '../../core/request/decode-path';
-import { type FlowGate, type Ticket } from '../../core/request/flow-gate';
 import { nextStep } from '../../core/request/pacing';
-import { type Auditor, type AuditTrail } from '../../core/request/request-audit';
+import { type AuditTrail } from '../../core/request/request-audit';
 import { joinBatch } from '../../core/request/request-batch';
-import { type RequestObserver } from '../../core/request/request-metrics';
+import { CLOCK, LOGGER } from '../../core/tokens';
+import { FlowControl, type Ticket } from '../flow-control/flow-control';
 import { HttpBody, maximumBodyMs } from './body-reader';
 import { ClientConnection } from './client-connection';
 import { type Connection, HttpRequest } from './http-request';
@@ -31,6 +34,7 @@ import { streamWatch } from './watch-response';
 const largeAnswer = 256 * 1024;
 
 /** Translates between HTTP and the API server: authenticates requests and encodes answers. */
+@Injectable()
 export class HttpAdapter {
   private readonly watches = new Set<{ end?: () => void }>();
   private readonly largeBodies = new LargeBodies();
@@ -41,11 +45,11 @@ export class HttpAdapter {
   constructor(
     private readonly api: ApiServer,
     private readonly authenticator: Authenticator,
-    private readonly clock: Clock,
-    private readonly logger: Logger,
-    private readonly observer: RequestObserver,
-    private readonly flows: FlowGate,
-    private readonly auditor?: Auditor,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly metrics: GatewayMetrics,
+    private readonly flows: FlowControl,
+    private readonly audit: AuditService,
   ) {}
 
   /** Sends `Connection: close` with the next answer. @param connections default: all, including new ones */
@@ -62,7 +66,7 @@ export class HttpAdapter {
   /** Answers one request. Never rejects. */
   async handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const { url = '/' } = incoming;
-    const finish = this.observer.begin(incoming.method ?? '', url);
+    const finish = this.metrics.begin(incoming.method ?? '', url);
     const head: Head = { 'audit-id': auditIdOf(incoming), 'cache-control': 'no-cache, private' };
     if (this.isClosing || this.closing.has(incoming.socket)) head['connection'] = 'close';
     const audit = this.follow(incoming, url);
@@ -91,7 +95,7 @@ export class HttpAdapter {
 
   /** Starts the audit trail of a request. Undefined if there is no audit log. */
   follow(incoming: IncomingMessage, url: string): AuditTrail | undefined {
-    return this.auditor?.begin({
+    return this.audit.auditor?.begin({
       id: auditIdOf(incoming),
       method: incoming.method ?? '',
       url,

@@ -1,36 +1,30 @@
 import { Module } from '@nestjs/common';
-import { type Clock } from '#machinery';
-import { type Logger } from '#telemetry';
-import { ApiServer } from '../../api/api-server';
-import { AUDITOR } from '../../api/audit/audit.module';
-import { Authenticator } from '../../auth/authn/authenticator';
-import { AuthenticationModule } from '../../auth/authn/authn.module';
-import { CLOCK, LOGGER } from '../../core/core.module';
-import { FlowControl } from '../flow-control/flow-control';
+import { AdmissionModule } from '../../admission/admission.module';
+import { ApiModule } from '../../api/api.module';
+import { AuditModule } from '../../api/audit/audit.module';
+import { AuthModule } from '../../auth/auth.module';
+import { AggregationModule } from '../../extensions/aggregation/aggregation.module';
+import { ProxyModule } from '../../extensions/proxy/proxy.module';
+import { StorageModule } from '../../storage/storage.module';
 import { FlowControlModule } from '../flow-control/flow-control.module';
-import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
-import { MetricsModule } from '../../core/metrics/metrics.module';
-import { type Auditor } from '../../core/request/request-audit';
+import { PodStreams } from '../streams/pod-streams';
+import { UpgradeProxy } from '../streams/upgrade-proxy';
 import { HttpAdapter } from './http-adapter';
+import { ServerService } from './server.service';
 
-/** Requests over HTTPS. They take no Nest route, since the paths are parsed by the gateway. */
+/** The HTTPS server. Requests take no Nest route, since the gateway parses their paths (docs/adr/0038-where-nest-is-not-used.md). */
 @Module({
-  imports: [AuthenticationModule, FlowControlModule, MetricsModule],
-  providers: [
-    {
-      provide: HttpAdapter,
-      inject: [ApiServer, Authenticator, CLOCK, LOGGER, GatewayMetrics, FlowControl, AUDITOR],
-      useFactory: (
-        api: ApiServer,
-        authenticator: Authenticator,
-        clock: Clock,
-        logger: Logger,
-        metrics: GatewayMetrics,
-        flows: FlowControl,
-        auditor: Auditor | undefined,
-      ) => new HttpAdapter(api, authenticator, clock, logger, metrics, flows, auditor),
-    },
+  imports: [
+    ApiModule,
+    AdmissionModule,
+    AggregationModule,
+    AuditModule,
+    AuthModule,
+    FlowControlModule,
+    ProxyModule,
+    StorageModule,
   ],
-  exports: [HttpAdapter],
+  providers: [HttpAdapter, PodStreams, ServerService, UpgradeProxy],
+  exports: [ServerService],
 })
 export class HttpModule {}

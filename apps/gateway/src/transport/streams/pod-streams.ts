@@ -1,15 +1,17 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { type IncomingMessage } from 'node:http';
 import { type Duplex, pipeline } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
 import { createWebSocketStream, type WebSocket } from 'ws';
 import { type Logger } from '#telemetry';
-import { type ResourceTable } from '../../core/resources/resource-table';
-import { type Reader } from '../../storage/registry/reader';
+import { targetContainer, targetPod } from '../../api/subresources/pod-target';
 import { isTrue, type RequestInfo } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { LOGGER } from '../../core/tokens';
+import { type AgentAddress, NodeConnection, refusalOf } from '../../extensions/proxy/node-connection';
+import { Reader } from '../../storage/registry/reader';
 import { acceptWebSocket } from './accept-web-socket';
 import { agentProtocol, negotiate, switchingProtocols, tunnelProtocol, type Upgrade } from './negotiate';
-import { type AgentAddress, type NodeConnection, refusalOf } from '../../extensions/proxy/node-connection';
-import { targetContainer, targetPod } from '../../api/subresources/pod-target';
 import { serveSpdyCommand } from './spdy-command';
 import { serveWebSocketCommand } from './websocket-command';
 import { portsOf, serveWebSocketPortForward } from './websocket-port-forward';
@@ -30,12 +32,13 @@ export function isStreamed(subresource: string): subresource is StreamedSubresou
  * Serves `exec`, `attach` and `portforward`. It connects to the agent first, then completes the client's handshake, and
  * then forwards data. Frames of protocols that the agents speak are not parsed.
  */
+@Injectable()
 export class PodStreams {
   constructor(
     private readonly table: ResourceTable,
     private readonly reader: Reader,
     private readonly nodes: NodeConnection,
-    private readonly logger: Logger,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   /** Rejects with `ApiError` if it fails before the handshake is complete. */

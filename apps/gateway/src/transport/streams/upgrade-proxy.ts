@@ -1,25 +1,28 @@
 import { type IncomingMessage } from 'node:http';
 import { type Duplex } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { genericServerResponse } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type AdmissionChain } from '../../admission/admission';
+import { AdmissionChain } from '../../admission/admission';
 import { admitConnection } from '../../admission/connect';
-import { type Aggregator } from '../../extensions/aggregation/aggregator';
-import { type ApiServer, statusOf } from '../../api/api-server';
-import { type ResourceTable } from '../../core/resources/resource-table';
+import { ApiServer, statusOf } from '../../api/api-server';
 import { attributesOf } from '../../auth/authz/attributes';
-import { type HttpAdapter } from '../http/http-adapter';
-import { type ProxyHandler } from '../../extensions/proxy/proxy-handler';
 import { type ApiRequest } from '../../core/request/api-request';
 import { infoOf } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { LOGGER } from '../../core/tokens';
+import { Aggregator } from '../../extensions/aggregation/aggregator';
+import { ProxyHandler } from '../../extensions/proxy/proxy-handler';
+import { type HttpAdapter } from '../http/http-adapter';
 import { isWebSocket, refusal, type Upgrade } from './negotiate';
-import { isStreamed, type PodStreams } from './pod-streams';
+import { isStreamed, PodStreams } from './pod-streams';
 import { answerByWebSocket } from './websocket-answer';
 
 const switchingProtocols = 101;
 
 /** Checks upgrade requests and passes them to their handlers. */
+@Injectable()
 export class UpgradeProxy {
   private readonly open = new Set<Duplex>();
 
@@ -28,9 +31,9 @@ export class UpgradeProxy {
     private readonly table: ResourceTable,
     private readonly pods: PodStreams,
     private readonly proxy: ProxyHandler,
-    private readonly aggregator: Pick<Aggregator, 'upgrade'>,
-    private readonly admission: Pick<AdmissionChain, 'connect'>,
-    private readonly logger: Logger,
+    private readonly aggregator: Aggregator,
+    private readonly admission: AdmissionChain,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   /** Handles an upgrade request and its connection. Never throws. */

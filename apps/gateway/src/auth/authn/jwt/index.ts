@@ -4,7 +4,7 @@ import { OidcIssuer } from '#oidc';
 import { type Logger } from '#telemetry';
 import { type GatewayConfig } from '../../../config';
 import { ConfigurationWatcher } from '../../../core/configuration/configuration-watcher';
-import { type TokenAuthenticator } from '../authenticator';
+import { type TokenAuthenticator } from '../token-authenticator';
 import {
   type AnonymousConfig,
   type AuthenticationConfiguration,

@@ -1,25 +1,31 @@
+import { Injectable } from '@nestjs/common';
+import { resources } from '#api';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
-import { type CacheFeed } from '../../../core/cache/cache-feed';
+import { CacheFeed } from '../../../core/cache/cache-feed';
 import { type CacheEvent, type ResourceCache } from '../../../core/cache/resource-cache';
+import { ResourceTable } from '../../../core/resources/resource-table';
 import { type ContributingKind, contributions, canAffectGraph, vertexOf } from './graph-builder';
 import { NodeGraph } from './node-graph';
 
-/** Caches of the objects that the graph is built from. */
-export type GraphCaches = Readonly<Record<ContributingKind, ResourceCache>>;
-
 /** Keeps the graph in step with the watch caches. Rebuilds it after the caches have been reloaded. */
+@Injectable()
 export class GraphFeed {
-  readonly graph = new NodeGraph();
-  private readonly subscriptions: (() => void)[] = [];
+  private readonly caches: Readonly<Record<ContributingKind, ResourceCache>>;
   private isStale = true;
 
-  /** The caches must be loaded already. */
   constructor(
-    private readonly caches: GraphCaches,
-    feed: Pick<CacheFeed, 'onRevision'>,
+    private readonly graph: NodeGraph,
+    table: ResourceTable,
+    feed: CacheFeed,
   ) {
-    for (const kind of Object.keys(caches) as ContributingKind[]) {
-      const unsubscribe = caches[kind].subscribe({
+    this.caches = {
+      pods: table.require(resources.pods).cache,
+      persistentvolumes: table.require(resources.persistentVolumes).cache,
+      volumeattachments: table.require(resources.volumeAttachments).cache,
+      resourceslices: table.require(resources.resourceSlices).cache,
+    };
+    for (const kind of Object.keys(this.caches) as ContributingKind[]) {
+      this.caches[kind].subscribe({
         onEvents: (events) => {
           for (const event of events) this.apply(kind, event);
         },
@@ -29,14 +35,8 @@ export class GraphFeed {
           this.isStale = true;
         },
       });
-      this.subscriptions.push(unsubscribe);
     }
-    this.subscriptions.push(feed.onRevision(() => this.refresh()));
-    this.refresh();
-  }
-
-  stop(): void {
-    for (const unsubscribe of this.subscriptions.splice(0)) unsubscribe();
+    feed.onRevision(() => this.refresh());
   }
 
   private refresh(): void {

@@ -1,4 +1,4 @@
-import { type PersistentVolume, type Pod, nodeRules } from '#api';
+import { type PersistentVolume, type Pod } from '#api';
 import { type FieldRequirement, parseFieldSelector } from '#machinery';
 import { type Attributes } from '../attributes';
 import { contributions } from './graph-builder';
@@ -58,7 +58,7 @@ contributions.persistentvolumes(graph, volume('their-volume', 'theirs-claim'));
 contributions.volumeattachments(graph, { metadata: { name: 'my-attachment' }, spec: { nodeName: 'a' } } as object);
 contributions.resourceslices(graph, { metadata: { name: 'my-slice' }, spec: { nodeName: 'a' } } as object);
 contributions.resourceslices(graph, { metadata: { name: 'their-slice' }, spec: { nodeName: 'b' } } as object);
-const authorizer = new NodeAuthorizer(graph, nodeRules());
+const authorizer = new NodeAuthorizer(graph);
 
 /**
  * Parses `get /secrets ns/name` or `list /pods ns/ spec.nodeName=a`: verb, group/resource[/subresource], namespace/name

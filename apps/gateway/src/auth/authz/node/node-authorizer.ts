@@ -1,8 +1,9 @@
-import { type PolicyRule } from '#api';
-import { type DeepReadonly, goQuote } from '#machinery';
+import { Injectable } from '@nestjs/common';
+import { nodeRules } from '#api';
+import { goQuote } from '#machinery';
 import { type Attributes, type Authorizer, type Verdict } from '../attributes';
 import { ruleAllows } from '../rules';
-import { type NodeGraph, type VertexKind, vertex } from './node-graph';
+import { NodeGraph, type VertexKind, vertex } from './node-graph';
 import { nodeNameOf } from './node-name';
 
 const allow: Verdict = { allowed: true, reason: '' };
@@ -20,14 +21,13 @@ type Rule = (node: string, attributes: Attributes) => Verdict;
  * admission plugin NodeRestriction checks what depends on the contents of a written object. Requests without a rule
  * here are decided by the role `system:node`.
  */
+@Injectable()
 export class NodeAuthorizer implements Authorizer {
   private readonly rules: ReadonlyMap<string, Rule>;
+  /** Rules of the role `system:node`. */
+  private readonly nodeRules = nodeRules();
 
-  constructor(
-    private readonly graph: NodeGraph,
-    /** Rules of the role `system:node`. */
-    private readonly nodeRules: readonly DeepReadonly<PolicyRule>[],
-  ) {
+  constructor(private readonly graph: NodeGraph) {
     const get =
       (kind: VertexKind): Rule =>
       (node, attributes) =>

@@ -1,3 +1,4 @@
+import { Injectable } from '@nestjs/common';
 /** Kinds of which a node may only read the objects related to it. */
 export type VertexKind =
   | 'configmaps'
@@ -38,6 +39,7 @@ interface Volume {
  *
  * Updates are incremental, and a lookup takes constant time however large the cluster is.
  */
+@Injectable()
 export class NodeGraph {
   private readonly sources = new Map<Vertex, Source>();
   private readonly volumes = new Map<Vertex, Volume>();

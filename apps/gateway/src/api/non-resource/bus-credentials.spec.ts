@@ -1,12 +1,12 @@
-import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
-import { createBusKey, ensureBusOperator } from '#pki';
-import { logSubject } from '#bus/log-batches';
-import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
+import { logSubject } from '#bus/log-batches';
+import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
+import { createBusKey, ensureBusOperator } from '#pki';
+import { busCredentialsPath } from '../../auth/authz/union-authorizer';
 import { type Answer, type Harness, startHarness } from '../../testing/harness';
-import { busCredentialsPath } from '../../auth/authz/allowed-paths';
 
 const day = 24 * 3600_000;
 

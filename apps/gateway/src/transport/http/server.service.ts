@@ -11,11 +11,11 @@ import { HttpAdapterHost } from '@nestjs/core';
 import { type FastifyInstance } from 'fastify';
 import { type Clock, delay } from '#machinery';
 import { type GatewayConfig } from '../../config';
-import { CLOCK, CONFIG } from '../../core/core.module';
 import { GatewayStatus } from '../../core/gateway-status';
-import { HttpAdapter } from '../http/http-adapter';
-import { Listener } from '../http/server';
+import { CLOCK, CONFIG } from '../../core/tokens';
 import { UpgradeProxy } from '../streams/upgrade-proxy';
+import { HttpAdapter } from './http-adapter';
+import { Listener } from './server';
 
 /** Time for pending requests on stop. */
 export const drainMs = 5000;
@@ -28,12 +28,12 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
   private listenPort = 0;
 
   constructor(
-    @Inject(HttpAdapterHost) private readonly host: HttpAdapterHost,
+    private readonly host: HttpAdapterHost,
     @Inject(CONFIG) private readonly config: GatewayConfig,
     @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(GatewayStatus) private readonly status: GatewayStatus,
-    @Inject(HttpAdapter) private readonly http: HttpAdapter,
-    @Inject(UpgradeProxy) private readonly upgrades: UpgradeProxy,
+    private readonly status: GatewayStatus,
+    private readonly http: HttpAdapter,
+    private readonly upgrades: UpgradeProxy,
   ) {}
 
   get port(): number {

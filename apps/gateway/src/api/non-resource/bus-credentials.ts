@@ -1,17 +1,16 @@
 import { base32, eventSubject, inboxPrefix, requestSubjects } from '#bus';
+import { logQueue, logReadySubject, logSubject } from '#bus/log-batches';
+import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
 import { ApiError, type Clock, badRequest, genericServerResponse } from '#machinery';
 import { type BusPermissions, issueBusToken } from '#pki';
-import { logQueue, logReadySubject, logSubject } from '#bus/log-batches';
-import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
-import { type ResourceTable } from '../../core/resources/resource-table';
-import { type PathRoute } from '../../core/request/path-route';
-import { busCredentialsPath } from '../../auth/authz/allowed-paths';
-import { type Attributes, type Authorizer } from '../../auth/authz/attributes';
 import { authenticated } from '../../auth/authn/authenticator';
-import { jsonResult } from '../../core/request/api-result';
+import { type Attributes, type Authorizer } from '../../auth/authz/attributes';
+import { busCredentialsPath } from '../../auth/authz/union-authorizer';
 import { type ApiRequest } from '../../core/request/api-request';
-import { type GroupsOf } from './request-context';
+import { jsonResult } from '../../core/request/api-result';
+import { type PathRoute } from '../../core/request/path-route';
+import { type ResourceTable } from '../../core/resources/resource-table';
 
 const lifetimeMs = 24 * 3600_000;
 const nodePrefix = 'system:node:';
@@ -22,7 +21,7 @@ export interface BusCredentialsOptions {
   readonly servers?: readonly string[];
   /** Users that a component may act as, besides itself; undefined for users that are not components. */
   readonly actsAs: (user: string) => readonly string[] | undefined;
-  readonly groupsOf: GroupsOf;
+  readonly groupsOf: (user: string) => readonly string[];
   readonly authorizer: Authorizer;
   readonly table: ResourceTable;
   readonly clock: Clock;

@@ -1,0 +1,13 @@
+// Injection tokens for providers whose type is an interface.
+export const CONFIG = Symbol('GatewayConfig');
+export const STORE = Symbol('KeyValueStore');
+export const BUS = Symbol('Bus');
+export const LOGGER = Symbol('Logger');
+export const CLOCK = Symbol('Clock');
+export const RANDOM = Symbol('random');
+/** The gateway's own `ObjectClient`, like upstream's loopback client: it has all permissions and bypasses the network. */
+export const CLIENT = Symbol('ObjectClient');
+/** The bus between `CLIENT` and the API server. */
+export const LOOPBACK = Symbol('loopback bus');
+/** Elects the gateway that publishes events. */
+export const ELECTOR = Symbol('LeaderElector');
