@@ -1,3 +1,4 @@
+import { BusServer } from '#bus/nest';
 import { type ControllerDependencies, startController } from '#controller';
 import { createHttpAdapter } from '#serving/extension-server';
 import { type RunningComponent } from '#telemetry';
@@ -15,12 +16,13 @@ export function createAutoscaler(
   config: AutoscalerConfig,
   dependencies: ControllerDependencies,
 ): Promise<RunningComponent> {
-  const { server } = config;
+  const { bus, server } = config;
   return startController({
     name: 'autoscaler',
     module: AutoscalerModule,
     config,
     dependencies,
+    transport: bus && new BusServer(bus, 'autoscaler'),
     ...(server === undefined ? {} : { httpAdapter: createHttpAdapter(server.keyPair, server.caPem) }),
   });
 }

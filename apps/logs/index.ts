@@ -1,3 +1,5 @@
+import { logQueue } from '#bus/log-batches';
+import { BusServer } from '#bus/nest';
 import { type ControllerDependencies, startController } from '#controller';
 import { createHttpAdapter, type ExtensionService, serverConfig } from '#serving/extension-server';
 import { openDatabase, PostgresError, serverFromSettings } from '#postgres';
@@ -53,6 +55,7 @@ export function createLogs(config: LogsConfig, dependencies: ControllerDependenc
     module: LogsModule,
     config,
     dependencies,
+    transport: new BusServer(config.bus, logQueue),
     ...(server === undefined ? {} : { httpAdapter: createHttpAdapter(server.keyPair, server.caPem) }),
   });
 }

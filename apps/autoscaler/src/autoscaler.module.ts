@@ -4,8 +4,10 @@ import { CustomMetricsModule } from './custom-metrics/custom-metrics.module';
 import { ExternalMetricsModule } from './external-metrics/external-metrics.module';
 import { HorizontalModule } from './horizontal/horizontal.module';
 import { MonitoringModule } from './monitoring/monitoring.module';
+import { ReportsController } from './reports.controller';
 import { ResourceMetricsModule } from './resource-metrics/resource-metrics.module';
 import { ServerModule } from '#serving/extension-server';
+import { UsageModule } from './usage/usage.module';
 
 @Module({
   imports: [
@@ -16,6 +18,8 @@ import { ServerModule } from '#serving/extension-server';
     MonitoringModule,
     ResourceMetricsModule,
     ServerModule,
+    UsageModule,
   ],
+  controllers: [ReportsController],
 })
 export class AutoscalerModule {}

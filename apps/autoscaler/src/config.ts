@@ -7,7 +7,7 @@ import { type ServerConfig } from '#serving/extension-server';
 
 export interface AutoscalerConfig {
   /** Carries the reports of node agents and other processes. Absent: there are no metrics of pods and nodes. */
-  readonly bus?: Pick<Bus, 'publish' | 'subscribe'>;
+  readonly bus?: Bus;
   /** May list objects of all kinds, for the selectors of custom metrics. Default: the client of the controller. */
   readonly reader?: ObjectClient;
   /** Metrics of the scheduler and the controllers in this process, by the names of upstream's programs. */

@@ -11,7 +11,7 @@ export interface LogsConfig {
   /** Another system that gets all lines. */
   readonly forward?: ForwardConfig;
   /** Carries the logs of the node agents. */
-  readonly bus: Pick<Bus, 'serve' | 'publish' | 'flush'>;
+  readonly bus: Bus;
   /** Absent: the application serves no API. */
   readonly server?: ServerConfig;
 }

@@ -8,4 +8,4 @@
  * ```
  */
 export { BusClientProxy } from './src/bus-client-proxy';
-export { BusServer } from './src/bus-server';
+export { BusServer, RethrowFilter } from './src/bus-server';

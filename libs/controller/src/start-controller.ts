@@ -1,5 +1,6 @@
 import { type DynamicModule, type INestApplicationContext, type Type } from '@nestjs/common';
 import { type AbstractHttpAdapter, DiscoveryService, NestFactory } from '@nestjs/core';
+import type { CustomTransportStrategy, MicroserviceOptions } from '@nestjs/microservices';
 import { type Resource } from '#api';
 import { type Clock, type KubernetesObject, asError } from '#machinery';
 import { type RunningComponent } from '#telemetry';
@@ -23,6 +24,8 @@ export interface ControllerOptions {
   readonly config?: object;
   /** Serves the Nest controllers of the module. The module decides when it listens, and `stop` closes it. */
   readonly httpAdapter?: AbstractHttpAdapter;
+  /** Delivers messages to the `@MessagePattern` and `@EventPattern` methods of the module, on every replica. */
+  readonly transport?: CustomTransportStrategy;
   /** How long `stop` waits for running `reconcile` calls. Default 5 s. */
   readonly stopTimeoutMs?: number;
 }
@@ -40,7 +43,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
     loops.get(type) ?? loops.set(type, new ControlLoop(type, dependencies)).get(type)!;
   const watchesOf = (type: Type<unknown>): Watches => loopOf(type).binding.watches;
   const sources = { dependencies, config: options.config ?? {}, watchesOf };
-  const context = await createContext(ControllerModule.root(options.module, sources), options.httpAdapter);
+  const context = await createContext(ControllerModule.root(options.module, sources), options);
   const parts = findReconcilers(context).map(({ type, instance }) => {
     const loop = loopOf(type);
     return { loop, reconciler: loop.binding.start(instance) };
@@ -80,12 +83,18 @@ export async function startController(options: ControllerOptions): Promise<Runni
 
 async function createContext(
   root: DynamicModule,
-  httpAdapter: AbstractHttpAdapter | undefined,
+  { httpAdapter, transport: strategy }: ControllerOptions,
 ): Promise<INestApplicationContext> {
   const options = { logger: false, abortOnError: false } as const;
-  if (httpAdapter === undefined) return NestFactory.createApplicationContext(root, options);
-  const application = await NestFactory.create(root, httpAdapter, { ...options, bodyParser: false });
-  return application.init();
+  if (httpAdapter !== undefined) {
+    const application = await NestFactory.create(root, httpAdapter, { ...options, bodyParser: false });
+    if (strategy !== undefined) await application.connectMicroservice({ strategy }).listen();
+    return application.init();
+  }
+  if (strategy === undefined) return NestFactory.createApplicationContext(root, options);
+  const service = await NestFactory.createMicroservice<MicroserviceOptions>(root, { ...options, strategy });
+  await service.listen();
+  return service;
 }
 
 /** The queue and the workers of one reconciler. A standby replica has no queue, only its informers. */

@@ -7,7 +7,6 @@ import {
   apiResourceListDocument,
   resources,
 } from '#api';
-import { createInProcessBus } from '#bus';
 import { type ObjectClient, type RawCall } from '#client';
 import { type JsonValue, formatTime, genericServerResponse, parseKey, parseLabelSelector } from '#machinery';
 import { FakeCluster, ObjectBuilder, apiError, deployment, pod, startReconciler } from '#testing';
@@ -27,7 +26,7 @@ export class AutoscalingLab {
   /** Answers requests for custom and external metrics instead. */
   metricsServer: ((path: string) => Promise<Answer>) | undefined;
   /** For the reports of node agents. */
-  readonly bus = createInProcessBus({ clock: this.cluster.clock, random: () => 0 });
+  readonly ownUsage = new UsageService(this.cluster.clock);
   /** Requests for metrics, in order. */
   readonly requests: string[] = [];
   private run = this.start();
@@ -99,12 +98,10 @@ export class AutoscalingLab {
   private start() {
     const dependencies = this.cluster.dependencies();
     const client: ObjectClient = { ...dependencies.client, raw: (call) => this.raw(call) };
-    const usage = new UsageService(dependencies.clock, { bus: this.bus });
-    usage.onModuleInit();
     return startReconciler(this.cluster, HorizontalReconciler, {
       ...dependencies,
       client,
-      providers: [[UsageService, usage]],
+      providers: [[UsageService, this.ownUsage]],
     });
   }
 

@@ -1,6 +1,6 @@
 import { type Pod, type V2HorizontalPodAutoscalerBehavior, type V2MetricSpec, resources } from '#api';
 import { apiError } from '#testing';
-import { type UsageReport, usageSubject } from '#bus/usage';
+import { type UsageReport } from '#bus/usage';
 import { AutoscalingLab, autoscaler } from './autoscaling.fixture';
 
 const cpu: V2MetricSpec = {
@@ -234,9 +234,8 @@ describe('if this application serves metrics.k8s.io, a HorizontalPodAutoscaler',
       const usage = { time, startTime: time - 600_000, cpuNanoseconds: used * 1e9, workingSetBytes: 1 << 20 };
       const pod = { namespace: 'default', pod: `web-${index}`, podUid: `u${index}`, container: 'main' };
       const report: UsageReport = { node, machine: usage, containers: [{ ...pod, ...usage }] };
-      lab.bus.publish(usageSubject(node), report);
+      lab.ownUsage.add(report);
     }
-    await lab.bus.flush();
     await lab.pass();
   };
 

@@ -9,7 +9,11 @@ import { TargetsController } from './targets.controller';
  * Serves the API group `monitoring.nestor.dev` for Prometheus: metrics of objects, the scheduler and the controllers, and where all metrics of the
  * cluster are. As an API it has the address, certificate and permissions of the gateway.
  */
-@Module({ controllers: [MetricsController, TargetsController], providers: [ObjectState, ProcessesService] })
+@Module({
+  controllers: [MetricsController, TargetsController],
+  providers: [ObjectState, ProcessesService],
+  exports: [ProcessesService],
+})
 export class MonitoringModule {
   constructor(registry: ApiRegistry) {
     registry.add({

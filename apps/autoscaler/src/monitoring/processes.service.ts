@@ -1,16 +1,15 @@
-import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { Injectable } from '@nestjs/common';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
-import { type BusSubscription, type Message } from '#bus';
 import { InjectClock, InjectConfig } from '#controller';
 import { type Clock, serviceUnavailable } from '#machinery';
-import { processMetricsSubject, type ProcessReport, processReportSubject } from '#bus/usage';
+import { processMetricsSubject, type ProcessReport } from '#bus/usage';
 import { type AutoscalerConfig } from '../config';
 
 const decompress = promisify(gunzip);
 /** Processes report every 15 s. One report may be lost. */
 const silentMs = 40_000;
-const answerMs = 5_000;
+const timeoutMs = 5_000;
 /** A limit for faulty clients of the bus, above the number of processes of any cluster. */
 const mostProcesses = 1_000;
 const largestText = 64 * 2 ** 20;
@@ -30,24 +29,15 @@ interface ReportingProcess extends SeparateProcess {
 
 /** Finds the components that are processes of their own by their reports on the bus, and reads their metrics. */
 @Injectable()
-export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
+export class ProcessesService {
   private readonly known = new Map<string, ReportingProcess>();
   /** Waiting for metrics, by ID of the process. */
   private readonly waiting = new Map<string, Set<(metrics: string) => void>>();
-  private subscription: BusSubscription | undefined;
 
   constructor(
     @InjectClock() private readonly clock: Clock,
     @InjectConfig() private readonly config: AutoscalerConfig,
   ) {}
-
-  onModuleInit(): void {
-    this.subscription = this.config.bus?.subscribe(processReportSubject(), (message) => this.receive(message));
-  }
-
-  onApplicationShutdown(): void {
-    this.subscription?.close();
-  }
 
   list(): readonly SeparateProcess[] {
     const now = this.clock.monotonic();
@@ -60,13 +50,13 @@ export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
     const process = this.known.get(id);
     const { bus } = this.config;
     if (process === undefined || bus === undefined) return undefined;
-    const answer = this.answerOf(id);
+    const response = this.nextMetrics(id);
     bus.publish(processMetricsSubject, { user: process.user, instance: process.instance });
-    const compressed = Buffer.from(await answer, 'base64');
+    const compressed = Buffer.from(await response, 'base64');
     return (await decompress(compressed, { maxOutputLength: largestText })).toString('utf8');
   }
 
-  private answerOf(id: string): Promise<string> {
+  private nextMetrics(id: string): Promise<string> {
     const waiting = this.waiting.get(id) ?? new Set();
     this.waiting.set(id, waiting);
     return new Promise((resolve, reject) => {
@@ -79,18 +69,15 @@ export class ProcessesService implements OnModuleInit, OnApplicationShutdown {
         end();
         resolve(metrics);
       };
-      const timer = this.clock.setTimer(answerMs, () => {
+      const timer = this.clock.setTimer(timeoutMs, () => {
         end();
-        reject(serviceUnavailable(`${id} does not answer within ${answerMs / 1000} s`));
+        reject(serviceUnavailable(`${id} does not answer within ${timeoutMs / 1000} s`));
       });
       waiting.add(receive);
     });
   }
 
-  private receive({ subject, payload }: Message): void {
-    const { user, job, instance, metrics } = payload as ProcessReport;
-    // A process cannot speak for those of other components.
-    if (typeof user !== 'string' || processReportSubject(user) !== subject) return;
+  add({ user, job, instance, metrics }: ProcessReport): void {
     const id = `${user.slice(user.indexOf(':') + 1)}@${instance}`;
     if (!this.known.has(id) && this.known.size >= mostProcesses) return;
     this.known.set(id, { id, user, job, instance, heardAt: this.clock.monotonic() });

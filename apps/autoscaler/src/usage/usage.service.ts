@@ -1,30 +1,16 @@
-import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { type BusSubscription, type Message } from '#bus';
-import { InjectClock, InjectConfig } from '#controller';
-import { type UsageReport, usageSubject } from '#bus/usage';
+import { Injectable } from '@nestjs/common';
+import { InjectClock } from '#controller';
+import { type UsageReport } from '#bus/usage';
 import { type Clock } from '#machinery';
-import { type AutoscalerConfig } from '../config';
 import { type UsageRate } from './usage-rate';
 import { type PodReference, type PodUsage, UsageStore } from './usage-store';
 
 /** The current CPU and memory usage of nodes and pods, from the reports of the node agents. */
 @Injectable()
-export class UsageService implements OnModuleInit, OnApplicationShutdown {
+export class UsageService {
   private readonly store = new UsageStore();
-  private subscription: BusSubscription | undefined;
 
-  constructor(
-    @InjectClock() private readonly clock: Clock,
-    @InjectConfig() private readonly config: AutoscalerConfig,
-  ) {}
-
-  onModuleInit(): void {
-    this.subscription = this.config.bus?.subscribe(usageSubject(), (message) => this.receive(message));
-  }
-
-  onApplicationShutdown(): void {
-    this.subscription?.close();
-  }
+  constructor(@InjectClock() private readonly clock: Clock) {}
 
   /** @returns undefined if the node has not reported twice, or not for some time */
   node(name: string): UsageRate | undefined {
@@ -36,9 +22,7 @@ export class UsageService implements OnModuleInit, OnApplicationShutdown {
     return this.store.pod(pod, this.clock.monotonic());
   }
 
-  private receive({ subject, payload }: Message): void {
-    const report = payload as UsageReport;
-    // A node may only publish on its own subject, and cannot speak for others.
-    if (usageSubject(report.node) === subject) this.store.add(report, this.clock.monotonic());
+  add(report: UsageReport): void {
+    this.store.add(report, this.clock.monotonic());
   }
 }

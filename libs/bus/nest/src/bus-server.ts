@@ -1,10 +1,11 @@
+import { Catch, type RpcExceptionFilter } from '@nestjs/common';
 import { type CustomTransportStrategy, BaseRpcContext, Server } from '@nestjs/microservices';
-import { type Observable, lastValueFrom } from 'rxjs';
+import { type Observable, lastValueFrom, throwError } from 'rxjs';
 import { type Bus, type BusSubscription, type Message, type Payload } from '#bus';
 
 /**
  * Nest's server for a bus. `@MessagePattern('subject')` answers requests, which servers with the same queue name share;
- * `@EventPattern('subject')` receives published messages. Exceptions are sent to the caller, or logged by Nest for events.
+ * `@EventPattern('subject')` receives published messages. Exceptions are sent to the caller, or logged by the bus for events.
  */
 export class BusServer extends Server implements CustomTransportStrategy {
   private readonly subscriptions: BusSubscription[] = [];
@@ -19,17 +20,15 @@ export class BusServer extends Server implements CustomTransportStrategy {
 
   listen(callback: (error?: unknown) => void): void {
     for (const [subject, handler] of this.messageHandlers) {
+      const handle = async (message: Message): Promise<Payload> => {
+        const result: unknown = await handler(message.payload, contextOf(message));
+        const stream = this.transformToObservable(result) as Observable<Payload | undefined>;
+        return (await lastValueFrom(stream, { defaultValue: undefined })) ?? null;
+      };
       this.subscriptions.push(
         handler.isEventHandler === true
-          ? this.bus.subscribe(subject, async (message) => {
-              await this.handleEvent(subject, { pattern: subject, data: message.payload }, contextOf(message));
-            })
-          : this.bus.serve(subject, this.queue, async (message) => {
-              const result: unknown = await handler(message.payload, contextOf(message));
-              const stream = this.transformToObservable(result) as Observable<Payload | undefined>;
-              const value = await lastValueFrom(stream, { defaultValue: undefined });
-              return value ?? null;
-            }),
+          ? this.bus.subscribe(subject, async (message) => void (await handle(message)))
+          : this.bus.serve(subject, this.queue, handle),
       );
     }
     callback();
@@ -44,6 +43,14 @@ export class BusServer extends Server implements CustomTransportStrategy {
 
   unwrap<T>(): T {
     return this.bus as T;
+  }
+}
+
+/** Hands an exception to the bus as it is. Nest's own filter would replace its message by "Internal server error". */
+@Catch()
+export class RethrowFilter implements RpcExceptionFilter {
+  catch(error: unknown): Observable<never> {
+    return throwError(() => error);
   }
 }
 

@@ -18,6 +18,8 @@ export class ClientGuard implements CanActivate {
   ) {}
 
   canActivate(context: ExecutionContext): boolean {
+    // The bus authorizes its messages by their subjects.
+    if (context.getType() === 'rpc') return true;
     if (this.reflector.getAllAndOverride(PUBLIC, [context.getHandler(), context.getClass()])) return true;
     const { raw } = context.switchToHttp().getRequest<FastifyRequest>();
     if (this.proxies.userOf(raw) === undefined) throw unauthorized();

@@ -1,8 +1,12 @@
-import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type BusSubscription, type Message, unbase32 } from '#bus';
-import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
-import { type LogAnswer, logQueue, logReadySubject, type LogRequest, logSubject } from '#bus/log-batches';
-import { type Timer } from '#machinery';
+import { Controller, type OnApplicationBootstrap, type OnApplicationShutdown, UseFilters } from '@nestjs/common';
+import { type BaseRpcContext, Ctx, MessagePattern, Payload } from '@nestjs/microservices';
+import { unbase32 } from '#bus';
+import { RethrowFilter } from '#bus/nest';
+import { type ObjectClient } from '#client';
+import { InjectClient, InjectClock, InjectConfig, InjectLogger } from '#controller';
+import { type LogAnswer, logReadySubject, type LogRequest, logSubject } from '#bus/log-batches';
+import { type Clock, type Timer } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type LogsConfig } from '../config';
 import { LogWriter, type ReceivedBatch } from './log-writer';
 import { LogMetrics } from '../log-metrics';
@@ -14,44 +18,47 @@ const announcementMs = 10_000;
 const nodePrefix = 'system:node:';
 
 /** Receives the logs of the node agents, and answers when they are stored. */
-@Injectable()
-export class IngestService implements OnApplicationBootstrap, OnApplicationShutdown {
+@Controller()
+@UseFilters(RethrowFilter)
+export class IngestController implements OnApplicationBootstrap, OnApplicationShutdown {
   private readonly queue: WriteQueue;
   private readonly pods: PodCheck;
-  private server: BusSubscription | undefined;
   private timer: Timer | undefined;
 
   constructor(
     private readonly metrics: LogMetrics,
+    @InjectClient() client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLogger() private readonly logger: Logger,
     @InjectConfig() private readonly config: LogsConfig,
-    @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {
     const { source } = config.database;
-    this.pods = new PodCheck(dependencies.client);
+    this.pods = new PodCheck(client);
     const writer = new LogWriter(source);
     this.queue = new WriteQueue((batches) => writer.write(batches));
   }
 
   onApplicationBootstrap(): void {
-    this.server = this.config.bus.serve(logSubject(), logQueue, (message) => this.receive(message));
     this.announce();
   }
 
   async onApplicationShutdown(): Promise<void> {
     this.timer?.cancel();
-    this.server?.close();
     await this.config.bus.flush();
     await this.queue.idle();
   }
 
   private announce(): void {
     this.config.bus.publish(logReadySubject, {});
-    this.timer = this.dependencies.clock.setTimer(announcementMs, () => this.announce());
+    this.timer = this.clock.setTimer(announcementMs, () => this.announce());
   }
 
-  private async receive({ subject, payload }: Message): Promise<LogAnswer> {
-    const node = unbase32(subject.split('.').at(-1) ?? '').slice(nodePrefix.length);
-    const { batches } = payload as Partial<LogRequest>;
+  @MessagePattern(logSubject())
+  async receive(
+    @Payload() { batches }: Partial<LogRequest>,
+    @Ctx() context: BaseRpcContext<[subject: string]>,
+  ): Promise<LogAnswer> {
+    const node = unbase32(context.getArgs()[0].split('.').at(-1) ?? '').slice(nodePrefix.length);
     if (!Array.isArray(batches)) throw new Error('the request has no batches');
     const received = await Promise.all(
       batches.map(async (one: unknown) => {
@@ -61,7 +68,7 @@ export class IngestService implements OnApplicationBootstrap, OnApplicationShutd
     );
     const valid = received.filter((batch): batch is ReceivedBatch => batch !== undefined);
     if (valid.length < received.length) {
-      this.dependencies.logger.warn(
+      this.logger.warn(
         { node, batches: received.length - valid.length },
         'logs were not stored: they are invalid, or of a pod of another node',
       );
