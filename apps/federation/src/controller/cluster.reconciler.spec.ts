@@ -47,6 +47,16 @@ describe('a member cluster', () => {
     expect(state()).toEqual(['ClusterReady', []]);
   });
 
+  it('gets one warning for a PreferNoSchedule taint', async () => {
+    const { control } = federation;
+    const spec = { taints: [{ key: 'costly', effect: 'PreferNoSchedule' }] };
+    await control.client.patch(clusters, { namespace: '', name: 'east' }, 'merge', { spec });
+    await pass(3);
+    expect(control.events).toEqual([
+      expect.stringMatching(/^Warning IgnoredTaint .*costly:PreferNoSchedule has no effect/),
+    ]);
+  });
+
   it('leaves when no copies are left on it', async () => {
     const { client } = federation.control;
     const resource = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: 'default', name: 'web' };

@@ -25,7 +25,16 @@ import {
   type Condition,
   memberAccount,
 } from '#api/federation';
-import { type Clock, type DeepReadonly, type Stored, hasFinalizer, ignoring } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  type Stored,
+  findCondition,
+  hasFinalizer,
+  ignoring,
+  isConditionTrue,
+  withCondition,
+} from '#machinery';
 import { type Logger } from '#telemetry';
 import { clusterResourceBindings, resourceBindings } from '../api/resources';
 import { type ResourceBinding } from '../api/types';
@@ -34,9 +43,8 @@ import { ClusterSummary } from '../members/cluster-summary';
 import { isReadyNow, type Observation, observe } from '../members/health';
 import { type Members, MembersService, type MemberView } from '../members/members.service';
 import { taintsFor } from '../members/taints';
-import { isTrue, withCondition } from './conditions';
 
-type ClusterView = DeepReadonly<Cluster>;
+type ClusterView = Stored<Cluster>;
 type Health = Omit<Condition, 'lastTransitionTime' | 'type'>;
 
 const probeTimeoutMs = 5_000;
@@ -59,6 +67,8 @@ const unreachable: Health = { status: 'False', reason: 'ClusterNotReachable', me
 interface Checks {
   readonly observation: Observation;
   readonly measuredAt: number;
+  /** Of the spec that was checked. */
+  readonly generation: number | undefined;
 }
 
 /** Checks the health of each member cluster, and keeps its status and its taints up to date. */
@@ -85,7 +95,7 @@ export class ClusterReconciler implements Reconciler<Cluster> {
 
   async reconcile(cluster: Stored<Cluster>): Promise<ReconcileResult | void> {
     await this.check(cluster);
-    if (cluster.metadata?.deletionTimestamp !== undefined) return this.release(cluster);
+    if (cluster.metadata.deletionTimestamp !== undefined) return this.release(cluster);
     return { requeueAfterMs: this.config.statusIntervalMs };
   }
 
@@ -96,11 +106,11 @@ export class ClusterReconciler implements Reconciler<Cluster> {
 
   private async check(cluster: ClusterView): Promise<void> {
     const { clock, client } = this;
-    const name = cluster.metadata?.name ?? '';
+    const name = cluster.metadata.name;
     const health = await this.probe(cluster);
     const known = this.checks.get(name);
     const observation = observe(known?.observation, health.status === 'True', clock.monotonic());
-    const before = cluster.status?.conditions?.find(({ type }) => type === 'Ready');
+    const before = findCondition(cluster.status, 'Ready');
     const wasReady = before === undefined ? undefined : before.status === 'True';
     const isReady = isReadyNow(wasReady, observation, clock.monotonic(), this.config);
     // Until the threshold, the condition stays as it was.
@@ -108,8 +118,10 @@ export class ClusterReconciler implements Reconciler<Cluster> {
     const isDue = clock.monotonic() - (known?.measuredAt ?? -Infinity) >= measureMs;
     const measured = observation.isHealthy && isDue ? await this.measure(cluster) : {};
     const measuredAt = observation.isHealthy && isDue ? clock.monotonic() : (known?.measuredAt ?? -Infinity);
-    this.checks.set(name, { observation, measuredAt });
-    const conditions = withCondition(cluster.status?.conditions, condition, clock.now());
+    const generation = cluster.metadata.generation;
+    if (known === undefined || known.generation !== generation) this.reportTaints(cluster);
+    this.checks.set(name, { observation, measuredAt, generation });
+    const conditions = withCondition(cluster.status, condition, clock.now());
     const status: DeepReadonly<ClusterStatus> = { ...cluster.status, ...measured, conditions };
     const written = deepEqualSemantic(status, cluster.status)
       ? cluster
@@ -119,6 +131,15 @@ export class ClusterReconciler implements Reconciler<Cluster> {
     const { resourceVersion } = written.metadata ?? {};
     await client.patch(clusters, { namespace: '', name }, 'merge', { metadata: { resourceVersion }, spec: { taints } });
     if (!isReady) this.recorder.event(cluster, 'Warning', health.reason, health.message);
+  }
+
+  /** Karmada accepts this effect and ignores it too, so its manifests must not be refused. */
+  private reportTaints(cluster: ClusterView): void {
+    for (const { key, effect } of cluster.spec.taints ?? []) {
+      if (effect !== 'PreferNoSchedule') continue;
+      const message = `the taint ${key}:PreferNoSchedule has no effect on a cluster; use NoSchedule, or a lower weight in the policy`;
+      this.recorder.event(cluster, 'Warning', 'IgnoredTaint', message);
+    }
   }
 
   /** Asks once, without the retries of a client, since the thresholds decide about failures. */
@@ -133,7 +154,7 @@ export class ClusterReconciler implements Reconciler<Cluster> {
         ? { ...unhealthy, message: 'the cluster rejects the credentials of the federation' }
         : unhealthy;
     } catch (error) {
-      this.logger.debug({ err: error, cluster: cluster.metadata?.name }, 'a member cluster does not answer');
+      this.logger.debug({ err: error, cluster: cluster.metadata.name }, 'a member cluster does not answer');
       return unreachable;
     }
   }
@@ -145,7 +166,7 @@ export class ClusterReconciler implements Reconciler<Cluster> {
       return { kubernetesVersion: gitVersion, ...(await summarize(client)) };
     } catch (error) {
       // The health of a cluster does not depend on it.
-      const name = cluster.metadata?.name;
+      const name = cluster.metadata.name;
       this.logger.warn({ err: error, cluster: name }, 'cannot measure the resources of a member cluster');
       return {};
     }
@@ -154,9 +175,9 @@ export class ClusterReconciler implements Reconciler<Cluster> {
   /** Ends the membership when no copies are left on the cluster, or at once if it cannot be reached. */
   private async release(cluster: ClusterView): Promise<ReconcileResult | void> {
     const { metadata, spec, status } = cluster;
-    const name = metadata?.name ?? '';
+    const name = metadata.name;
     if (!hasFinalizer(cluster, clusterFinalizer)) return;
-    const isReady = isTrue(status?.conditions, 'Ready');
+    const isReady = isConditionTrue(status, 'Ready');
     if (isReady && this.hasCopies(name)) return { requeueAfterMs: drainPollMs };
     if (isReady) await this.revoke(cluster);
     const { client } = this;
@@ -179,14 +200,14 @@ export class ClusterReconciler implements Reconciler<Cluster> {
   /** Deletes the permissions that `join` has created on the member. Its ServiceAccount belongs to them, and is deleted with them. */
   private async revoke(cluster: ClusterView): Promise<void> {
     const { client } = await this.members.connect(cluster);
-    const key = { namespace: '', name: memberAccount(cluster.metadata?.name ?? '') };
+    const key = { namespace: '', name: memberAccount(cluster.metadata.name) };
     await ignoring(client.delete(resources.clusterRoleBindings, key, { propagationPolicy: 'Background' }), 'NotFound');
   }
 }
 
 function isChanged({ metadata }: ClusterView, old: ClusterView): boolean {
   return (
-    metadata?.generation !== old.metadata?.generation || metadata?.deletionTimestamp !== old.metadata?.deletionTimestamp
+    metadata.generation !== old.metadata.generation || metadata.deletionTimestamp !== old.metadata.deletionTimestamp
   );
 }
 

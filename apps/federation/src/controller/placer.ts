@@ -2,7 +2,15 @@ import { type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder, deepEqualSemantic, type Lister, type ReconcileResult, writeStatus } from '#controller';
 import { type Cluster } from '#api/federation';
-import { type Clock, type DeepReadonly, errorMessage, type KubernetesObject, ignoring } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  errorMessage,
+  type KubernetesObject,
+  ignoring,
+  isConditionTrue,
+  withCondition,
+} from '#machinery';
 import { type Logger } from '#telemetry';
 import { type OverridePolicy, type ResourceBinding } from '../api/types';
 import { rulesOf } from '../kinds/kind-rules';
@@ -12,7 +20,6 @@ import { isLost } from '../members/taints';
 import { nextStep } from '../placement/next-step';
 import { schedule, type Schedule } from '../placement/schedule';
 import { type Bindings, type Placed, placedOf } from './bindings';
-import { isTrue, withCondition } from './conditions';
 import { type CopiesService } from './copies.service';
 import { type ObjectReference } from './object-reference';
 import { type PlacingPolicy } from './references';
@@ -112,7 +119,7 @@ export class Placer {
     const { bindings, clock } = this.options;
     const message = 'no policy selects the template: its copies are not updated, and stay until it is deleted';
     const condition = { type: 'Scheduled', status: 'False', reason: 'NoPolicy', message } as const;
-    const conditions = withCondition(binding.status?.conditions, condition, clock.now());
+    const conditions = withCondition(binding.status, condition, clock.now());
     await bindings.writeStatus(binding.spec.resource, { ...binding.status, conditions } as ResourceBinding['status']);
   }
 
@@ -214,7 +221,7 @@ export class Placer {
   private remaining(counts: Counts): Counts {
     const stays = (name: string): boolean => {
       const cluster = this.options.clusters.get('', name);
-      return cluster !== undefined && cluster.metadata?.deletionTimestamp === undefined;
+      return cluster !== undefined && cluster.metadata.deletionTimestamp === undefined;
     };
     return new Map([...counts].filter(([name]) => stays(name)));
   }
@@ -227,7 +234,7 @@ export class Placer {
   ): Promise<void> {
     const { bindings, clock } = this.options;
     const now = clock.now();
-    const old = bindings.get(reference)?.status?.conditions;
+    const old = bindings.get(reference)?.status;
     const scheduled = withCondition(
       old,
       problem === undefined
@@ -237,7 +244,7 @@ export class Placer {
     );
     const isApplied = problem === undefined && [...counts.keys()].every((name) => copies.has(name));
     const conditions = withCondition(
-      scheduled,
+      { conditions: scheduled },
       isApplied
         ? {
             type: 'FullyApplied',
@@ -282,7 +289,7 @@ function missingOverrides({ policy, overrides, template }: PlaceOptions): string
 }
 
 function isReady({ status }: DeepReadonly<Cluster>): boolean {
-  return isTrue(status?.conditions, 'Ready');
+  return isConditionTrue(status, 'Ready');
 }
 
 function nameOf({ metadata }: DeepReadonly<Cluster>): string {

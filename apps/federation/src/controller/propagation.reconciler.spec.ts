@@ -121,6 +121,18 @@ describe('a Deployment with a policy', () => {
     expect(control.events).toContainEqual(expect.stringMatching(/^Warning InvalidSelector .*bad/));
   });
 
+  it('warns of a policy that selects an unknown kind, and of no other', async () => {
+    const { control } = federation;
+    await control.client.create(propagationPolicies, {
+      metadata: { namespace: 'default', name: 'typo' },
+      spec: { resourceSelectors: [{ apiVersion: 'apps/v1', kind: 'Deploymnet' }] },
+    });
+    await run.settled();
+    expect(control.events.filter((event) => event.includes('UnknownKind'))).toEqual([
+      expect.stringMatching(/^Warning UnknownKind .*typo: the API has no kind Deploymnet in apps\/v1/),
+    ]);
+  });
+
   it('leaves its claim on a cluster when its policy is replaced, when it moves, and when it is deleted', async () => {
     const { control } = federation;
     const metadata = { namespace: 'default', name: 'data' };

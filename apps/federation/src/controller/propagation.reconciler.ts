@@ -14,7 +14,7 @@ import {
   type Watches,
 } from '#controller';
 import { type Cluster, clusters } from '#api/federation';
-import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Clock, type DeepReadonly, type KubernetesObject, type Stored, isConditionTrue } from '#machinery';
 import { type Logger } from '#telemetry';
 import {
   clusterOverridePolicies,
@@ -28,7 +28,6 @@ import { choosePolicy } from '../placement/choose-policy';
 import { selectorErrors } from '../placement/matching';
 import { isReserved } from '../placement/reserved';
 import { Bindings, claimOf, followsWorkloads, placedOf } from './bindings';
-import { isTrue } from './conditions';
 import { CopiesService } from './copies.service';
 import { formatReference, parseReference, referenceTo } from './object-reference';
 import { Placer } from './placer';
@@ -58,6 +57,7 @@ export class PropagationReconciler implements KeyReconciler {
   private readonly placer: Placer;
   /** Whether the kinds of all bindings are watched. The bindings are only known when a term has begun. */
   private hasFollowedBindings = false;
+  private term = AbortSignal.abort();
 
   constructor(
     private readonly copies: CopiesService,
@@ -107,7 +107,8 @@ export class PropagationReconciler implements KeyReconciler {
     });
   }
 
-  lead(): void {
+  lead(signal: AbortSignal): void {
+    this.term = signal;
     this.hasFollowedBindings = false;
   }
 
@@ -169,7 +170,14 @@ export class PropagationReconciler implements KeyReconciler {
     );
   }
 
+  /** Only the leader reports. Its cache of CRDs is complete, and each term begins with all policies. */
   private reportSelectors(policy: Policy | Override): void {
+    if (this.term.aborted) return;
+    for (const { apiVersion, kind } of policy.spec.resourceSelectors ?? []) {
+      if (this.templates.resourceOf(apiVersion, kind) !== undefined) continue;
+      const message = `the API has no kind ${kind} in ${apiVersion}: the selector selects nothing until a CRD adds it`;
+      this.recorder.event(policy, 'Warning', 'UnknownKind', message);
+    }
     for (const error of selectorErrors(policy.spec)) {
       const message = `a label selector is invalid, and selects nothing: ${error}`;
       this.recorder.event(policy, 'Warning', 'InvalidSelector', message);
@@ -204,8 +212,8 @@ function clusterNames(binding: DeepReadonly<ResourceBinding> | undefined): strin
 }
 
 /** Most updates of a Cluster only change its measured resources. */
-function affectsPlacement(cluster: DeepReadonly<Cluster>, old: DeepReadonly<Cluster>): boolean {
-  const view = ({ metadata, spec, status }: DeepReadonly<Cluster>): string =>
-    JSON.stringify([metadata?.labels, metadata?.deletionTimestamp, spec, isTrue(status?.conditions, 'Ready')]);
+function affectsPlacement(cluster: Stored<Cluster>, old: Stored<Cluster>): boolean {
+  const view = ({ metadata, spec, status }: Stored<Cluster>): string =>
+    JSON.stringify([metadata.labels, metadata.deletionTimestamp, spec, isConditionTrue(status, 'Ready')]);
   return view(cluster) !== view(old);
 }

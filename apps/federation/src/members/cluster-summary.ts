@@ -4,6 +4,7 @@ import {
   addQuantities,
   type DeepReadonly,
   formatQuantity,
+  isConditionTrue,
   parseQuantity,
   type Quantity,
   zeroQuantity,
@@ -19,7 +20,7 @@ export class ClusterSummary {
 
   addNode({ spec, status }: DeepReadonly<Node>): void {
     this.totalNum++;
-    const isReady = status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
+    const isReady = isConditionTrue(status, 'Ready');
     if (!isReady) return;
     this.readyNum++;
     if (spec?.unschedulable === true) return;

@@ -17,21 +17,21 @@ import {
 import { type Cluster, clusters } from '#api/federation';
 import {
   type Clock,
-  type DeepReadonly,
   type Stored,
   formatKey,
   hasReason,
   type ObjectKey,
   ignoring,
+  isConditionTrue,
   keyOf,
   objectKey,
   parseKey,
+  withCondition,
 } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { type Logger } from '#telemetry';
 import { resourceBindings, serviceImports } from '../api/resources';
 import { type ResourceBinding, type ServiceImport } from '../api/types';
-import { isTrue, withCondition } from '../controller/conditions';
 import { type Members, MembersService, type MemberView } from '../members/members.service';
 import { entrances, isExposed, nodesWithEndpoints } from './entrances';
 import { derivedName, derivedService, importedSlice, sourceLabel } from './derived-objects';
@@ -49,7 +49,7 @@ const maxNodes = 50;
 @Reconciler({ for: serviceImports, name: 'federation_services', workers: 4, retryDelayMs: 500 })
 export class ServiceImportReconciler implements Reconciler<ServiceImport> {
   /** The clusters whose EndpointSlices are watched, by key. */
-  private readonly followed = new Map<string, readonly DeepReadonly<Cluster>[]>();
+  private readonly followed = new Map<string, readonly Stored<Cluster>[]>();
 
   constructor(
     @Inject(MembersService) private readonly members: Members,
@@ -79,7 +79,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
     /** Exporting clusters that did not answer. Endpoints that were imported from them are kept. */
     const silent = new Set<string>();
     for (const cluster of exporters) {
-      const source = cluster.metadata?.name ?? '';
+      const source = cluster.metadata.name;
       const endpoints = await this.attempt(source, () => this.exported(cluster, object));
       if (endpoints === undefined) silent.add(source);
       else sources.set(source, endpoints);
@@ -87,7 +87,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
     let hasFailed = silent.size > 0;
     const overlaps: Overlap[] = [];
     for (const cluster of this.clustersWith('ServiceImport', { namespace, name })) {
-      const importer = cluster.metadata?.name ?? '';
+      const importer = cluster.metadata.name;
       const isDone = await this.attempt(importer, async () => {
         const member = await this.members.connect(cluster);
         await provide(member, { namespace, name }, sources, silent);
@@ -99,14 +99,12 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
       });
       hasFailed ||= isDone !== true;
     }
-    const names = exporters.map(({ metadata }) => metadata?.name ?? '');
+    const names = exporters.map(({ metadata }) => metadata.name);
     const ready = readyCondition(names, sources, overlaps);
     const status = {
       clusters: names.map((cluster) => ({ cluster })),
       // While clusters do not answer, the reason may be unknown.
-      conditions: hasFailed
-        ? (object.status?.conditions ?? [])
-        : withCondition(object.status?.conditions, ready, this.clock.now()),
+      conditions: hasFailed ? (object.status?.conditions ?? []) : withCondition(object.status, ready, this.clock.now()),
     };
     if (!deepEqualSemantic(object.status, status)) {
       await writeStatus(this.client, serviceImports, object, status);
@@ -119,7 +117,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
   }
 
   /** The clusters that are ready and have a copy of the object. */
-  private clustersWith(kind: string, { namespace, name }: ObjectKey): DeepReadonly<Cluster>[] {
+  private clustersWith(kind: string, { namespace, name }: ObjectKey): Stored<Cluster>[] {
     const binding = this.bindings
       .list(namespace)
       .find(({ spec }) => spec.resource.kind === kind && spec.resource.name === name);
@@ -130,12 +128,9 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
   }
 
   /** Endpoints that lead to the pods of a cluster with a ServiceExport. */
-  private async exported(
-    cluster: DeepReadonly<Cluster>,
-    object: DeepReadonly<ServiceImport>,
-  ): Promise<ExportedEndpoints> {
+  private async exported(cluster: Stored<Cluster>, object: Stored<ServiceImport>): Promise<ExportedEndpoints> {
     const { client } = await this.members.connect(cluster);
-    const { namespace = '', name = '' } = object.metadata ?? {};
+    const { namespace = '', name } = object.metadata;
     const { items: slices } = await client.list(resources.endpointSlices, endpointsOf({ namespace, name }));
     // Clients of a headless Service need the addresses of the pods themselves.
     const service =
@@ -153,18 +148,18 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
   }
 
   /** Changes of the Service and its endpoints on these clusters, and on no others, lead to another pass. */
-  private async follow(key: string, exporters: readonly DeepReadonly<Cluster>[]): Promise<void> {
+  private async follow(key: string, exporters: readonly Stored<Cluster>[]): Promise<void> {
     const { namespace, name } = parseKey(key);
     const followed = [
       [resources.endpointSlices, endpointsOf({ namespace, name })],
       [resources.services, { namespace, fieldSelector: `metadata.name=${name}` }],
     ] as const;
-    const names = new Set(exporters.map(({ metadata }) => metadata?.name));
-    const former = (this.followed.get(key) ?? []).filter(({ metadata }) => !names.has(metadata?.name));
+    const names = new Set(exporters.map(({ metadata }) => metadata.name));
+    const former = (this.followed.get(key) ?? []).filter(({ metadata }) => !names.has(metadata.name));
     if (exporters.length === 0) this.followed.delete(key);
     else this.followed.set(key, exporters);
-    const each = async (cluster: DeepReadonly<Cluster>, act: (member: MemberView) => void): Promise<void> =>
-      void (await this.attempt(cluster.metadata?.name ?? '', async () => act(await this.members.connect(cluster))));
+    const each = async (cluster: Stored<Cluster>, act: (member: MemberView) => void): Promise<void> =>
+      void (await this.attempt(cluster.metadata.name, async () => act(await this.members.connect(cluster))));
     for (const cluster of exporters) {
       await each(cluster, (member) => {
         for (const [resource, selection] of followed)
@@ -172,9 +167,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
       });
     }
     // The connections to clusters that have left the federation are closed, and their watches with them.
-    for (const cluster of former.filter(
-      ({ metadata }) => this.clusterLister.get('', metadata?.name ?? '') !== undefined,
-    )) {
+    for (const cluster of former.filter(({ metadata }) => this.clusterLister.get('', metadata.name) !== undefined)) {
       await each(cluster, (member) => {
         for (const [resource, selection] of followed) member.unfollow(resource, selection);
       });
@@ -231,6 +224,6 @@ async function provide(
   if (!deepEqualSemantic(copy.spec.ips, ips)) await client.patch(serviceImports, key, 'merge', { spec: { ips } });
 }
 
-function isReady({ status }: DeepReadonly<Cluster>): boolean {
-  return isTrue(status?.conditions, 'Ready');
+function isReady({ status }: Stored<Cluster>): boolean {
+  return isConditionTrue(status, 'Ready');
 }
