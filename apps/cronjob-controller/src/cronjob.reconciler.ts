@@ -37,7 +37,7 @@ import { nextRun } from './next-run';
 import { type ActiveJob, type JobView, expiredJobs, observeJobs } from './owned-jobs';
 import { type TimeZone, localZone, timeZone } from './time-zone';
 
-type CronJobView = DeepReadonly<CronJob>;
+type CronJobView = Stored<CronJob>;
 type StatusView = DeepReadonly<CronJobStatus>;
 
 /** How often to check whether the caches show the last writes. Usually their events trigger `reconcile` earlier. */
@@ -128,7 +128,7 @@ export class CronJobReconciler implements Reconciler<CronJob> {
   /** @returns undefined if no job may start, whatever the time */
   private due(cronJob: CronJobView): DueRun | undefined {
     const { suspend, schedule = '', timeZone: zone } = cronJob.spec ?? {};
-    if (cronJob.metadata?.deletionTimestamp !== undefined || suspend === true) return undefined;
+    if (cronJob.metadata.deletionTimestamp !== undefined || suspend === true) return undefined;
     const warn = (reason: string, message: string): undefined => {
       this.recorder.event(cronJob, 'Warning', reason, message);
     };
@@ -214,7 +214,7 @@ export class CronJobReconciler implements Reconciler<CronJob> {
         // Created before an interruption, and not yet in the status.
         const { namespace = '', name = '' } = wanted.metadata ?? {};
         const job = await this.client.get<Job>(resources.jobs, { namespace, name });
-        return controllerOf(job)?.uid === cronJob.metadata?.uid ? job : undefined;
+        return controllerOf(job)?.uid === cronJob.metadata.uid ? job : undefined;
       }
       if (!isNamespaceTerminating(error)) {
         this.recorder.event(cronJob, 'Warning', 'FailedCreate', `Error creating job: ${errorMessage(error)}`);

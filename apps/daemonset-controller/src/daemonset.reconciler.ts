@@ -90,9 +90,9 @@ export class DaemonSetReconciler implements Reconciler<DaemonSet> {
   async reconcile(set: Stored<DaemonSet>): Promise<ReconcileResult | void> {
     const key = keyOf(set);
     // The garbage collector deletes or orphans its pods and revisions.
-    if (set.metadata?.deletionTimestamp !== undefined) return;
+    if (set.metadata.deletionTimestamp !== undefined) return;
 
-    const isSpecChanged = set.status?.observedGeneration !== set.metadata?.generation;
+    const isSpecChanged = set.status?.observedGeneration !== set.metadata.generation;
     const restMs = this.limiter.restBefore(key, set.status?.desiredNumberScheduled ?? 0, isSpecChanged);
     if (restMs > 0) return { requeueAfterMs: restMs };
 
@@ -119,7 +119,7 @@ export class DaemonSetReconciler implements Reconciler<DaemonSet> {
       if (error === undefined) await this.truncateHistory(set, revisions, revision, pods);
     }
     const { counts, recheckInMs } = countNodes(nodes, rules);
-    const { observedGeneration } = isCaughtUp ? { observedGeneration: set.metadata?.generation } : { ...set.status };
+    const { observedGeneration } = isCaughtUp ? { observedGeneration: set.metadata.generation } : { ...set.status };
     const status = { ...set.status, ...counts, observedGeneration, ...(collisionCount > 0 ? { collisionCount } : {}) };
     if (!isSameStatus(set.status, status)) {
       await writeStatus<DaemonSet>(this.client, resources.daemonSets, set, status);
@@ -214,7 +214,7 @@ export class DaemonSetReconciler implements Reconciler<DaemonSet> {
   }
 
   /** Sets for which the node is eligible or, after an update of the node, for which that has changed. */
-  private setsAffectedBy(node: DeepReadonly<Node>, old: DeepReadonly<Node> | undefined): string[] {
+  private setsAffectedBy(node: Stored<Node>, old: Stored<Node> | undefined): string[] {
     const isAffected = (set: SetView): boolean => {
       const place = this.placementOf(set);
       const { shouldRun, mayStay } = place(node);

@@ -1,5 +1,5 @@
 import { type DeploymentCondition } from '#api';
-import { type DeepReadonly, formatTime } from '#machinery';
+import { type DeepReadonly, findCondition, formatTime, withoutCondition } from '#machinery';
 
 export type ConditionView = DeepReadonly<DeploymentCondition>;
 type Conditions = readonly ConditionView[] | undefined;
@@ -18,10 +18,6 @@ export const reasons = {
   unavailable: 'MinimumReplicasUnavailable',
 } as const;
 
-export function findCondition(conditions: Conditions, type: string): ConditionView | undefined {
-  return conditions?.find((condition) => condition.type === type);
-}
-
 /** @param now wall-clock milliseconds */
 export function newCondition(
   type: string,
@@ -34,14 +30,10 @@ export function newCondition(
   return { type, status, lastUpdateTime: time, lastTransitionTime: time, reason, message };
 }
 
-/** Sets a condition. One with the same status and reason stays as it is; `lastTransitionTime` changes only with the status. */
-export function withCondition(conditions: Conditions, condition: ConditionView): readonly ConditionView[] {
-  const current = findCondition(conditions, condition.type);
+/** Moves a condition to the end, as upstream. One with the same status and reason stays as it is; `lastTransitionTime` changes only with the status. */
+export function withNewestCondition(conditions: Conditions, condition: ConditionView): readonly ConditionView[] {
+  const current = findCondition({ conditions }, condition.type);
   if (current?.status === condition.status && current.reason === condition.reason) return conditions ?? [];
   const { lastTransitionTime } = current?.status === condition.status ? current : condition;
-  return [...withoutCondition(conditions, condition.type), { ...condition, lastTransitionTime }];
-}
-
-export function withoutCondition(conditions: Conditions, type: string): readonly ConditionView[] {
-  return (conditions ?? []).filter((condition) => condition.type !== type);
+  return [...withoutCondition({ conditions }, condition.type), { ...condition, lastTransitionTime }];
 }

@@ -1,13 +1,6 @@
 import { type DeploymentStatus } from '#api';
-import { type DeepReadonly } from '#machinery';
-import {
-  type ConditionView,
-  findCondition,
-  newCondition,
-  reasons,
-  withCondition,
-  withoutCondition,
-} from './conditions';
+import { type DeepReadonly, findCondition, withoutCondition } from '#machinery';
+import { type ConditionView, newCondition, reasons, withNewestCondition } from './conditions';
 import {
   type DeploymentView,
   type Rollout,
@@ -47,7 +40,7 @@ export function countedStatus(rollout: Rollout, now: number): StatusView {
     unavailableReplicas: Math.max(0, sum(sets, sizeOf) - available),
     terminatingReplicas: sum(sets, ({ status }) => status?.terminatingReplicas ?? 0),
     ...(collisionCount === undefined ? {} : { collisionCount }),
-    conditions: withCondition(deployment.status?.conditions, condition),
+    conditions: withNewestCondition(deployment.status?.conditions, condition),
   };
 }
 
@@ -56,16 +49,18 @@ export function rolloutStatus(rollout: Rollout, now: number): StatusView {
   const { deployment, newSet } = rollout;
   const status = countedStatus(rollout, now);
   let conditions = status.conditions;
-  if (!hasProgressDeadline(deployment)) conditions = withoutCondition(conditions, 'Progressing');
+  if (!hasProgressDeadline(deployment)) conditions = withoutCondition({ conditions }, 'Progressing');
 
-  const current = findCondition(deployment.status?.conditions, 'Progressing');
+  const current = findCondition(deployment.status, 'Progressing');
   // A completed rollout stays complete: pods that are lost later affect `Available`, not `Progressing`.
   const isComplete = status.replicas === status.updatedReplicas && current?.reason === reasons.newReplicaSetAvailable;
   if (hasProgressDeadline(deployment) && !isComplete) conditions = withProgress(rollout, status, current, now);
 
   const failure = failureOf(newSet, allSets(rollout));
   conditions =
-    failure === undefined ? withoutCondition(conditions, 'ReplicaFailure') : withCondition(conditions, failure);
+    failure === undefined
+      ? withoutCondition({ conditions }, 'ReplicaFailure')
+      : withNewestCondition(conditions, failure);
   return { ...status, conditions };
 }
 
@@ -82,7 +77,7 @@ function withProgress(
     newCondition('Progressing', state, reason, `${subject} ${text}`, now);
 
   if (isRolloutComplete(deployment, status)) {
-    return withCondition(
+    return withNewestCondition(
       conditions,
       progressing('True', reasons.newReplicaSetAvailable, 'has successfully progressed.'),
     );
@@ -91,10 +86,13 @@ function withProgress(
     // Unlike other conditions, this one is also updated with the same reason, because the deadline counts from its last update.
     const condition = progressing('True', reasons.replicaSetUpdated, 'is progressing.');
     const lastTransitionTime = current?.status === 'True' ? current.lastTransitionTime : condition.lastTransitionTime;
-    return [...withoutCondition(conditions, 'Progressing'), { ...condition, lastTransitionTime }];
+    return [...withoutCondition({ conditions }, 'Progressing'), { ...condition, lastTransitionTime }];
   }
   if (hasTimedOut(deployment, current, now)) {
-    return withCondition(conditions, progressing('False', reasons.deadlineExceeded, 'has timed out progressing.'));
+    return withNewestCondition(
+      conditions,
+      progressing('False', reasons.deadlineExceeded, 'has timed out progressing.'),
+    );
   }
   return conditions;
 }
@@ -112,7 +110,7 @@ export function isRolloutComplete(deployment: DeploymentView, status: StatusView
 
 /** Milliseconds until a rollout without progress exceeds its deadline; undefined if no deadline applies. */
 export function msUntilDeadline(deployment: DeploymentView, status: StatusView, now: number): number | undefined {
-  const current = findCondition(status.conditions, 'Progressing');
+  const current = findCondition(status, 'Progressing');
   if (!hasProgressDeadline(deployment) || current?.lastUpdateTime === undefined) return undefined;
   if (isRolloutComplete(deployment, status) || current.reason === reasons.deadlineExceeded) return undefined;
   const deadline = Date.parse(current.lastUpdateTime) + (deployment.spec?.progressDeadlineSeconds ?? 0) * 1000;

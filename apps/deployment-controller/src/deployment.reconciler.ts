@@ -16,10 +16,10 @@ import {
   adoptOrRelease,
   deepEqualSemantic,
 } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, controllerOf, keyOf, labelSelectorMatcher } from '#machinery';
+import { type Clock, type Stored, controllerOf, findCondition, keyOf, labelSelectorMatcher } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { cleanableSets } from './cleanup';
-import { findCondition, newCondition, reasons, withCondition } from './conditions';
+import { newCondition, reasons, withNewestCondition } from './conditions';
 import { type StatusView, countedStatus, msUntilDeadline, rolloutStatus } from './deployment-status';
 import { NewReplicaSet } from './new-replica-set';
 import { ReplicaSetWriter } from './replica-set-writer';
@@ -48,7 +48,7 @@ export class DeploymentReconciler implements Reconciler<Deployment> {
       controllerOf(set) === undefined ? this.matchingDeployments(set) : [],
     );
     // With the strategy Recreate, the new pods are created when the last old pod is deleted.
-    const podGone = (pod: DeepReadonly<Pod>): void => {
+    const podGone = (pod: Stored<Pod>): void => {
       const deployment = this.deploymentOf(pod);
       if (deployment !== undefined && isRecreate(deployment)) watches.queue.add(keyOf(deployment));
     };
@@ -126,7 +126,7 @@ export class DeploymentReconciler implements Reconciler<Deployment> {
     const { deployment } = rollout;
     if (deployment.spec?.progressDeadlineSeconds === undefined || deployment.metadata?.deletionTimestamp !== undefined)
       return;
-    const current = findCondition(deployment.status?.conditions, 'Progressing');
+    const current = findCondition(deployment.status, 'Progressing');
     if (current?.reason === reasons.deadlineExceeded) return;
     const isNoted = current?.reason === reasons.paused;
     if ((deployment.spec.paused === true) === isNoted) return;
@@ -134,7 +134,7 @@ export class DeploymentReconciler implements Reconciler<Deployment> {
     const condition = isNoted
       ? newCondition('Progressing', 'Unknown', reasons.resumed, 'Deployment is resumed', now)
       : newCondition('Progressing', 'Unknown', reasons.paused, 'Deployment is paused', now);
-    const conditions = withCondition(deployment.status?.conditions, condition);
+    const conditions = withNewestCondition(deployment.status?.conditions, condition);
     rollout.deployment = { ...deployment, status: { ...deployment.status, conditions } };
   }
 
@@ -179,8 +179,8 @@ export class DeploymentReconciler implements Reconciler<Deployment> {
       .map(keyOf);
   }
 
-  private deploymentOf(pod: DeepReadonly<Pod>): DeploymentView | undefined {
-    const namespace = pod.metadata?.namespace ?? '';
+  private deploymentOf(pod: Stored<Pod>): DeploymentView | undefined {
+    const namespace = pod.metadata.namespace ?? '';
     const set = this.replicaSets.get(namespace, controllerOf(pod)?.name ?? '');
     const owner = set === undefined ? undefined : controllerOf(set);
     return owner?.kind === 'Deployment' ? this.deployments.get(namespace, owner.name) : undefined;

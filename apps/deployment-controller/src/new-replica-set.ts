@@ -1,8 +1,8 @@
 import { type Deployment, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder, deepEqualSemantic } from '#controller';
-import { type Clock, type DeepReadonly, controllerOf, errorMessage, hasReason } from '#machinery';
-import { type ConditionView, findCondition, newCondition, reasons, withCondition } from './conditions';
+import { type Clock, type DeepReadonly, controllerOf, errorMessage, findCondition, hasReason } from '#machinery';
+import { type ConditionView, newCondition, reasons, withNewestCondition } from './conditions';
 import { hasProgressDeadline } from './deployment-status';
 import { isSameTemplate } from './pod-template';
 import { type ReplicaSetWriter, replicaSetFor, sizeAnnotations } from './replica-set-writer';
@@ -42,7 +42,7 @@ export class NewReplicaSet {
         spec: { ...newSet.spec, selector: newSet.spec?.selector ?? {}, minReadySeconds },
       });
     }
-    const hasProgress = findCondition(deployment.status?.conditions, 'Progressing') !== undefined;
+    const hasProgress = findCondition(deployment.status, 'Progressing') !== undefined;
     if (!hasProgressDeadline(deployment) || hasProgress) return;
     const message = `Found new replica set "${newSet.metadata?.name}"`;
     this.setProgress(rollout, 'True', reasons.foundNewReplicaSet, message);
@@ -113,7 +113,7 @@ export class NewReplicaSet {
   private setProgress(rollout: Rollout, status: string, reason: string, message: string): void {
     const condition: ConditionView = newCondition('Progressing', status, reason, message, this.clock.now());
     const { deployment } = rollout;
-    const conditions = withCondition(deployment.status?.conditions, condition);
+    const conditions = withNewestCondition(deployment.status?.conditions, condition);
     rollout.deployment = { ...deployment, status: { ...deployment.status, conditions } };
   }
 

@@ -4,7 +4,7 @@ import { ignoring } from '#machinery';
 import { type PodView, trackingFinalizer } from './job-pod';
 
 /** @returns the pod as written, or undefined if it no longer exists. Rejects with Conflict if it is not `unchanged`. */
-export async function removeTrackingFinalizer(
+export function removeTrackingFinalizer(
   client: ObjectClient,
   { metadata }: PodView,
   condition?: 'unchanged',

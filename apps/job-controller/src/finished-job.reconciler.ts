@@ -1,7 +1,7 @@
 import { type Job, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { InjectClient, InjectClock, type ReconcileResult, InjectRegistry, Reconciler } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, objectKey } from '#machinery';
+import { type Clock, type Stored, objectKey } from '#machinery';
 import { type Registry, Histogram } from '#telemetry';
 import { holds } from './outcome';
 
@@ -28,7 +28,7 @@ export class FinishedJobReconciler implements Reconciler<Job> {
     const requeueAfterMs = expiry - this.clock.now();
     if (requeueAfterMs > 0) return { requeueAfterMs };
     // With the version, since the time to live may just have been changed.
-    const { uid, resourceVersion } = job.metadata ?? {};
+    const { uid, resourceVersion } = job.metadata;
     const preconditions = { uid, resourceVersion };
     await this.client.delete(resources.jobs, objectKey(job), { propagationPolicy: 'Foreground', preconditions });
     this.deletionDuration.observe((this.clock.now() - expiry) / 1000);
@@ -36,9 +36,9 @@ export class FinishedJobReconciler implements Reconciler<Job> {
 }
 
 /** When to delete a job, in wall-clock milliseconds. Undefined for jobs that run, that are being deleted or that are to be kept. */
-function expiryOf({ metadata, spec, status }: DeepReadonly<Job>): number | undefined {
+function expiryOf({ metadata, spec, status }: Stored<Job>): number | undefined {
   const finishedAt = (holds(status, 'Complete') ?? holds(status, 'Failed'))?.lastTransitionTime;
   const seconds = spec?.ttlSecondsAfterFinished;
-  if (finishedAt === undefined || seconds === undefined || metadata?.deletionTimestamp !== undefined) return undefined;
+  if (finishedAt === undefined || seconds === undefined || metadata.deletionTimestamp !== undefined) return undefined;
   return Date.parse(finishedAt) + seconds * 1000;
 }

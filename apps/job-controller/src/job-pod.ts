@@ -1,5 +1,5 @@
 import { type Job, type Pod } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, hasFinalizer } from '#machinery';
 import { podCondition } from '#pods';
 import { type FailureAction, matchFailurePolicy } from './pod-failure-policy';
 
@@ -13,8 +13,8 @@ export const failureCountKey = 'batch.kubernetes.io/job-index-failure-count';
 export const ignoredFailureCountKey = 'batch.kubernetes.io/job-index-ignored-failure-count';
 
 /** Whether the job still has to count the pod. */
-export function isTracked({ metadata }: DeepReadonly<Pod>): boolean {
-  return metadata?.finalizers?.includes(trackingFinalizer) ?? false;
+export function isTracked(pod: DeepReadonly<Pod>): boolean {
+  return hasFinalizer(pod, trackingFinalizer);
 }
 
 /** @returns undefined for pods without a valid index */

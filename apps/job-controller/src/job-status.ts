@@ -2,7 +2,7 @@ import { type JobStatus } from '#api';
 import { type DeepReadonly, formatTime } from '#machinery';
 import { completionIndex, countsForJob, isPodFailed, isTracked, type PodView } from './job-pod';
 import { type JobView, uidOf } from './job-view';
-import { holds, type Outcome, withCondition } from './outcome';
+import { holds, type Outcome, withJobCondition } from './outcome';
 import { type FailureAction, matchFailurePolicy } from './pod-failure-policy';
 
 /** Limits the size of `uncountedTerminatedPods`, and the time that one large job takes. As upstream. */
@@ -63,7 +63,11 @@ export function nextStatus(view: JobView, progress: Progress): StatusChange {
   const hasPods =
     count.counted.length > 0 || uncounted.succeeded.length + uncounted.failed.length + progress.terminating > 0;
   if (hasPods || holds(view.status, outcome.type) === undefined) {
-    return { ...count, status: { ...base, conditions: withCondition(base.conditions, outcome, view.now) }, events: [] };
+    return {
+      ...count,
+      status: { ...base, conditions: withJobCondition(base.conditions, outcome, view.now) },
+      events: [],
+    };
   }
   return { ...count, ...finish(base, outcome, view) };
 }
@@ -114,7 +118,7 @@ function suspendOrResume(status: DeepReadonly<JobStatus>, { spec, now }: JobView
     reason: isSuspended ? 'JobSuspended' : 'JobResumed',
     message,
   };
-  const conditions = withCondition(status.conditions, condition, now);
+  const conditions = withJobCondition(status.conditions, condition, now);
   if (conditions === status.conditions || conditions.length === 0) return { status, events: [] };
   return {
     // The time while a job is suspended does not count for its deadline.
@@ -130,7 +134,7 @@ function finish(
 ): Conclusion {
   const isComplete = type === 'SuccessCriteriaMet';
   const condition = { type: isComplete ? 'Complete' : 'Failed', reason, message };
-  const conditions = withCondition(status.conditions, condition, now);
+  const conditions = withJobCondition(status.conditions, condition, now);
   const finished = { result: isComplete ? 'succeeded' : 'failed', reason } as const;
   if (!isComplete) {
     return { status: { ...status, conditions }, events: [{ type: 'Warning', reason, message }], finished };

@@ -93,7 +93,7 @@ export class JobReconciler implements Reconciler<Job> {
   async reconcile(job: Stored<Job>): Promise<ReconcileResult | void> {
     const key = keyOf(job);
     if (job.spec === undefined || isManagedElsewhere(job) || isFinished(job.status)) return this.gone(key);
-    const { uid = '' } = job.metadata ?? {};
+    const { uid } = job.metadata;
     if (!this.isCaughtUp(key, job)) return { requeueAfterMs: recheckMs };
     const remembered = this.memory.get(key)?.uid === uid ? this.memory.get(key) : undefined;
     const { parallelism = 1, completions = 1 } = job.spec;

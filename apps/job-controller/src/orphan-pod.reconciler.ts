@@ -49,7 +49,7 @@ export class OrphanPodReconciler implements Reconciler<Pod> {
     if (controller === undefined) return true;
     if (controller.kind !== 'Job' || controller.apiVersion !== 'batch/v1') return false;
     const job = this.jobs.get(pod.metadata?.namespace ?? '', controller.name);
-    if (job === undefined || job.metadata?.uid !== controller.uid) return true;
+    if (job === undefined || job.metadata.uid !== controller.uid) return true;
     return isFinished(job.status) && !isManagedElsewhere(job);
   }
 }

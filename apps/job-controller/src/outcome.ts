@@ -47,7 +47,7 @@ export function holds(status: DeepReadonly<JobStatus> | undefined, type: string)
 }
 
 /** Adds or replaces a condition, and leaves one with the same content alone. A condition that was never true is not added as False. */
-export function withCondition(
+export function withJobCondition(
   conditions: readonly ConditionView[] = [],
   {
     type,

@@ -57,7 +57,7 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
 
   async reconcile(owner: Stored<T>): Promise<ReconcileResult | void> {
     const key = keyOf(owner);
-    const isSpecChanged = owner.status?.observedGeneration !== owner.metadata?.generation;
+    const isSpecChanged = owner.status?.observedGeneration !== owner.metadata.generation;
     const restMs = this.limiter.restBefore(key, owner.spec?.replicas ?? 1, isSpecChanged);
     if (restMs > 0) return { requeueAfterMs: restMs };
     const isCaughtUp = this.expectations.satisfied(key, this.pods.viewOf(owner, isPodActive));
@@ -66,7 +66,7 @@ export abstract class ReplicaReconciler<T extends ReplicaOwner> implements Recon
     const active = claimed.filter(isPodActive);
 
     const error =
-      isCaughtUp && owner.metadata?.deletionTimestamp === undefined
+      isCaughtUp && owner.metadata.deletionTimestamp === undefined
         ? await manageReplicas({
             kind: this.kind,
             podControl: this.podControl,

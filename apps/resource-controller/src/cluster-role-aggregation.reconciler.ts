@@ -36,14 +36,14 @@ export class ClusterRoleAggregationReconciler implements Reconciler<ClusterRole>
   }
 
   /** In upstream's order: by selector, then by the role's name. A rule that several roles have comes once. */
-  private rulesFor({ metadata, aggregationRule }: DeepReadonly<ClusterRole>): DeepReadonly<PolicyRule>[] {
+  private rulesFor({ metadata, aggregationRule }: Stored<ClusterRole>): DeepReadonly<PolicyRule>[] {
     const rules: DeepReadonly<PolicyRule>[] = [];
     for (const selector of aggregationRule?.clusterRoleSelectors ?? []) {
       const matcher = labelSelectorMatcher(selector);
       const selected = this.clusterRoles
         .list()
-        .filter((role) => role.metadata?.name !== metadata?.name && matcher.matches(role.metadata?.labels ?? {}))
-        .sort((a, b) => ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1));
+        .filter((role) => role.metadata.name !== metadata.name && matcher.matches(role.metadata.labels ?? {}))
+        .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
       for (const rule of selected.flatMap((role) => role.rules ?? [])) {
         if (!rules.some((known) => deepEqualSemantic(known, rule))) rules.push(rule);
       }

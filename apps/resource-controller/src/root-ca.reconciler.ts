@@ -33,7 +33,7 @@ export class RootCaReconciler implements Reconciler<Namespace> {
     @InjectLister(resources.configMaps) private readonly configMaps: Lister<ConfigMap>,
     @InjectWatches() watches: Watches,
   ) {
-    watches.mapped(resources.configMaps, ({ metadata }) => (metadata?.name === NAME ? [metadata.namespace ?? ''] : []));
+    watches.mapped(resources.configMaps, ({ metadata }) => (metadata.name === NAME ? [metadata.namespace ?? ''] : []));
   }
 
   async reconcile({ metadata: { name: namespace } }: Stored<Namespace>): Promise<void> {
@@ -48,7 +48,7 @@ export class RootCaReconciler implements Reconciler<Namespace> {
       }
       return;
     }
-    const annotations = current.metadata?.annotations;
+    const annotations = current.metadata.annotations;
     if (deepEqualSemantic(current.data, data) && annotations?.[DESCRIPTION_KEY] === DESCRIPTION) return;
     const metadata = { ...current.metadata, annotations: { ...annotations, [DESCRIPTION_KEY]: DESCRIPTION } };
     await this.client.update(resources.configMaps, { ...current, metadata, data });

@@ -15,7 +15,7 @@ export class ServiceAccountReconciler implements Reconciler<Namespace> {
     @InjectWatches() watches: Watches,
   ) {
     watches.mapped(resources.serviceAccounts, ({ metadata }) =>
-      metadata?.name === DEFAULT ? [metadata.namespace ?? ''] : [],
+      metadata.name === DEFAULT ? [metadata.namespace ?? ''] : [],
     );
   }
 

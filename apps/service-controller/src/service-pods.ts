@@ -17,10 +17,10 @@ export class ServicePods {
     this.pods = watches.mapped(resources.pods, (pod, old) => this.keysFor(pod, old), changesEndpoints);
     this.services.addIndex(BY_FIRST_TERM, ({ metadata, spec }) => {
       const [term] = Object.entries(spec?.selector ?? {});
-      return term === undefined ? [] : [indexKey(metadata?.namespace, term)];
+      return term === undefined ? [] : [indexKey(metadata.namespace, term)];
     });
     this.pods.addIndex(BY_LABEL, ({ metadata }) =>
-      Object.entries(metadata?.labels ?? {}).map((label) => indexKey(metadata?.namespace, label)),
+      Object.entries(metadata.labels ?? {}).map((label) => indexKey(metadata.namespace, label)),
     );
   }
 
@@ -32,8 +32,8 @@ export class ServicePods {
     const matcher = labelsMatcher(selector);
     return this.pods.lister
       .byIndex(BY_LABEL, indexKey(metadata?.namespace, term))
-      .filter((pod) => matcher.matches(pod.metadata?.labels))
-      .sort((a, b) => ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1));
+      .filter((pod) => matcher.matches(pod.metadata.labels))
+      .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }
 
   private keysFor(pod: DeepReadonly<Pod>, old: DeepReadonly<Pod> | undefined): Iterable<string> {

@@ -81,11 +81,11 @@ export class StatefulSetReconciler implements Reconciler<StatefulSet> {
     if (!this.isCaughtUp(key, set)) return { requeueAfterMs: recheckMs };
     // With the policy OrderedReady, pods change one after another, and waiting would delay each of them.
     const isUrgent =
-      set.spec?.podManagementPolicy !== 'Parallel' || set.status?.observedGeneration !== set.metadata?.generation;
+      set.spec?.podManagementPolicy !== 'Parallel' || set.status?.observedGeneration !== set.metadata.generation;
     const restMs = this.limiter.restBefore(key, desiredReplicas(set), isUrgent);
     if (restMs > 0) return { requeueAfterMs: restMs };
     const pods = new Map((await this.claimPods(set)).map((pod) => [ordinalOf(set, pod) ?? 0, pod]));
-    return set.metadata?.deletionTimestamp === undefined ? this.advance(set, pods) : this.observe(set, pods);
+    return set.metadata.deletionTimestamp === undefined ? this.advance(set, pods) : this.observe(set, pods);
   }
 
   gone(key: string): void {

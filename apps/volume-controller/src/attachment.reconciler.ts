@@ -20,14 +20,14 @@ import {
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, formatKey, ignoring } from '#machinery';
+import { type Clock, type DeepReadonly, type Stored, formatKey, ignoring, isConditionTrue } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { attachmentName, claimNameOf, isAttachmentOf, uniqueVolumeName } from '#volumes';
 import { announceVolume, withdrawVolume } from './attached-volumes';
 import { type VolumeView } from './volume-binder';
 
-type PodView = DeepReadonly<Pod>;
-type AttachmentView = DeepReadonly<VolumeAttachment>;
+type PodView = Stored<Pod>;
+type AttachmentView = Stored<VolumeAttachment>;
 type NodeView = DeepReadonly<Node>;
 
 /** Upstream's limit for a node that does not answer to unmount a volume. */
@@ -82,12 +82,12 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
       ({ metadata }) =>
         this.attachments
           .list()
-          .filter(({ spec }) => spec.nodeName === metadata?.name)
+          .filter(({ spec }) => spec.nodeName === metadata.name)
           .map(({ spec }) => spec.source.persistentVolumeName ?? ''),
       (node, old) => JSON.stringify(node.status?.volumesInUse) !== JSON.stringify(old.status?.volumesInUse),
     );
     watches.mapped(resources.csiDrivers, ({ metadata }) =>
-      csiNames(this.volumes.list().filter(({ spec }) => spec?.csi?.driver === metadata?.name)),
+      csiNames(this.volumes.list().filter(({ spec }) => spec?.csi?.driver === metadata.name)),
     );
   }
 
@@ -165,9 +165,9 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
     volume: VolumeView,
     pods: readonly PodView[],
   ): Promise<number> {
-    this.unneededSince.delete(metadata?.name ?? '');
+    this.unneededSince.delete(metadata.name);
     const node = this.nodes.get('', spec.nodeName);
-    if (metadata?.deletionTimestamp !== undefined || node === undefined) return Infinity;
+    if (metadata.deletionTimestamp !== undefined || node === undefined) return Infinity;
     const source = volume.spec!.csi!;
     const name = uniqueVolumeName(source);
     const tell = (type: 'Normal' | 'Warning', reason: string, message: string): void => {
@@ -181,7 +181,7 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
       tell('Normal', 'SuccessfulAttachVolume', text);
       return Infinity;
     }
-    const waitedMs = this.clock.now() - Date.parse(metadata?.creationTimestamp ?? '');
+    const waitedMs = this.clock.now() - Date.parse(metadata.creationTimestamp ?? '');
     const timeout = `timed out waiting for external-attacher of ${source.driver} CSI driver to attach volume ${source.volumeHandle}`;
     const error = status?.attachError?.message ?? (waitedMs < ATTACH_MS ? undefined : timeout);
     if (error === undefined) return ATTACH_MS - waitedMs;
@@ -195,7 +195,7 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
 
   /** @returns after how many milliseconds to try again; Infinity if the next event will tell */
   private async detach(attachment: AttachmentView): Promise<number> {
-    const { name = '', uid, deletionTimestamp } = attachment.metadata ?? {};
+    const { name, uid, deletionTimestamp } = attachment.metadata;
     if (deletionTimestamp !== undefined) return Infinity;
     let waitMs = Infinity;
     const isReleased = (node: NodeView): boolean => {
@@ -219,13 +219,13 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
 
 /** Whether the driver has yet to attach or detach the volume. */
 function isChanging({ metadata, status }: AttachmentView): boolean {
-  if (metadata?.deletionTimestamp !== undefined) return true;
+  if (metadata.deletionTimestamp !== undefined) return true;
   return status?.attached !== true && status?.attachError === undefined;
 }
 
 /** Others may create VolumeAttachments with any name. */
 function isOurs({ metadata }: AttachmentView): boolean {
-  return /^csi-[0-9a-f]{64}$/.test(metadata?.name ?? '');
+  return /^csi-[0-9a-f]{64}$/.test(metadata.name);
 }
 
 function csiNames(volumes: readonly (VolumeView | undefined)[]): string[] {
@@ -235,7 +235,7 @@ function csiNames(volumes: readonly (VolumeView | undefined)[]): string[] {
 function claimKeys(pod: PodView): string[] {
   return (pod.spec?.volumes ?? []).flatMap((volume) => {
     const name = claimNameOf(pod, volume);
-    return name === undefined ? [] : [formatKey(pod.metadata?.namespace ?? '', name)];
+    return name === undefined ? [] : [formatKey(pod.metadata.namespace ?? '', name)];
   });
 }
 
@@ -243,7 +243,7 @@ function usesVolumes(pod: PodView): boolean {
   return (pod.spec?.nodeName ?? '') !== '' && !isPodTerminal(pod);
 }
 
-function isNewlyBound(claim: DeepReadonly<PersistentVolumeClaim>, old: DeepReadonly<PersistentVolumeClaim>): boolean {
+function isNewlyBound(claim: Stored<PersistentVolumeClaim>, old: Stored<PersistentVolumeClaim>): boolean {
   return claim.spec?.volumeName !== old.spec?.volumeName;
 }
 
@@ -254,5 +254,5 @@ function isInUse({ spec, status }: NodeView, attachment: AttachmentView): boolea
 }
 
 function isReady({ status }: NodeView): boolean {
-  return status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') === true;
+  return isConditionTrue(status, 'Ready');
 }

@@ -13,7 +13,7 @@ import {
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, type Stored, formatKey, keyOf } from '#machinery';
+import { type Stored, formatKey, keyOf } from '#machinery';
 import { isPodTerminal } from '#pods';
 import {
   choosesStorageClass,
@@ -52,12 +52,12 @@ export class ClaimReconciler implements Reconciler<PersistentVolumeClaim> {
     this.claims.addIndex(BY_VOLUME, ({ spec }) => [spec?.volumeName ?? '']);
     watches.mapped(resources.persistentVolumes, (volume) => this.claimsFor(volume));
     watches.mapped(resources.storageClasses, ({ metadata }) =>
-      this.unboundClaims((claim) => !choosesStorageClass(claim) || storageClassOf(claim) === metadata?.name),
+      this.unboundClaims((claim) => !choosesStorageClass(claim) || storageClassOf(claim) === metadata.name),
     );
   }
 
   async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<ReconcileResult | void> {
-    if (claim.metadata?.annotations?.[volumeAnnotations.bindCompleted] !== undefined) return this.checkBinding(claim);
+    if (claim.metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined) return this.checkBinding(claim);
     const volumeName = claim.spec?.volumeName ?? '';
     await (volumeName === '' ? this.findVolume(claim) : this.bindTo(volumeName, claim));
     return { requeueAfterMs: RESYNC_MS };
@@ -141,16 +141,16 @@ export class ClaimReconciler implements Reconciler<PersistentVolumeClaim> {
   }
 
   private unscheduledPods({ metadata }: ClaimView): string[] {
-    const uses = (pod: DeepReadonly<Pod>): boolean =>
+    const uses = (pod: Stored<Pod>): boolean =>
       (pod.spec?.volumes ?? []).some((volume) => claimNameOf(pod, volume) === metadata?.name);
     return this.pods
       .list(metadata?.namespace)
       .filter((pod) => !isPodTerminal(pod) && !pod.spec?.nodeName && uses(pod))
-      .map((pod) => pod.metadata?.name ?? '');
+      .map((pod) => pod.metadata.name);
   }
 
   /** Asks the provisioner of the class for a volume. */
-  private async provision(claim: ClaimView, storageClass: DeepReadonly<StorageClass> | undefined): Promise<void> {
+  private async provision(claim: ClaimView, storageClass: Stored<StorageClass> | undefined): Promise<void> {
     const { recorder } = this;
     if (storageClass === undefined) {
       const text = `storageclass.storage.k8s.io "${storageClassOf(claim)}" not found`;

@@ -12,7 +12,7 @@ import {
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, type Stored, errorMessage, formatKey, hasReason, keyOf, objectKey } from '#machinery';
+import { type Stored, errorMessage, formatKey, hasReason, keyOf, objectKey } from '#machinery';
 import { claimNameOf, isClaimOf } from '#volumes';
 
 /** The index of pods by the claims of their ephemeral volumes. */
@@ -35,14 +35,14 @@ export class EphemeralVolumeReconciler implements Reconciler<Pod> {
   ) {
     this.pods.addIndex(BY_CLAIM, claimsOf);
     // Replaces deleted claims.
-    const usersOf = (claim: DeepReadonly<PersistentVolumeClaim>): string[] =>
+    const usersOf = (claim: Stored<PersistentVolumeClaim>): string[] =>
       this.pods.lister.byIndex(BY_CLAIM, keyOf(claim)).map(keyOf);
     watches.mapped(resources.persistentVolumeClaims, usersOf, () => false);
   }
 
   async reconcile(pod: Stored<Pod>): Promise<void> {
     const { namespace, name } = objectKey(pod);
-    if (pod.metadata?.deletionTimestamp !== undefined) return;
+    if (pod.metadata.deletionTimestamp !== undefined) return;
     for (const volume of pod.spec?.volumes ?? []) {
       const claimName = claimNameOf(pod, volume) ?? '';
       if (volume.ephemeral === undefined) continue;
@@ -55,7 +55,7 @@ export class EphemeralVolumeReconciler implements Reconciler<Pod> {
     }
   }
 
-  private async create(pod: DeepReadonly<Pod>, volumeName: string, claim: PersistentVolumeClaim): Promise<void> {
+  private async create(pod: Stored<Pod>, volumeName: string, claim: PersistentVolumeClaim): Promise<void> {
     try {
       await this.client.create(resources.persistentVolumeClaims, claim);
     } catch (error) {
@@ -67,20 +67,16 @@ export class EphemeralVolumeReconciler implements Reconciler<Pod> {
     }
   }
 
-  private report(pod: DeepReadonly<Pod>, volumeName: string, cause: string): void {
+  private report(pod: Stored<Pod>, volumeName: string, cause: string): void {
     this.recorder.event(pod, 'Warning', 'FailedBinding', `ephemeral volume ${volumeName}: ${cause}`);
   }
 }
 
-type Source = NonNullable<NonNullable<NonNullable<DeepReadonly<Pod>['spec']>['volumes']>[number]['ephemeral']>;
+type Source = NonNullable<NonNullable<NonNullable<Stored<Pod>['spec']>['volumes']>[number]['ephemeral']>;
 
-function claimFor(
-  { metadata }: DeepReadonly<Pod>,
-  name: string,
-  { volumeClaimTemplate }: Source,
-): PersistentVolumeClaim {
+function claimFor({ metadata }: Stored<Pod>, name: string, { volumeClaimTemplate }: Source): PersistentVolumeClaim {
   const { metadata: template, spec } = (volumeClaimTemplate ?? {}) as Pick<PersistentVolumeClaim, 'metadata' | 'spec'>;
-  const { name: podName = '', namespace, uid = '' } = metadata ?? {};
+  const { name: podName, namespace, uid } = metadata;
   const owner = { apiVersion: 'v1', kind: 'Pod', name: podName, uid, controller: true, blockOwnerDeletion: true };
   const { labels, annotations } = template ?? {};
   return {
@@ -91,8 +87,8 @@ function claimFor(
   };
 }
 
-function claimsOf(pod: DeepReadonly<Pod>): string[] {
+function claimsOf(pod: Stored<Pod>): string[] {
   return (pod.spec?.volumes ?? [])
     .filter(({ ephemeral }) => ephemeral !== undefined)
-    .map((volume) => formatKey(pod.metadata?.namespace ?? '', claimNameOf(pod, volume) ?? ''));
+    .map((volume) => formatKey(pod.metadata.namespace ?? '', claimNameOf(pod, volume) ?? ''));
 }

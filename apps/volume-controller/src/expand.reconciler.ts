@@ -1,10 +1,10 @@
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder, InjectClient, type Lister, InjectLister, InjectRecorder, Reconciler } from '#controller';
-import { type Stored, compareQuantities, type DeepReadonly, parseQuantity } from '#machinery';
+import { type Stored, compareQuantities, parseQuantity } from '#machinery';
 import { localPath } from '#volumes';
 import { isLocalVolume } from './local-path/local-volume';
-import { type ClaimView, type VolumeView } from './volume-binder';
+import { type VolumeView } from './volume-binder';
 
 /**
  * Expands volumes when their claims ask for more storage. Those of `local-path` have the size of the node's disk, so only the objects change. All
@@ -26,13 +26,13 @@ export class ExpandReconciler implements Reconciler<PersistentVolumeClaim> {
   async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<void> {
     if (claim.status?.phase !== 'Bound' || !isSmaller(claim.status.capacity?.storage, requested(claim))) return;
     const volume = this.volumes.get('', claim.spec?.volumeName ?? '');
-    if (volume?.spec?.claimRef?.uid !== claim.metadata?.uid || volume === undefined) return;
+    if (volume?.spec?.claimRef?.uid !== claim.metadata.uid || volume === undefined) return;
     if (isLocalVolume(volume)) return this.expand(claim, volume);
     const text = 'waiting for an external controller to expand this PVC';
     this.recorder.event(claim, 'Normal', 'ExternalExpanding', text);
   }
 
-  private async expand(claim: ClaimView, volume: VolumeView): Promise<void> {
+  private async expand(claim: Stored<PersistentVolumeClaim>, volume: VolumeView): Promise<void> {
     const { client } = this;
     const capacity = { storage: requested(claim) };
     if (isSmaller(volume.spec?.capacity?.storage, capacity.storage)) {
@@ -44,7 +44,7 @@ export class ExpandReconciler implements Reconciler<PersistentVolumeClaim> {
   }
 }
 
-function requested({ spec }: DeepReadonly<PersistentVolumeClaim>): string {
+function requested({ spec }: Stored<PersistentVolumeClaim>): string {
   return spec?.resources?.requests?.storage ?? '0';
 }
 

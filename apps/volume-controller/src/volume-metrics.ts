@@ -41,7 +41,7 @@ export class VolumeMetrics {
       );
       gauge(`${state}_pvc`, `number of persistent volume claim currently ${state}`, ofClaim, () =>
         phased(claims.list(), isBound).map((claim) => ({
-          namespace: claim.metadata?.namespace ?? '',
+          namespace: claim.metadata.namespace ?? '',
           storage_class: storageClassOf(claim),
           volume_attributes_class: claim.spec?.volumeAttributesClassName ?? '',
         })),

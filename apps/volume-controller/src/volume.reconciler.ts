@@ -12,7 +12,7 @@ import {
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, type Stored, ignoring, keyOf } from '#machinery';
+import { type Stored, ignoring, keyOf } from '#machinery';
 import { hasOtherVolumeMode, localPath, volumeAnnotations } from '#volumes';
 import { isLocalVolume } from './local-path/local-volume';
 import { LocalVolumes } from './local-path/local-volumes';
@@ -32,7 +32,7 @@ export class VolumeReconciler implements Reconciler<PersistentVolume> {
   ) {
     this.volumes.addIndex('claim', ({ spec }) => [`${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`]);
     watches.mapped(resources.persistentVolumeClaims, ({ metadata }) =>
-      this.volumes.lister.byIndex('claim', `${metadata?.namespace}/${metadata?.name}`).map(keyOf),
+      this.volumes.lister.byIndex('claim', `${metadata.namespace}/${metadata.name}`).map(keyOf),
     );
     // A node that answers, or leaves the cluster.
     watches.mapped(resources.nodes, (node) => removedVolumes(node));
@@ -124,8 +124,8 @@ export class VolumeReconciler implements Reconciler<PersistentVolume> {
 }
 
 /** Names of volumes whose removal the node was asked for. */
-function removedVolumes({ metadata }: DeepReadonly<Node>): string[] {
-  return Object.keys(metadata?.annotations ?? {})
+function removedVolumes({ metadata }: Stored<Node>): string[] {
+  return Object.keys(metadata.annotations ?? {})
     .filter((name) => name.startsWith(localPath.removal))
     .map((name) => name.slice(localPath.removal.length));
 }

@@ -1,4 +1,4 @@
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, isConditionTrue } from '#machinery';
 import {
   type CustomResourceDefinition,
   type CustomResourceDefinitionVersion,
@@ -13,7 +13,7 @@ const modify: readonly Verb[] = ['get', 'patch', 'update'];
 /** The resources that a CustomResourceDefinition defines, one for each served version. None until it is established. */
 export function customResources(definition: DeepReadonly<CustomResourceDefinition>): readonly ResourceDefinition[] {
   const { spec, status } = definition;
-  const isEstablished = status?.conditions?.some(({ type, status: is }) => type === 'Established' && is === 'True');
+  const isEstablished = isConditionTrue(status, 'Established');
   const names = status?.acceptedNames;
   if (isEstablished !== true || names === undefined) return [];
   const { plural, singular = '', kind, listKind = `${kind}List`, shortNames = [], categories = [] } = names;

@@ -73,7 +73,7 @@ function createFactory(
 
 function dumpOf(informer: BusInformer<KubernetesObject>): InformerDump {
   const objects = informer.lister.list().map((object) => {
-    const { resourceVersion = '' } = object.metadata ?? {};
+    const { resourceVersion } = object.metadata;
     const digest = informer.isPartial ? {} : { digest: objectDigest(object) };
     return [keyOf(object), { resourceVersion, ...digest }] as const;
   });

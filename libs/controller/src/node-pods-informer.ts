@@ -32,7 +32,7 @@ export class NodePodsInformer implements Informer<Pod> {
       list: (namespace) =>
         all.lister
           .byIndex(index, node)
-          .filter(({ metadata }) => namespace === undefined || metadata?.namespace === namespace),
+          .filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace),
       byIndex: (name, value) => all.lister.byIndex(name, value).filter(isHere),
     };
   }

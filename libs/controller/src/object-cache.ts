@@ -90,7 +90,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
       if (type === 'set') {
         if (old !== undefined && isSameVersion(old, object)) continue;
         this.put(key, object, old);
-        if (old !== undefined && old.metadata?.uid !== object.metadata?.uid) {
+        if (old !== undefined && old.metadata.uid !== object.metadata.uid) {
           // The object was deleted and recreated between two notifications: that is not an update.
           notifications.push({ old }, { object });
         } else notifications.push(old === undefined ? { object } : { object, old });
@@ -121,7 +121,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
 
   private put(key: string, object: Stored<T>, old: Stored<T> | undefined): void {
     this.objects.set(key, object);
-    bucketOf(this.namespaces, object.metadata?.namespace ?? '').set(key, object);
+    bucketOf(this.namespaces, object.metadata.namespace ?? '').set(key, object);
     for (const index of this.indexes.values()) {
       const values = index.values(object);
       // Most updates keep their values. Deleting and adding entries would make the maps grow and rehash.
@@ -133,7 +133,7 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
 
   private remove(key: string, old: Stored<T>): void {
     this.objects.delete(key);
-    const namespace = old.metadata?.namespace ?? '';
+    const namespace = old.metadata.namespace ?? '';
     const bucket = this.namespaces.get(namespace);
     bucket?.delete(key);
     if (bucket?.size === 0) this.namespaces.delete(namespace);
@@ -179,7 +179,7 @@ function tell<T>(handler: InformerHandler<T>, old: Stored<T> | undefined, object
 
 function isSameVersion(a: DeepReadonly<KubernetesObject>, b: DeepReadonly<KubernetesObject>): boolean {
   const version = a.metadata?.resourceVersion;
-  return version !== undefined && version === b.metadata?.resourceVersion && a.metadata?.uid === b.metadata?.uid;
+  return version !== undefined && version === b.metadata?.resourceVersion && a.metadata?.uid === b.metadata.uid;
 }
 
 function isSameList(a: readonly string[], b: readonly string[]): boolean {

@@ -42,7 +42,7 @@ export class Watches {
     const keyOfOwner = (object: Stored<T>): string | undefined => {
       const reference = controllerOf(object);
       return reference?.kind === owner.kind && parseGroupVersion(reference.apiVersion).group === owner.group
-        ? formatKey(object.metadata?.namespace ?? '', reference.name)
+        ? formatKey(object.metadata.namespace ?? '', reference.name)
         : undefined;
     };
     return this.mapped(resource, (object, old) =>

@@ -1,5 +1,5 @@
 import { type Condition, type Service } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
 import { canonicalIp } from './ip';
 
 /**
@@ -10,7 +10,7 @@ const ANNOUNCED = 'nestor.dev/Announced';
 
 /** The node that announces the Service's address. */
 export function announcerOf({ status }: DeepReadonly<Service>): string | undefined {
-  return status?.conditions?.find(({ type }) => type === ANNOUNCED)?.message;
+  return findCondition(status, ANNOUNCED)?.message;
 }
 
 /** The conditions of a Service whose address this node announces; undefined: none does. */

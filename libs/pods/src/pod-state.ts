@@ -1,5 +1,5 @@
 import { type Pod } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
 
 type PodView = DeepReadonly<Pod>;
 
@@ -22,7 +22,7 @@ export function podCondition(
   pod: PodView,
   type: string,
 ): NonNullable<NonNullable<PodView['status']>['conditions']>[number] | undefined {
-  return pod.status?.conditions?.find((condition) => condition.type === type);
+  return findCondition(pod.status, type);
 }
 
 export function isPodReady(pod: PodView): boolean {

@@ -3,6 +3,7 @@ import {
   addQuantities,
   compareQuantities,
   type DeepReadonly,
+  findCondition,
   parseQuantity,
   type Quantity,
   zeroQuantity,
@@ -115,7 +116,7 @@ function effectiveAmounts(
 }
 
 function isResizeInfeasible({ status }: PodView): boolean {
-  return status?.conditions?.find(({ type }) => type === 'PodResizePending')?.reason === 'Infeasible';
+  return findCondition(status, 'PodResizePending')?.reason === 'Infeasible';
 }
 
 function statusOf({ status }: PodView, name: string): ResourceStatus | undefined {

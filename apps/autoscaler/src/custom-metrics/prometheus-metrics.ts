@@ -56,8 +56,8 @@ export class PrometheusMetrics implements MetricSource {
   ): Promise<readonly string[] | undefined> {
     if (name !== '*') return [name];
     if (resource.group === '' && resource.resource === 'pods') {
-      const pods = this.pods.list(namespace).filter(({ metadata }) => objects.matches(metadata?.labels));
-      return pods.map(({ metadata }) => metadata?.name ?? '');
+      const pods = this.pods.list(namespace).filter(({ metadata }) => objects.matches(metadata.labels));
+      return pods.map(({ metadata }) => metadata.name);
     }
     if (objects.requirements.length === 0) return undefined;
     const keep = ({ metadata }: DeepReadonly<KubernetesObject>): KubernetesObject => ({

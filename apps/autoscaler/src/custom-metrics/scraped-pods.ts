@@ -30,7 +30,7 @@ export class ScrapedPods implements MetricSource {
     if (resource.group !== '' || resource.resource !== 'pods' || namespace === undefined) throw new NotFoundException();
     const pods = this.pods
       .list(namespace)
-      .filter(({ metadata }) => (name === '*' ? objects.matches(metadata?.labels) : metadata?.name === name));
+      .filter(({ metadata }) => (name === '*' ? objects.matches(metadata.labels) : metadata.name === name));
     const monitoring = await this.monitors.read(namespace);
     const targetsOf = (pod: DeepReadonly<Pod>): readonly ScrapeTarget[] => {
       const monitored = monitoredTargets(pod, monitoring);
@@ -42,9 +42,7 @@ export class ScrapedPods implements MetricSource {
       pods.map(async (pod) => ({ pod, found: await this.reader.read(pod, targetsOf(pod), metric, series) })),
     );
     return values.flatMap(({ pod, found }) =>
-      found === undefined
-        ? []
-        : [{ object: { kind: 'Pod', apiVersion: '/v1', name: pod.metadata?.name ?? '' }, ...found }],
+      found === undefined ? [] : [{ object: { kind: 'Pod', apiVersion: '/v1', name: pod.metadata.name }, ...found }],
     );
   }
 }

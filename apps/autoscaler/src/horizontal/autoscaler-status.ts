@@ -3,7 +3,7 @@ import {
   type V2HorizontalPodAutoscalerStatus,
   type V2MetricStatus,
 } from '#api';
-import { type DeepReadonly, formatTime } from '#machinery';
+import { type DeepReadonly, formatTime, withCondition } from '#machinery';
 
 export type ConditionType = 'AbleToScale' | 'ScalingActive' | 'ScalingLimited';
 
@@ -11,7 +11,7 @@ type StatusView = DeepReadonly<V2HorizontalPodAutoscalerStatus>;
 
 /** Collects the changes of one pass to the status. Conditions keep their order. */
 export class AutoscalerStatus {
-  private readonly conditions: V2HorizontalPodAutoscalerCondition[];
+  private conditions: readonly V2HorizontalPodAutoscalerCondition[];
   private counts: Omit<StatusView, 'conditions'>;
 
   /** @param now wall-clock milliseconds */
@@ -20,16 +20,13 @@ export class AutoscalerStatus {
     private readonly now: number,
   ) {
     const { conditions = [], ...counts } = old ?? { desiredReplicas: 0 };
-    this.conditions = conditions.map((condition) => ({ ...condition }));
+    this.conditions = conditions;
     this.counts = counts;
   }
 
   set(type: ConditionType, isTrue: boolean, reason: string, message: string): void {
     const status = isTrue ? 'True' : 'False';
-    let condition = this.conditions.find((candidate) => candidate.type === type);
-    if (condition === undefined) this.conditions.push((condition = { type, status: '' }));
-    if (condition.status !== status) condition.lastTransitionTime = formatTime(this.now);
-    Object.assign(condition, { status, reason, message });
+    this.conditions = withCondition({ conditions: this.conditions }, { type, status, reason, message }, this.now);
   }
 
   /** @param desired undefined if it could not be determined: the old number remains */

@@ -14,7 +14,7 @@ import {
   deepEqualSemantic,
   writeStatus,
 } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, errorMessage, keyOf, objectKey, parseKey } from '#machinery';
+import { type Clock, type Stored, errorMessage, keyOf, objectKey, parseKey } from '#machinery';
 import { type Logger, type Registry } from '#telemetry';
 import { UsageService } from '../usage/usage.service';
 import { AutoscalerStatus } from './autoscaler-status';
@@ -29,7 +29,7 @@ import { ScaleTargets } from './scale-targets';
 import { SelectedPods } from './selected-pods';
 import { SelectorOwners } from './selector-owners';
 
-type AutoscalerView = DeepReadonly<V2HorizontalPodAutoscaler>;
+type AutoscalerView = Stored<V2HorizontalPodAutoscaler>;
 
 /** Upstream's `--horizontal-pod-autoscaler-sync-period`. */
 const syncPeriodMs = 15_000;

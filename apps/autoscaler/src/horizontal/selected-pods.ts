@@ -15,12 +15,12 @@ export class SelectedPods {
   list(namespace: string, selector: LabelMatcher): PodView[] {
     const { lister } = this.pods;
     this.pods.addIndex(index, ({ metadata }) =>
-      labelTerms(metadata?.labels).map((term) => `${metadata?.namespace}/${term}`),
+      labelTerms(metadata.labels).map((term) => `${metadata.namespace}/${term}`),
     );
     const candidates = requiredTerms(selector).map((term) => lister.byIndex(index, `${namespace}/${term}`));
     const [fewest = lister.list(namespace)] = candidates.sort((a, b) => a.length - b.length);
     return fewest
-      .filter(({ metadata }) => selector.matches(metadata?.labels))
-      .sort((a, b) => ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1));
+      .filter(({ metadata }) => selector.matches(metadata.labels))
+      .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   }
 }

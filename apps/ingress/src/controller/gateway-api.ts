@@ -83,7 +83,7 @@ export class GatewayApi {
 
   objects(): Omit<GatewayObjects, 'objects'> {
     const classes = (this.lister('gatewayclasses')?.list() ?? []).filter(isOwnClass);
-    const names = new Set(classes.map(({ metadata }) => metadata?.name));
+    const names = new Set(classes.map(({ metadata }) => metadata.name));
     return {
       gateways: (this.lister('gateways')?.list() ?? []).filter(({ spec }) => names.has(spec.gatewayClassName)),
       listenerSets: this.lister('listenersets')?.list() ?? [],
@@ -92,7 +92,7 @@ export class GatewayApi {
       grants: new ReferenceGrants(this.lister('referencegrants')?.list() ?? []),
       hasLabels: (namespace, selector) => {
         const found = this.namespaces.lister.get('', namespace);
-        return found !== undefined && matches(selector, found.metadata?.labels ?? {});
+        return found !== undefined && matches(selector, found.metadata.labels ?? {});
       },
     };
   }

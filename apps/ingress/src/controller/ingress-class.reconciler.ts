@@ -10,7 +10,7 @@ import {
   KeyReconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, ignoring } from '#machinery';
+import { type Stored, ignoring } from '#machinery';
 import { controllerName, defaultClassAnnotation, isDefaultClass } from '../rules/ingress-classes';
 
 const name = 'nestor';
@@ -24,8 +24,8 @@ export class IngressClassReconciler implements KeyReconciler {
     @InjectLister(resources.ingressClasses) private readonly classes: Lister<IngressClass>,
     @InjectWatches() watches: Watches,
   ) {
-    const withParameters = ({ metadata, spec }: DeepReadonly<IngressClass>): string[] =>
-      spec?.controller === controllerName && spec.parameters !== undefined ? [metadata?.name ?? ''] : [];
+    const withParameters = ({ metadata, spec }: Stored<IngressClass>): string[] =>
+      spec?.controller === controllerName && spec.parameters !== undefined ? [metadata.name] : [];
     watches.mapped(resources.ingressClasses, withParameters);
   }
 

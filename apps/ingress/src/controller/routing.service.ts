@@ -248,7 +248,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     const failed = await this.plane?.apply(table);
     this.reportPorts(table, failed);
     const added = ingresses.filter((ingress) => !this.routes(ingress));
-    this.routed = new Set(ingresses.map(({ metadata }) => metadata?.uid));
+    this.routed = new Set(ingresses.map(({ metadata }) => metadata.uid));
     for (const key of new Set([...added.map(keyOf), ...rules.problems.keys()])) this.onIngress(key);
     this.reportStatuses(this.reported);
     this.reported = this.gatewayRules;
@@ -276,7 +276,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     }
     const classes = this.gateways.lister('gatewayclasses')?.list();
     // The class `nestor` may not exist yet.
-    for (const name of new Set([...(classes ?? []).map(({ metadata }) => metadata?.name), 'nestor'])) {
+    for (const name of new Set([...(classes ?? []).map(({ metadata }) => metadata.name), 'nestor'])) {
       if (classes !== undefined) this.onStatus(`GatewayClass/${name}`);
     }
   }

@@ -6,7 +6,7 @@ import { signCertificateRequest } from '#pki';
 import { X509Certificate } from 'node:crypto';
 import { type NodeControllerConfig } from '../config';
 import { signerRules } from './kubelet-requests';
-import { conditionOf, requestPem, type SigningRequest, subjectOf, withCondition } from './signing-request';
+import { conditionOf, requestPem, type SigningRequest, subjectOf, withAddedCondition } from './signing-request';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -41,7 +41,7 @@ export class CsrSigningReconciler implements Reconciler<CertificateSigningReques
   private failed(request: SigningRequest, message: string): SigningRequest {
     const lastUpdateTime = formatTime(this.clock.now());
     const reason = 'SignerValidationFailure';
-    return withCondition(request, { type: 'Failed', status: 'True', reason, message, lastUpdateTime });
+    return withAddedCondition(request, { type: 'Failed', status: 'True', reason, message, lastUpdateTime });
   }
 
   private async signed(request: SigningRequest): Promise<SigningRequest> {

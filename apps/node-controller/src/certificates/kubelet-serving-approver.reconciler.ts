@@ -13,7 +13,7 @@ import {
   Reconciler,
   type Watches,
 } from '#controller';
-import { type DeepReadonly, type Stored, keyOf } from '#machinery';
+import { type Stored, keyOf } from '#machinery';
 import { type RequestedSubject } from '#pki';
 import { type NodeControllerConfig } from '../config';
 import { kubeletServingProblem, nodeUserPrefix, signers } from './kubelet-requests';
@@ -40,10 +40,7 @@ export class KubeletServingApproverReconciler implements Reconciler<CertificateS
     watches.mapped(
       resources.nodes,
       ({ metadata }) =>
-        this.requests.lister
-          .byIndex('requester', `${nodeUserPrefix}${metadata?.name ?? ''}`)
-          .filter(isUndecided)
-          .map(keyOf),
+        this.requests.lister.byIndex('requester', `${nodeUserPrefix}${metadata.name}`).filter(isUndecided).map(keyOf),
       (node, old) => addressesOf(node).join() !== addressesOf(old).join(),
     );
   }
@@ -72,7 +69,7 @@ export class KubeletServingApproverReconciler implements Reconciler<CertificateS
   }
 }
 
-function addressesOf({ status }: DeepReadonly<Node>): string[] {
+function addressesOf({ status }: Stored<Node>): string[] {
   return (status?.addresses ?? [])
     .filter(({ type, address }) => (type === 'InternalIP' || type === 'ExternalIP') && isIP(address) !== 0)
     .map(({ address }) => canonical(address));

@@ -29,11 +29,11 @@ export function isUndecided(request: SigningRequest): boolean {
 }
 
 /** The request with an additional condition. */
-export function withCondition(request: SigningRequest, condition: Condition): SigningRequest {
+export function withAddedCondition(request: SigningRequest, condition: Condition): SigningRequest {
   const { status } = request;
   return { ...request, status: { ...status, conditions: [...(status?.conditions ?? []), condition] } };
 }
 
 export function approvedBecause(request: SigningRequest, message: string): SigningRequest {
-  return withCondition(request, { type: 'Approved', status: 'True', reason: 'AutoApproved', message });
+  return withAddedCondition(request, { type: 'Approved', status: 'True', reason: 'AutoApproved', message });
 }

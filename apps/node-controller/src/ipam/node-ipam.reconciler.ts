@@ -10,7 +10,7 @@ import {
   InjectRegistry,
   Reconciler,
 } from '#controller';
-import { type DeepReadonly, type Stored, ignoring, jsonEquals } from '#machinery';
+import { type Stored, ignoring, jsonEquals } from '#machinery';
 import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
 import { CidrMetrics } from './cidr-metrics';
@@ -74,8 +74,8 @@ export class NodeIpamReconciler implements Reconciler<Node> {
     for (const node of this.nodes.list()) if (node.spec?.podCIDR) this.claim(node);
   }
 
-  private claim({ metadata, spec }: DeepReadonly<Node>): void {
-    const name = metadata?.name ?? '';
+  private claim({ metadata, spec }: Stored<Node>): void {
+    const name = metadata.name;
     const blocks = spec?.podCIDRs ?? [spec?.podCIDR ?? ''];
     if (jsonEquals(this.blocks.of(name), blocks)) return;
     this.release(name);
@@ -87,8 +87,8 @@ export class NodeIpamReconciler implements Reconciler<Node> {
     this.metrics.released(this.blocks.release(name));
   }
 
-  private async assign(node: DeepReadonly<Node>, name: string, blocks: readonly string[]): Promise<void> {
-    const patch = { metadata: { uid: node.metadata?.uid }, spec: { podCIDR: blocks[0], podCIDRs: blocks } };
+  private async assign(node: Stored<Node>, name: string, blocks: readonly string[]): Promise<void> {
+    const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR: blocks[0], podCIDRs: blocks } };
     await ignoring(this.client.patch(resources.nodes, { namespace: '', name }, 'strategic', patch), 'NotFound');
   }
 }

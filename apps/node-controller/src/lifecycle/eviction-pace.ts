@@ -1,5 +1,5 @@
 import { type Node } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, isConditionTrue } from '#machinery';
 
 type NodeView = DeepReadonly<Node>;
 
@@ -20,7 +20,7 @@ const largeZone = 50;
 const unhealthyShare = 0.55;
 
 export function isNodeReady({ status }: NodeView): boolean {
-  return status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True';
+  return isConditionTrue(status, 'Ready');
 }
 
 /** Region and zone, as upstream's `GetZoneKey` formats them for metrics. Empty for nodes without these labels. */

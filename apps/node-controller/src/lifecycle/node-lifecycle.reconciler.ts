@@ -19,8 +19,8 @@ import {
 } from '#controller';
 import {
   type Clock,
-  type DeepReadonly,
   type Stored,
+  findCondition,
   formatTime,
   hasReason,
   type KubernetesObject,
@@ -79,12 +79,12 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     watches.handler(resources.nodes, {
       onAdd: (node) => this.census.set(node),
       onUpdate: (node) => this.census.set(node),
-      onDelete: ({ metadata }) => this.census.remove(metadata?.name ?? ''),
+      onDelete: ({ metadata }) => this.census.remove(metadata.name),
     });
     watches.mapped(
       resources.nodes,
       (node, old) => {
-        const name = node.metadata?.name ?? '';
+        const name = node.metadata.name;
         if (old === undefined || heartbeat(node) !== heartbeat(old)) this.sawLife(name);
         return [name, ...this.nodesAfterOutage()];
       },
@@ -93,8 +93,8 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     watches.mapped(
       resources.leases,
       ({ metadata }) => {
-        if (metadata?.namespace !== LEASES) return [];
-        const name = metadata.name ?? '';
+        if (metadata.namespace !== LEASES) return [];
+        const name = metadata.name;
         const silentFor = this.silence(name);
         this.sawLife(name);
         // A lease that is renewed in time changes nothing.
@@ -144,11 +144,11 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   }
 
   /** Records an event when a node joins or leaves. As upstream, all nodes join again at the start of a term. */
-  private reportMembership(name: string, node: DeepReadonly<Node> | undefined): void {
+  private reportMembership(name: string, node: Stored<Node> | undefined): void {
     const known = this.registered.get(name);
     if ((known === undefined) === (node === undefined)) return;
     if (node !== undefined) {
-      this.registered.set(name, { apiVersion: 'v1', kind: 'Node', metadata: { name, uid: node.metadata?.uid } });
+      this.registered.set(name, { apiVersion: 'v1', kind: 'Node', metadata: { name, uid: node.metadata.uid } });
       const text = `Node ${name} event: Registered Node ${name} in Controller`;
       this.recorder.event(node, 'Normal', 'RegisteredNode', text);
     } else if (known !== undefined) {
@@ -170,9 +170,9 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
    * Whether the pods of a failed node may be evicted now. If no node is ready, they may not: probably this process is cut off from the nodes, whose
    * pods still run.
    */
-  private mayEvict(node: DeepReadonly<Node>): boolean {
+  private mayEvict(node: Stored<Node>): boolean {
     if (!this.census.isAnyReady) return false;
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     const zone = zoneOf(node);
     const last = this.evicted.get(zone);
     if (isEvicting(node) || last?.node === name) return true;
@@ -192,29 +192,29 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
     return seen === undefined ? 0 : this.awake.now() - seen;
   }
 
-  private async markUnknown(node: DeepReadonly<Node>, conditions: object[]): Promise<void> {
-    const name = node.metadata?.name ?? '';
+  private async markUnknown(node: Stored<Node>, conditions: object[]): Promise<void> {
+    const name = node.metadata.name;
     const wasReady = isNodeReady(node);
-    const patch = { metadata: { uid: node.metadata?.uid }, status: { conditions } };
+    const patch = { metadata: { uid: node.metadata.uid }, status: { conditions } };
     await this.client.patch(resources.nodes, { namespace: '', name }, 'strategic', patch, { subresource: 'status' });
     if (wasReady) this.recorder.event(node, 'Normal', 'NodeNotReady', `Node ${name} status is now: NodeNotReady`);
   }
 
-  private async setTaints(node: DeepReadonly<Node>, taints: object[]): Promise<void> {
-    const { name = '', resourceVersion } = node.metadata ?? {};
+  private async setTaints(node: Stored<Node>, taints: object[]): Promise<void> {
+    const { name, resourceVersion } = node.metadata;
     await this.client.patch(resources.nodes, { namespace: '', name }, 'merge', {
       metadata: { resourceVersion },
       spec: { taints },
     });
   }
 
-  private async markPodsNotReady(node: DeepReadonly<Node>): Promise<void> {
-    for (const pod of this.pods.lister.byIndex(NODE, node.metadata?.name ?? '')) {
-      const ready = pod.status?.conditions?.find((condition) => condition.type === 'Ready');
+  private async markPodsNotReady(node: Stored<Node>): Promise<void> {
+    for (const pod of this.pods.lister.byIndex(NODE, node.metadata.name)) {
+      const ready = findCondition(pod.status, 'Ready');
       if (ready?.status !== 'True') continue;
       const condition = { ...ready, status: 'False', lastTransitionTime: formatTime(this.clock.now()) };
-      const key = { namespace: pod.metadata?.namespace ?? '', name: pod.metadata?.name ?? '' };
-      const patch = { metadata: { uid: pod.metadata?.uid }, status: { conditions: [condition] } };
+      const key = { namespace: pod.metadata.namespace ?? '', name: pod.metadata.name };
+      const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } };
       try {
         await this.client.patch(resources.pods, key, 'strategic', patch, { subresource: 'status' });
         this.recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready');
@@ -225,16 +225,16 @@ export class NodeLifecycleReconciler implements Reconciler<Node> {
   }
 }
 
-function heartbeat(node: DeepReadonly<Node>): string | undefined {
-  return node.status?.conditions?.find((condition) => condition.type === 'Ready')?.lastHeartbeatTime;
+function heartbeat(node: Stored<Node>): string | undefined {
+  return findCondition(node.status, 'Ready')?.lastHeartbeatTime;
 }
 
 /** The fields of a node, besides heartbeats, that this reconciler depends on. */
-function verdicts(node: DeepReadonly<Node>): unknown {
+function verdicts(node: Stored<Node>): unknown {
   const conditions = node.status?.conditions?.map(({ type, status }) => [type, status]);
   return [conditions, node.spec?.taints, node.spec?.unschedulable];
 }
 
-function renewal(lease: DeepReadonly<Lease>): string | undefined {
+function renewal(lease: Stored<Lease>): string | undefined {
   return lease.spec?.renewTime;
 }

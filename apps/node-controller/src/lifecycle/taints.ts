@@ -1,5 +1,5 @@
 import { type Node, type Taint } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
 
 type Rule = {
   readonly key: string;
@@ -10,7 +10,7 @@ type Rule = {
 const has =
   (type: string, status: string) =>
   (node: DeepReadonly<Node>): boolean =>
-    node.status?.conditions?.find((condition) => condition.type === type)?.status === status;
+    findCondition(node.status, type)?.status === status;
 
 /** Taints of failed nodes, from which pods are evicted after their `tolerationSeconds`. */
 const failureKeys = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];

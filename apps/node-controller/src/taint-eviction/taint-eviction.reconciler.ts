@@ -60,7 +60,7 @@ export class TaintEvictionReconciler implements Reconciler<Pod> {
     this.pods.addIndex(NODE, (pod) => [pod.spec?.nodeName ?? '']);
     watches.mapped(
       resources.nodes,
-      (node) => this.pods.lister.byIndex(NODE, node.metadata?.name ?? '').map(keyOf),
+      (node) => this.pods.lister.byIndex(NODE, node.metadata.name).map(keyOf),
       (node, old) => !deepEqualSemantic(noExecute(node), noExecute(old)),
     );
   }
@@ -81,7 +81,7 @@ export class TaintEvictionReconciler implements Reconciler<Pod> {
       }
       return;
     }
-    const leftMs = this.start(key, pod.metadata?.uid ?? '') + seconds * 1000 - this.clock.monotonic();
+    const leftMs = this.start(key, pod.metadata.uid) + seconds * 1000 - this.clock.monotonic();
     if (leftMs > 0) return { requeueAfterMs: leftMs };
     await this.evict(pod, key, -leftMs);
   }
@@ -100,7 +100,7 @@ export class TaintEvictionReconciler implements Reconciler<Pod> {
   }
 
   /** @param lateMs how long ago the pod should have been deleted */
-  private async evict(pod: DeepReadonly<Pod>, key: string, lateMs: number): Promise<void> {
+  private async evict(pod: Stored<Pod>, key: string, lateMs: number): Promise<void> {
     const startedAt = this.clock.monotonic();
     this.recorder.event(pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${key}`);
     const condition: PodCondition = {
@@ -108,13 +108,13 @@ export class TaintEvictionReconciler implements Reconciler<Pod> {
       status: 'True',
       reason: 'DeletionByTaintManager',
       message: 'Taint manager: deleting due to NoExecute taint',
-      observedGeneration: pod.metadata?.generation,
+      observedGeneration: pod.metadata.generation,
       lastTransitionTime: formatTime(this.clock.now()),
     };
-    const patch = { metadata: { uid: pod.metadata?.uid }, status: { conditions: [condition] } };
+    const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } };
     try {
       await this.client.patch(resources.pods, parseKey(key), 'strategic', patch, { subresource: 'status' });
-      await this.client.delete(resources.pods, parseKey(key), { preconditions: { uid: pod.metadata?.uid } });
+      await this.client.delete(resources.pods, parseKey(key), { preconditions: { uid: pod.metadata.uid } });
       this.deletions.inc();
       this.deletionLatency.observe((lateMs + this.clock.monotonic() - startedAt) / 1000);
     } catch (error) {
@@ -127,6 +127,6 @@ function hasOtherNodeOrTolerations({ spec }: Stored<Pod>, old: Stored<Pod>): boo
   return spec?.nodeName !== old.spec?.nodeName || !deepEqualSemantic(spec?.tolerations, old.spec?.tolerations);
 }
 
-function noExecute(node: DeepReadonly<Node> | undefined): readonly DeepReadonly<Taint>[] {
+function noExecute(node: Stored<Node> | undefined): readonly DeepReadonly<Taint>[] {
   return (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
 }

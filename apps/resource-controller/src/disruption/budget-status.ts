@@ -1,6 +1,6 @@
-import { type Condition, type Pod, type PodDisruptionBudget } from '#api';
+import { type Pod, type PodDisruptionBudget } from '#api';
 import { deepEqualSemantic } from '#controller';
-import { type DeepReadonly, formatTime } from '#machinery';
+import { type DeepReadonly, withCondition } from '#machinery';
 import { isPodReady } from '#pods';
 
 type Budget = DeepReadonly<PodDisruptionBudget>;
@@ -73,7 +73,7 @@ export function nextStatus(
     disruptionsAllowed,
     disruptedPods: { ...disruptedPods },
     observedGeneration,
-    conditions: withCondition(budget, { ...condition, observedGeneration }, now),
+    conditions: withCondition(budget.status, { type: CONDITION, ...condition, observedGeneration }, now),
   };
   return isSame(status, budget.status) ? undefined : status;
 }
@@ -85,21 +85,9 @@ export function failedStatus(budget: Budget, message: string, now: number): Stat
   const status = {
     ...budget.status,
     disruptionsAllowed: 0,
-    conditions: withCondition(budget, condition, now),
+    conditions: withCondition(budget.status, { type: CONDITION, ...condition }, now),
   } as Status;
   return isSame(status, budget.status) ? undefined : status;
-}
-
-function withCondition(
-  { status }: Budget,
-  condition: Omit<Condition, 'type' | 'lastTransitionTime'>,
-  now: number,
-): Condition[] {
-  const conditions = (status?.conditions ?? []) as readonly Condition[];
-  const old = conditions.find(({ type }) => type === CONDITION);
-  const lastTransitionTime = old?.status === condition.status ? old.lastTransitionTime : formatTime(now);
-  const next: Condition = { type: CONDITION, ...condition, lastTransitionTime };
-  return old === undefined ? [...conditions, next] : conditions.map((other) => (other === old ? next : other));
 }
 
 /** Zeros are sent, so that a status of zeros differs from none. */

@@ -26,8 +26,8 @@ import {
 import { disruptionsOf, type Expectation, failedStatus, nextStatus } from './budget-status';
 import { WorkloadScales } from './workload-scales';
 
-type Budget = DeepReadonly<PodDisruptionBudget>;
-type ReadonlyPod = DeepReadonly<Pod>;
+type Budget = Stored<PodDisruptionBudget>;
+type ReadonlyPod = Stored<Pod>;
 
 /** Computes the status of PodDisruptionBudgets, by which the eviction API allows or refuses disruptions. */
 @Reconciler({ for: resources.podDisruptionBudgets, name: 'disruption' })
@@ -67,9 +67,9 @@ export class DisruptionReconciler implements Reconciler<PodDisruptionBudget> {
   }
 
   private async update(budget: Budget): Promise<ReconcileResult | void> {
-    const { namespace = '' } = budget.metadata ?? {};
+    const { namespace = '' } = budget.metadata;
     const matcher = labelSelectorMatcher(budget.spec?.selector);
-    const pods = this.pods.list(namespace).filter(({ metadata }) => matcher.matches(metadata?.labels ?? {}));
+    const pods = this.pods.list(namespace).filter(({ metadata }) => matcher.matches(metadata.labels ?? {}));
     if (pods.length === 0) this.recorder.event(budget, 'Normal', 'NoPods', 'No matching pods found');
     const expectation = await this.expectationOf(budget, pods);
     const now = this.clock.now();
@@ -118,8 +118,8 @@ export class DisruptionReconciler implements Reconciler<PodDisruptionBudget> {
       if (controller === undefined) hasUnmanaged = true;
       if (controller === undefined || known.has(controller.uid)) continue;
       known.add(controller.uid);
-      const scale = await this.scales.find(controller, pod.metadata?.namespace ?? '');
-      if (scale === undefined) throw new Error(`found no controllers for pod "${pod.metadata?.name}"`);
+      const scale = await this.scales.find(controller, pod.metadata.namespace ?? '');
+      if (scale === undefined) throw new Error(`found no controllers for pod "${pod.metadata.name}"`);
       scales.set(scale.uid, scale.replicas);
     }
     if (hasUnmanaged) {
@@ -132,16 +132,16 @@ export class DisruptionReconciler implements Reconciler<PodDisruptionBudget> {
   /** The leader reports each change of a pod with several budgets, which the eviction API refuses to evict. */
   private reportOverlap(pod: ReadonlyPod, budgets: readonly Budget[]): void {
     if (budgets.length < 2 || this.term?.aborted !== false) return;
-    const { namespace, name } = pod.metadata ?? {};
-    const first = budgets.map(({ metadata }) => metadata?.name ?? '').sort()[0];
+    const { namespace, name } = pod.metadata;
+    const first = budgets.map(({ metadata }) => metadata.name).sort()[0];
     const message = `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets.  Chose "${first}" arbitrarily.`;
     this.recorder.event(pod, 'Warning', 'MultiplePodDisruptionBudgets', message);
   }
 
   private budgetsOf({ metadata }: ReadonlyPod): Budget[] {
     return this.budgets
-      .list(metadata?.namespace ?? '')
-      .filter(({ spec }) => labelSelectorMatcher(spec?.selector).matches(metadata?.labels ?? {}));
+      .list(metadata.namespace ?? '')
+      .filter(({ spec }) => labelSelectorMatcher(spec?.selector).matches(metadata.labels ?? {}));
   }
 }
 

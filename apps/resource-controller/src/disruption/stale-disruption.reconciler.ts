@@ -1,7 +1,7 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { InjectClient, InjectClock, type ReconcileResult, Reconciler } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, formatTime, objectKey } from '#machinery';
+import { type Clock, type Stored, formatTime, objectKey } from '#machinery';
 import { isPodActive, podCondition } from '#pods';
 
 const TYPE = 'DisruptionTarget';
@@ -20,13 +20,13 @@ export class StaleDisruptionReconciler implements Reconciler<Pod> {
     const since = Date.parse(podCondition(pod, TYPE)?.lastTransitionTime ?? '') || 0;
     if (since + TIMEOUT_MS > now) return { requeueAfterMs: since + TIMEOUT_MS - now };
     const condition = { type: TYPE, status: 'False', lastTransitionTime: formatTime(now), reason: null, message: null };
-    const patch = { metadata: { uid: pod.metadata?.uid }, status: { conditions: [condition] } };
+    const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } };
     await this.client.patch(resources.pods, objectKey(pod), 'strategic', patch, { subresource: 'status' });
   }
 }
 
 /** The kubelet's own condition may precede the deletion by any time. */
-function isMarked(pod: DeepReadonly<Pod>): boolean {
+function isMarked(pod: Stored<Pod>): boolean {
   const condition = podCondition(pod, TYPE);
   return isPodActive(pod) && condition?.status === 'True' && condition.reason !== 'TerminationByKubelet';
 }

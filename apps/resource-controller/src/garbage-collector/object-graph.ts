@@ -8,7 +8,7 @@ import {
   resources,
 } from '#api';
 import { deepEqualSemantic, type Informer, type TemporaryWatches, type Watches } from '#controller';
-import { type DeepReadonly, type KubernetesObject, type OwnerReference } from '#machinery';
+import { type DeepReadonly, type KubernetesObject, type OwnerReference, type Stored } from '#machinery';
 import { collectableResources } from '../collectable-resources';
 
 type ReadonlyObject = DeepReadonly<KubernetesObject>;
@@ -40,7 +40,7 @@ export class ObjectGraph {
     watches.handler(resources.customResourceDefinitions, {
       onAdd: (definition) => this.follow(definition, watches),
       onUpdate: (definition) => this.follow(definition, watches),
-      onDelete: ({ metadata }) => this.forget(metadata?.name ?? ''),
+      onDelete: ({ metadata }) => this.forget(metadata.name),
     });
   }
 
@@ -57,13 +57,13 @@ export class ObjectGraph {
       (object, old) => this.affectedKeys(resource, object, old),
       changesRelations,
     );
-    informer.addIndex(OWNER, (object) => object.metadata?.ownerReferences?.map((reference) => reference.uid) ?? []);
-    informer.addIndex(UID, (object) => [object.metadata?.uid ?? '']);
+    informer.addIndex(OWNER, (object) => object.metadata.ownerReferences?.map((reference) => reference.uid) ?? []);
+    informer.addIndex(UID, (object) => [object.metadata.uid]);
     this.informers.set(resource, informer);
   }
 
-  private follow(definition: DeepReadonly<CustomResourceDefinition>, watches: Watches): void {
-    const name = definition.metadata?.name ?? '';
+  private follow(definition: Stored<CustomResourceDefinition>, watches: Watches): void {
+    const name = definition.metadata.name;
     const served = customResources(definition);
     const old = this.custom.get(name)?.resource;
     const isSame = ({ version, kind }: ResourceDefinition): boolean => version === old?.version && kind === old.kind;

@@ -13,7 +13,7 @@ describe('conditions of a terminating namespace', () => {
       finalizers: new Map([['example.com/x', 1]]),
     };
     expect(
-      deletionConditions(findings, [], 'now').map(({ type, status, message }) => `${type} ${status} ${message}`),
+      deletionConditions(findings, [], 0).map(({ type, status, message }) => `${type} ${status} ${message}`),
     ).toEqual([
       'NamespaceDeletionDiscoveryFailure False All resources successfully discovered',
       'NamespaceDeletionGroupVersionParsingFailure False All legacy kube types successfully parsed',
@@ -24,11 +24,11 @@ describe('conditions of a terminating namespace', () => {
   });
 
   it('keep lastTransitionTime until the status changes', () => {
-    const first = deletionConditions({ ...clean, remaining: new Map([['pods.', 2]]) }, [], 'then');
-    const second = deletionConditions({ ...clean, remaining: new Map([['pods.', 1]]) }, first, 'later');
-    const third = deletionConditions(clean, second, 'at last');
+    const first = deletionConditions({ ...clean, remaining: new Map([['pods.', 2]]) }, [], 1000);
+    const second = deletionConditions({ ...clean, remaining: new Map([['pods.', 1]]) }, first, 2000);
+    const third = deletionConditions(clean, second, 3000);
     const time = (conditions: typeof first): string | undefined =>
       conditions.find(({ type }) => type === 'NamespaceContentRemaining')?.lastTransitionTime;
-    expect([time(second), time(third)]).toEqual(['then', 'at last']);
+    expect([time(second), time(third)]).toEqual(['1970-01-01T00:00:01Z', '1970-01-01T00:00:03Z']);
   });
 });

@@ -1,5 +1,5 @@
 import { type NamespaceCondition } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, withTransitionTime } from '#machinery';
 
 /** The result of one attempt to delete a namespace's content. */
 export interface Findings {
@@ -21,7 +21,7 @@ type Verdict = readonly [
 export function deletionConditions(
   findings: Findings,
   current: readonly DeepReadonly<NamespaceCondition>[],
-  now: string,
+  now: number,
 ): NamespaceCondition[] {
   const verdicts: Verdict[] = [
     [
@@ -69,10 +69,11 @@ export function deletionConditions(
   ];
   return verdicts.map(([type, failed, failure, success]) => {
     const [reason, message] = failed ? failure : success;
-    const status = failed ? 'True' : 'False';
-    const old = current.find((condition) => condition.type === type);
-    const lastTransitionTime = old?.status === status ? (old.lastTransitionTime ?? now) : now;
-    return { type, status, lastTransitionTime, reason, message };
+    return withTransitionTime(
+      { conditions: current },
+      { type, status: failed ? 'True' : 'False', reason, message },
+      now,
+    );
   });
 }
 

@@ -9,7 +9,7 @@ import {
   Reconciler,
   type Watches,
 } from '#controller';
-import { type Clock, type Stored, ApiError, type DeepReadonly, formatTime } from '#machinery';
+import { type Clock, type Stored, ApiError } from '#machinery';
 import { deletionConditions, type Findings } from './conditions';
 import { deleteContent, discoverNamespaced, type NamespacedResource, type Remaining } from './content';
 
@@ -34,14 +34,14 @@ export class NamespaceReconciler implements Reconciler<Namespace> {
     // When the last pod is deleted, continue at once instead of waiting for the rest of its grace period.
     watches.mapped(
       resources.pods,
-      ({ metadata }) => (metadata?.deletionTimestamp === undefined ? [] : [metadata.namespace ?? '']),
+      ({ metadata }) => (metadata.deletionTimestamp === undefined ? [] : [metadata.namespace ?? '']),
       () => false,
     );
   }
 
   async reconcile(namespace: Stored<Namespace>): Promise<ReconcileResult | void> {
     const { name } = namespace.metadata;
-    if (namespace.metadata?.deletionTimestamp === undefined) return;
+    if (namespace.metadata.deletionTimestamp === undefined) return;
     if (!namespace.spec?.finalizers?.includes(FINALIZER)) return;
     const { findings, graceSeconds } = await this.empty(name);
     await this.reportProgress(namespace, findings);
@@ -81,9 +81,9 @@ export class NamespaceReconciler implements Reconciler<Namespace> {
     };
   }
 
-  private async reportProgress(namespace: DeepReadonly<Namespace>, findings: Findings): Promise<void> {
+  private async reportProgress(namespace: Stored<Namespace>, findings: Findings): Promise<void> {
     const current = namespace.status?.conditions ?? [];
-    const conditions = deletionConditions(findings, current, formatTime(this.clock.now()));
+    const conditions = deletionConditions(findings, current, this.clock.now());
     const kept = current.filter(({ type }) => !conditions.some((condition) => condition.type === type));
     if (deepEqualSemantic([...kept, ...conditions], current)) return;
     // Not a patch, which upstream's role for this controller does not allow.

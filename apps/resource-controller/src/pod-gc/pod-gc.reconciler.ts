@@ -14,7 +14,7 @@ import {
   KeyReconciler,
   type Watches,
 } from '#controller';
-import { type Clock, type DeepReadonly, formatTime, hasReason, ignoring, keyOf, parseKey } from '#machinery';
+import { type Clock, type Stored, formatTime, hasReason, ignoring, isConditionTrue, keyOf, parseKey } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { type Registry, Counter } from '#telemetry';
 import { type ResourceControllerConfig } from '../identities';
@@ -72,7 +72,7 @@ export class PodGcReconciler implements KeyReconciler {
     this.pods.addIndex(NODE, (pod) => [pod.spec?.nodeName ?? '']);
     watches.mapped(
       resources.nodes,
-      (node) => this.pods.lister.byIndex(NODE, node.metadata?.name ?? '').map(keyOf),
+      (node) => this.pods.lister.byIndex(NODE, node.metadata.name).map(keyOf),
       (node, old) => isOutOfService(node) !== isOutOfService(old),
     );
   }
@@ -90,7 +90,7 @@ export class PodGcReconciler implements KeyReconciler {
     const nodeName = pod.spec?.nodeName ?? '';
     if (nodeName === '') {
       if (!isTerminating(pod)) return;
-      const sinceDeletion = this.clock.now() - Date.parse(pod.metadata?.deletionTimestamp ?? '');
+      const sinceDeletion = this.clock.now() - Date.parse(pod.metadata.deletionTimestamp ?? '');
       // Negative if the clocks differ.
       if (sinceDeletion >= 0 && sinceDeletion < REMOVAL_MS) return { requeueAfterMs: REMOVAL_MS - sinceDeletion };
       return this.remove(pod, 'unscheduled');
@@ -102,7 +102,7 @@ export class PodGcReconciler implements KeyReconciler {
     if (isPodTerminal(pod)) this.watches.queue.addAfter(FINISHED, FINISHED_INTERVAL_MS);
   }
 
-  private async handleOrphan(pod: DeepReadonly<Pod>, nodeName: string): Promise<ReconcileResult | void> {
+  private async handleOrphan(pod: Stored<Pod>, nodeName: string): Promise<ReconcileResult | void> {
     const now = this.clock.monotonic();
     const since = this.missingSince.get(nodeName) ?? now;
     this.missingSince.set(nodeName, since);
@@ -120,13 +120,13 @@ export class PodGcReconciler implements KeyReconciler {
     for (const pod of oldestFirst.slice(0, finished.length - this.threshold)) await this.remove(pod, 'terminated');
   }
 
-  private disruptionOf({ metadata }: DeepReadonly<Pod>): PodCondition {
+  private disruptionOf({ metadata }: Stored<Pod>): PodCondition {
     return {
       type: 'DisruptionTarget',
       status: 'True',
       reason: 'DeletionByPodGC',
       message: 'PodGC: node no longer exists',
-      observedGeneration: metadata?.generation,
+      observedGeneration: metadata.generation,
       lastTransitionTime: formatTime(this.clock.now()),
     };
   }
@@ -135,19 +135,19 @@ export class PodGcReconciler implements KeyReconciler {
    * Marks a pod that has not terminated as failed, so that its owner replaces it, and deletes it without a grace period. A job may ignore the
    * failure of a disrupted pod; one that a client has deleted is none.
    */
-  private async remove(pod: DeepReadonly<Pod>, reason: Reason): Promise<void> {
-    const { namespace = '', name = '' } = pod.metadata ?? {};
+  private async remove(pod: Stored<Pod>, reason: Reason): Promise<void> {
+    const { namespace = '', name } = pod.metadata;
     const key = { namespace, name };
     this.deletions.inc({ namespace, reason });
     try {
       if (!isPodTerminal(pod)) {
         const status = { phase: 'Failed', ...(reason === 'orphaned' ? { conditions: [this.disruptionOf(pod)] } : {}) };
-        const patch = { metadata: { uid: pod.metadata?.uid }, status };
+        const patch = { metadata: { uid: pod.metadata.uid }, status };
         await this.client.patch(resources.pods, key, 'strategic', patch, { subresource: 'status' });
       }
       await this.client.delete(resources.pods, key, {
         gracePeriodSeconds: 0,
-        preconditions: { uid: pod.metadata?.uid },
+        preconditions: { uid: pod.metadata.uid },
       });
     } catch (error) {
       if (hasReason(error, 'NotFound', 'Conflict')) return;
@@ -157,21 +157,21 @@ export class PodGcReconciler implements KeyReconciler {
   }
 }
 
-function isTerminating(pod: DeepReadonly<Pod>): boolean {
-  return pod.metadata?.deletionTimestamp !== undefined;
+function isTerminating(pod: Stored<Pod>): boolean {
+  return pod.metadata.deletionTimestamp !== undefined;
 }
 
 /**
  * Whether an administrator has declared with a taint that the node is shut down (KEP-2268). The taint is ignored while the
  * node is ready, because its pods still run and can end gracefully.
  */
-function isOutOfService({ spec, status }: DeepReadonly<Node>): boolean {
-  const isReady = status?.conditions?.some((condition) => condition.type === 'Ready' && condition.status === 'True');
+function isOutOfService({ spec, status }: Stored<Node>): boolean {
+  const isReady = isConditionTrue(status, 'Ready');
   return isReady !== true && (spec?.taints?.some((taint) => taint.key === OUT_OF_SERVICE) ?? false);
 }
 
-function compareAge(a: DeepReadonly<Pod>, b: DeepReadonly<Pod>): number {
-  const [left, right] = [a.metadata?.creationTimestamp ?? '', b.metadata?.creationTimestamp ?? ''];
+function compareAge(a: Stored<Pod>, b: Stored<Pod>): number {
+  const [left, right] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? ''];
   if (left !== right) return left < right ? -1 : 1;
-  return (a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1;
+  return a.metadata.name < b.metadata.name ? -1 : 1;
 }

@@ -28,7 +28,7 @@ import { LimitedCustomResources } from './limited-custom-resources';
 /** Upstream's interval for counting the usage again without an event. */
 const RESYNC_MS = 300_000;
 
-type Quota = DeepReadonly<ResourceQuota>;
+type Quota = Stored<ResourceQuota>;
 
 /**
  * Reports limits and usage in the status of ResourceQuotas. The gateway adds each object in the transaction that writes
@@ -77,7 +77,7 @@ export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
     const counted = [...this.informers, ...this.customResources].filter(([resource]) =>
       tracksResource(quota, groupResource(resource)),
     );
-    const revision = Number(quota.metadata?.resourceVersion ?? 0);
+    const revision = Number(quota.metadata.resourceVersion);
     await Promise.all(counted.map(([, informer]) => informer.waitFor(revision)));
     const used = totalUsage(
       quota,
@@ -103,7 +103,7 @@ export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
       count(object, (quota) => tracksResource(quota, resource));
     return watches.handler<KubernetesObject>(definition, {
       onUpdate: (object, old) => {
-        if (object.metadata?.uid !== old.metadata?.uid) return onDelete(old);
+        if (object.metadata.uid !== old.metadata.uid) return onDelete(old);
         count(object, (quota) => isReleased(quota, { resource, object, old, context: this.context() }));
       },
       onDelete,

@@ -46,10 +46,10 @@ export class TokenSecretReconciler implements KeyReconciler {
     });
     this.secrets.addIndex(ACCOUNT, (secret) => {
       const account = accountOf(secret);
-      return account === undefined ? [] : [`${secret.metadata?.namespace}/${account}`];
+      return account === undefined ? [] : [`${secret.metadata.namespace}/${account}`];
     });
     watches.mapped(resources.serviceAccounts, ({ metadata }) =>
-      this.secrets.lister.byIndex(ACCOUNT, `${metadata?.namespace}/${metadata?.name}`).map(keyOf),
+      this.secrets.lister.byIndex(ACCOUNT, `${metadata.namespace}/${metadata.name}`).map(keyOf),
     );
   }
 

@@ -23,9 +23,7 @@ export class ClaimProtectionReconciler implements Reconciler<PersistentVolumeCla
     @InjectLister(resources.pods) private readonly pods: Lister<Pod>,
     @InjectWatches() watches: Watches,
   ) {
-    watches.mapped(resources.pods, (pod) =>
-      claimsOf(pod).map((name) => formatKey(pod.metadata?.namespace ?? '', name)),
-    );
+    watches.mapped(resources.pods, (pod) => claimsOf(pod).map((name) => formatKey(pod.metadata.namespace ?? '', name)));
   }
 
   async reconcile(claim: Stored<PersistentVolumeClaim>): Promise<void> {

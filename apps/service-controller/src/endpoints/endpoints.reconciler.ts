@@ -89,19 +89,14 @@ export class EndpointsReconciler implements Reconciler<Service> {
     if (
       current !== undefined &&
       deepEqualSemantic(current.subsets, desired.subsets) &&
-      deepEqualSemantic(current.metadata?.labels, desired.metadata?.labels) &&
+      deepEqualSemantic(current.metadata.labels, desired.metadata?.labels) &&
       overCapacityOf(current) === overCapacityOf(desired)
     )
       return;
     await this.write(key, service, withTriggerTime(desired, triggerTime), current === undefined);
   }
 
-  private async write(
-    key: string,
-    service: DeepReadonly<Service>,
-    endpoints: Endpoints,
-    isNew: boolean,
-  ): Promise<void> {
+  private async write(key: string, service: Stored<Service>, endpoints: Endpoints, isNew: boolean): Promise<void> {
     try {
       const written = isNew
         ? await this.client.create(resources.endpoints, endpoints)
@@ -111,7 +106,7 @@ export class EndpointsReconciler implements Reconciler<Service> {
       if (isNew && isNamespaceTerminating(error)) return;
       if (!hasReason(error, 'Conflict', 'NotFound', 'AlreadyExists')) {
         const text = errorMessage(error);
-        const { namespace, name } = service.metadata ?? {};
+        const { namespace, name } = service.metadata;
         if (isNew) {
           const message = `Failed to create endpoint for service ${namespace}/${name}: ${text}`;
           this.recorder.event(endpoints, 'Warning', 'FailedToCreateEndpoint', message);
@@ -130,7 +125,7 @@ export class EndpointsReconciler implements Reconciler<Service> {
     const leftover = this.endpoints.lister.get(namespace, name);
     const isOurs = leftover?.metadata?.labels?.[labelNames.endpointsManagedBy] === managers.endpoints;
     if (leftover !== undefined && (isOurs || this.deletedServices.has(key))) {
-      const { uid } = leftover.metadata ?? {};
+      const { uid } = leftover.metadata;
       await ignoring(
         this.client.delete(resources.endpoints, { namespace, name }, { preconditions: { uid } }),
         'NotFound',
@@ -145,11 +140,11 @@ export class EndpointsReconciler implements Reconciler<Service> {
 }
 
 function desiredEndpoints(
-  service: DeepReadonly<Service>,
+  service: Stored<Service>,
   current: DeepReadonly<Endpoints> | undefined,
   { subsets, isTruncated }: ReturnType<typeof truncateSubsets>,
 ): Endpoints {
-  const { namespace, name, labels: serviceLabels } = service.metadata ?? {};
+  const { namespace, name, labels: serviceLabels } = service.metadata;
   const labels: Record<string, string> = { ...serviceLabels, [labelNames.endpointsManagedBy]: managers.endpoints };
   if (isHeadless(service)) labels[labelNames.headless] = '';
   else delete labels[labelNames.headless];

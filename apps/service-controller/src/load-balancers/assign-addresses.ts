@@ -1,5 +1,5 @@
 import { type EndpointSlice, type LoadBalancerIngress, type Node, type Service } from '#api';
-import { type DeepReadonly, keyOf } from '#machinery';
+import { type DeepReadonly, isConditionTrue, keyOf } from '#machinery';
 import { ipFamily, serviceNameLabel } from '#network';
 
 /** Nodes with this label are not used by load balancers. */
@@ -81,10 +81,7 @@ export function usableNodes(
 }
 
 function isAvailable({ metadata, status }: DeepReadonly<Node>): boolean {
-  return (
-    metadata?.labels?.[excludedLabel] === undefined &&
-    status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true
-  );
+  return metadata?.labels?.[excludedLabel] === undefined && isConditionTrue(status, 'Ready');
 }
 
 function nodesWithEndpoints(slices: readonly DeepReadonly<EndpointSlice>[]): ReadonlySet<string> {

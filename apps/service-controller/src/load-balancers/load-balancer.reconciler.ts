@@ -16,7 +16,7 @@ import {
   type Watches,
   writeStatus,
 } from '#controller';
-import { type Clock, type DeepReadonly, formatTime, hasReason, keyOf } from '#machinery';
+import { type Clock, type DeepReadonly, findCondition, formatTime, hasReason, keyOf } from '#machinery';
 import { announcerOf, conditionsWithAnnouncer, ingressService, isIngressSlice } from '#network';
 import { type ServiceControllerConfig } from '../identities';
 import { assignPoolAddresses } from './assign-pool-addresses';
@@ -120,6 +120,6 @@ function hasAddresses({ status }: DeepReadonly<Service>): boolean {
 
 /** What the addresses depend on. Most updates of nodes are heartbeats. */
 function relevant({ metadata, status }: DeepReadonly<Node>): object {
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.status;
+  const ready = findCondition(status, 'Ready')?.status;
   return { labels: metadata?.labels, addresses: status?.addresses, ready, port: status?.daemonEndpoints };
 }

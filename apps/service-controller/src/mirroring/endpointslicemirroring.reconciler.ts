@@ -75,13 +75,13 @@ export class EndpointSliceMirroringReconciler implements Reconciler<Endpoints> {
   }
 }
 
-function isMirrored(service: DeepReadonly<Service> | undefined, endpoints: Stored<Endpoints>): boolean {
+function isMirrored(service: Stored<Service> | undefined, endpoints: Stored<Endpoints>): boolean {
   return (
     service !== undefined &&
-    endpoints.metadata?.deletionTimestamp === undefined &&
+    endpoints.metadata.deletionTimestamp === undefined &&
     Object.keys(service.spec?.selector ?? {}).length === 0 &&
-    endpoints.metadata?.labels?.[labelNames.skipMirror] !== 'true' &&
-    endpoints.metadata?.annotations?.[annotationNames.leader] === undefined
+    endpoints.metadata.labels?.[labelNames.skipMirror] !== 'true' &&
+    endpoints.metadata.annotations?.[annotationNames.leader] === undefined
   );
 }
 

@@ -85,7 +85,7 @@ export class EndpointSliceReconciler implements Reconciler<Service> {
       owner: controllerReference(resources.services, service),
       annotations: (before) => withTriggerTime(before, triggerTime),
       // New slices of a Service that is being deleted would be garbage.
-      mayCreate: service.metadata?.deletionTimestamp === undefined,
+      mayCreate: service.metadata.deletionTimestamp === undefined,
     };
     // Slices of a deleted Service with the same name are not adopted.
     const orphans = existing.filter((slice) => !own.includes(slice));
@@ -108,16 +108,16 @@ export class EndpointSliceReconciler implements Reconciler<Service> {
     this.triggerTimes.forget(key);
   }
 
-  private warnAboutTopologyMode(service: DeepReadonly<Service>): void {
-    const annotation = topologyAnnotations.find((name) => /^auto$/i.test(service.metadata?.annotations?.[name] ?? ''));
+  private warnAboutTopologyMode(service: Stored<Service>): void {
+    const annotation = topologyAnnotations.find((name) => /^auto$/i.test(service.metadata.annotations?.[name] ?? ''));
     if (annotation === undefined) return;
     const message = `The annotation ${annotation} has no effect in Nestor; set spec.trafficDistribution instead`;
     this.recorder.event(service, 'Warning', 'TopologyAwareHintsDisabled', message);
   }
 
-  private report(service: DeepReadonly<Service>, error: unknown): void {
+  private report(service: Stored<Service>, error: unknown): void {
     if (hasReason(error, 'Conflict', 'NotFound')) return;
-    const { namespace, name } = service.metadata ?? {};
+    const { namespace, name } = service.metadata;
     this.recorder.event(
       service,
       'Warning',
@@ -128,19 +128,19 @@ export class EndpointSliceReconciler implements Reconciler<Service> {
 }
 
 /** The labels of the Service and those that the controller sets. */
-function sliceLabels(service: DeepReadonly<Service>): Record<string, string> {
-  const labels = { ...service.metadata?.labels };
+function sliceLabels(service: Stored<Service>): Record<string, string> {
+  const labels = { ...service.metadata.labels };
   delete labels[labelNames.headless];
   return {
     ...labels,
-    [labelNames.serviceName]: service.metadata?.name ?? '',
+    [labelNames.serviceName]: service.metadata.name,
     [labelNames.sliceManagedBy]: managers.slices,
     ...(isHeadless(service) ? { [labelNames.headless]: '' } : {}),
   };
 }
 
-function isOwnedBy({ metadata }: DeepReadonly<EndpointSlice>, service: DeepReadonly<Service>): boolean {
-  return metadata?.ownerReferences?.some(({ uid }) => uid === service.metadata?.uid) ?? false;
+function isOwnedBy({ metadata }: Stored<EndpointSlice>, service: Stored<Service>): boolean {
+  return metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) ?? false;
 }
 
 function withTriggerTime(

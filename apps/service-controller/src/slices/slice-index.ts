@@ -1,6 +1,6 @@
 import { type EndpointSlice, resources } from '#api';
 import { type CacheView, type Informer, type Watches } from '#controller';
-import { type DeepReadonly, formatKey, parseKey } from '#machinery';
+import { type Stored, formatKey, parseKey } from '#machinery';
 import { labels } from '../well-known';
 
 const BY_SERVICE = 'slices by service';
@@ -21,29 +21,29 @@ export class SliceIndex {
   }
 
   /** The slices of a Service that are not being deleted. @param key of the Service */
-  of(key: string): DeepReadonly<EndpointSlice>[] {
-    return this.all(key).filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+  of(key: string): Stored<EndpointSlice>[] {
+    return this.all(key).filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   }
 
   /** The view that `Expectations` compares with the last writes. */
   view(key: string): CacheView {
     return {
       revision: this.informer.revision(),
-      isGone: (uid) => !this.of(key).some(({ metadata }) => metadata?.uid === uid),
+      isGone: (uid) => !this.of(key).some(({ metadata }) => metadata.uid === uid),
     };
   }
 
-  private all(key: string): DeepReadonly<EndpointSlice>[] {
+  private all(key: string): Stored<EndpointSlice>[] {
     const { namespace, name } = parseKey(key);
     return this.informer.lister.byIndex(BY_SERVICE, formatKey(namespace, name)).filter((slice) => this.isOurs(slice));
   }
 
-  private isOurs({ metadata }: DeepReadonly<EndpointSlice>): boolean {
-    return metadata?.labels?.[labels.sliceManagedBy] === this.manager;
+  private isOurs({ metadata }: Stored<EndpointSlice>): boolean {
+    return metadata.labels?.[labels.sliceManagedBy] === this.manager;
   }
 }
 
-function serviceOf({ metadata }: DeepReadonly<EndpointSlice>): string[] {
-  const service = metadata?.labels?.[labels.serviceName];
-  return service === undefined || service === '' ? [] : [formatKey(metadata?.namespace ?? '', service)];
+function serviceOf({ metadata }: Stored<EndpointSlice>): string[] {
+  const service = metadata.labels?.[labels.serviceName];
+  return service === undefined || service === '' ? [] : [formatKey(metadata.namespace ?? '', service)];
 }

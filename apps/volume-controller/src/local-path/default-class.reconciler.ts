@@ -31,13 +31,13 @@ export class DefaultClassReconciler implements KeyReconciler {
     @InjectWatches() watches: Watches,
   ) {
     watches.mapped(resources.storageClasses, ({ metadata, provisioner }) =>
-      metadata?.name === name && provisioner !== localPath.provisioner ? [replaced] : [],
+      metadata.name === name && provisioner !== localPath.provisioner ? [replaced] : [],
     );
   }
 
   async reconcile(key: string): Promise<void> {
     const classes = this.classes.list();
-    if (classes.some(({ metadata }) => key === started || metadata?.name === name)) return;
+    if (classes.some(({ metadata }) => key === started || metadata.name === name)) return;
     // The newest of several default classes would win.
     const wanted = classes.length === 0 ? defaultClass : { ...defaultClass, metadata: { name } };
     await ignoring(this.client.create(resources.storageClasses, wanted), 'AlreadyExists');

@@ -85,7 +85,7 @@ export class LocalVolumes {
   async forget(name: string): Promise<void> {
     const annotation = `${localPath.removal}${name}`;
     for (const node of this.nodes.list()) {
-      if (node.metadata?.annotations?.[annotation] !== undefined) await this.annotate(node, annotation, null);
+      if (node.metadata.annotations?.[annotation] !== undefined) await this.annotate(node, annotation, null);
     }
   }
 

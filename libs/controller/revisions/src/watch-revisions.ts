@@ -10,7 +10,7 @@ export function watchRevisions(watches: Watches, owner: Resource<KubernetesObjec
   return watches.handler(resources.controllerRevisions, {
     onDelete: (revision) => {
       const { kind, name = '' } = controllerOf(revision) ?? {};
-      if (kind === owner.kind) watches.queue.add(formatKey(revision.metadata?.namespace ?? '', name));
+      if (kind === owner.kind) watches.queue.add(formatKey(revision.metadata.namespace ?? '', name));
     },
   });
 }

@@ -4,6 +4,7 @@ import {
   field,
   type FieldError,
   FieldPath,
+  isConditionTrue,
   isDns1123Label,
   validateLabelSelector,
 } from '#machinery';
@@ -228,7 +229,7 @@ function validateCompletions(own: Spec, old: Spec): FieldError[] {
  * (KEP-2926, KEP-5440).
  */
 function hasAdjustableTemplate({ spec: own, status }: DeepReadonly<Job>): boolean {
-  const isSuspended = (status?.conditions ?? []).some(({ type, status: is }) => type === 'Suspended' && is === 'True');
+  const isSuspended = isConditionTrue(status, 'Suspended');
   return own?.suspend === true && (status?.startTime === undefined || isSuspended) && (status?.active ?? 0) === 0;
 }
 

@@ -1,5 +1,5 @@
 import { type Job, type JobSpec, resources } from '#api';
-import { type DeepReadonly, jsonEquals } from '#machinery';
+import { type DeepReadonly, isConditionTrue, jsonEquals } from '#machinery';
 import { humanDuration } from '../common/duration';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { selectorText } from '../common/text';
@@ -104,8 +104,7 @@ function selectByUid(job: Job, spec: JobSpec): void {
 const conditionOrder = ['Complete', 'Failed', 'Suspended', 'FailureTarget', 'SuccessCriteriaMet'] as const;
 
 function statusOf({ metadata, status }: DeepReadonly<Job>): string {
-  const holds = (wanted: string): boolean =>
-    (status?.conditions ?? []).some(({ type, status: value }) => type === wanted && value === 'True');
+  const holds = (wanted: string): boolean => isConditionTrue(status, wanted);
   const [complete, failed, ...others] = conditionOrder;
   if (holds(complete)) return complete;
   if (holds(failed)) return failed;

@@ -1,5 +1,5 @@
 import { type Node, resources } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE } from '../common/text';
 import { roundResourceList } from '../pods/resource-defaults';
@@ -84,7 +84,7 @@ function dropDynamicConfig({ spec, status }: Node): void {
 }
 
 function statusOf({ spec, status }: DeepReadonly<Node>): string {
-  const ready = (status?.conditions ?? []).find(({ type }) => type === 'Ready');
+  const ready = findCondition(status, 'Ready');
   const text = ready === undefined ? 'Unknown' : ready.status === 'True' ? 'Ready' : 'NotReady';
   return spec?.unschedulable === true ? `${text},SchedulingDisabled` : text;
 }

@@ -1,5 +1,5 @@
 import { type APIService, resources } from '#api';
-import { type DeepReadonly, isPathSegmentName } from '#machinery';
+import { type DeepReadonly, findCondition, isPathSegmentName } from '#machinery';
 import { keepMetadata } from '../common/status';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
@@ -42,7 +42,7 @@ export const apiServices: ResourceStrategy<APIService> = {
       name: 'Available',
       about: 'Whether the API can be used, and if not, why.',
       cell: ({ status }) => {
-        const condition = (status?.conditions ?? []).find(({ type }) => type === 'Available');
+        const condition = findCondition(status, 'Available');
         if (condition === undefined) return 'Unknown';
         return condition.status === 'True' ? 'True' : `${condition.status} (${condition.reason ?? ''})`;
       },

@@ -10,6 +10,7 @@ import {
   type FieldError,
   FieldPath,
   goQuote,
+  isConditionTrue,
   isDns1035Label,
   isDns1123Subdomain,
   jsonEquals,
@@ -59,7 +60,7 @@ export function validateDefinition({ metadata, spec: own, status }: Definition, 
 
 export function validateDefinitionUpdate(definition: Definition, old: Definition): FieldError[] {
   const [own, before] = [definition.spec, old.spec];
-  const isEstablished = old.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True');
+  const isEstablished = isConditionTrue(old.status, 'Established');
   return [
     ...validateDefinition(definition, old),
     // Stored objects depend on these.

@@ -1,5 +1,5 @@
 import { type ContainerStatus, type Pod } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, isConditionTrue } from '#machinery';
 
 /** A pod's status for the columns of `kubectl get pods`. */
 export interface PodSummary {
@@ -100,5 +100,5 @@ function isGated({ status }: DeepReadonly<Pod>): boolean {
 }
 
 function hasCondition({ status }: DeepReadonly<Pod>, wanted: string): boolean {
-  return (status?.conditions ?? []).some(({ type, status: value }) => type === wanted && value === 'True');
+  return isConditionTrue(status, wanted);
 }

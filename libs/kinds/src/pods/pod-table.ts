@@ -1,5 +1,5 @@
 import { type Pod, resources } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, isConditionTrue } from '#machinery';
 import { ageOf, humanDuration } from '../common/duration';
 import { columnsOf } from '../common/table';
 import { NONE } from '../common/text';
@@ -61,8 +61,6 @@ export const podTable: TableDefinition<Pod> = {
 function readinessGates(pod: DeepReadonly<Pod>): string {
   const gates = pod.spec?.readinessGates ?? [];
   if (gates.length === 0) return NONE;
-  const open = gates.filter(({ conditionType }) =>
-    (pod.status?.conditions ?? []).some(({ type, status }) => type === conditionType && status === 'True'),
-  );
+  const open = gates.filter(({ conditionType }) => isConditionTrue(pod.status, conditionType));
   return `${open.length}/${gates.length}`;
 }

@@ -1,5 +1,5 @@
 import { type CronJob, type Job, resources } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
 import { byStatus, created, flag, namespaced, owners, resourceVersion, unixTime } from '../common';
 import { type Family, type Sample, gauge, kindMetrics, labelledGauge } from '../family';
 
@@ -61,7 +61,7 @@ export const jobs = kindMetrics<Job>({
       ({ status }) => unixTime(status?.completionTime),
     ),
     gauge('kube_job_status_suspended', 'The number of pods which reached Phase Suspended.', ({ status }) => {
-      const suspended = status?.conditions?.find(({ type }) => type === 'Suspended');
+      const suspended = findCondition(status, 'Suspended');
       return suspended === undefined ? undefined : flag(suspended.status === 'True');
     }),
     owners('kube_job_owner', "[STABLE] Information about the Job's owner."),

@@ -1,5 +1,5 @@
 import { type Pod, resources } from '#api';
-import { type DeepReadonly, controllerOf } from '#machinery';
+import { type DeepReadonly, controllerOf, findCondition } from '#machinery';
 import { amount, byStatus, created, deletionTimestamp, flag, oneOf, owners, unixTime } from '../common';
 import { type Family, type Sample, gauge, kindMetrics, labelledGauge } from '../family';
 import { containerFamilies, initContainerFamilies } from './containers';
@@ -131,7 +131,7 @@ export const pods = kindMetrics<Pod>({
       'True',
     ),
     gauge('kube_pod_status_unschedulable', '[STABLE] Describes the unschedulable status for the pod.', (pod) =>
-      conditionOf(pod, 'PodScheduled')?.status === 'False' ? 1 : undefined,
+      findCondition(pod.status, 'PodScheduled')?.status === 'False' ? 1 : undefined,
     ),
     since(
       'kube_pod_status_unscheduled_time',
@@ -170,13 +170,9 @@ function overhead(spec: ReadonlyPod['spec'], resource: string): number | undefin
   return quantity === undefined ? undefined : amount(quantity);
 }
 
-function conditionOf({ status }: ReadonlyPod, type: string) {
-  return status?.conditions?.find((each) => each.type === type);
-}
-
 function condition(name: string, help: string, type: string): Family<Pod> {
   return labelledGauge(name, help, ['condition'], (pod) => {
-    const found = conditionOf(pod, type);
+    const found = findCondition(pod.status, type);
     return found === undefined ? [] : byStatus(found.status);
   });
 }
@@ -184,7 +180,7 @@ function condition(name: string, help: string, type: string): Family<Pod> {
 /** When a condition got a status that it still has. */
 function since(name: string, help: string, type: string, status: string): Family<Pod> {
   return gauge(name, help, (pod) => {
-    const found = conditionOf(pod, type);
+    const found = findCondition(pod.status, type);
     return found?.status === status ? unixTime(found.lastTransitionTime) : undefined;
   });
 }
