@@ -16,9 +16,9 @@ export {
   hostNetworkError,
   type HostNetwork,
   type HostNetworkOptions,
-  type HostNetworkState,
   removeServiceRules,
 } from './src/service-proxy/host-network';
+export { type HostNetworkState } from './src/service-proxy/host-network-state';
 export {
   createServiceProxy,
   type ServiceProxy,

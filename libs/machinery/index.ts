@@ -50,7 +50,8 @@ export {
   unsupportedMediaType,
 } from './src/errors';
 export { chargeValidation, validationStopped, withValidationBudget } from './src/validation-budget';
-export { aggregate, field, type FieldError, type FieldErrorReason, formatFieldError } from './src/field-errors';
+export { aggregate, field, formatFieldError } from './src/field-errors';
+export { type FieldError, type FieldErrorReason } from './src/field-error';
 export { FieldPath } from './src/field-path';
 export {
   escapeFieldValue,

@@ -25,11 +25,13 @@ export { ensureBusOperator } from './src/ensure-bus-operator';
 export { type NatsServerConfig, natsServerConfig } from './src/nats-server-config';
 export {
   type CertificateRequest,
+  type CertificateRequestOptions,
   type CertificateUsage,
   type KeyPair,
-  createCa,
-  issueCertificate,
-} from './src/certificates';
+  type RequestedSubject,
+  type SigningOptions,
+} from './src/certificate-types';
+export { createCa, issueCertificate } from './src/certificates';
 export {
   type BootstrapToken,
   bootstrapTokens,
@@ -43,9 +45,6 @@ export {
 } from './src/bootstrap-tokens';
 export { CertificateRequestError } from './src/certificate-request-error';
 export {
-  type CertificateRequestOptions,
-  type RequestedSubject,
-  type SigningOptions,
   createCertificateRequest,
   readCertificateRequest,
   readCertificates,

@@ -6,7 +6,9 @@ export {
   type GroupDetails,
   type GroupStats,
   type InterfaceStats,
+  type PodIdentity,
   type PodStats,
+  type ResourceStats,
 } from './src/stats/pod-stats';
 export { createDockerRuntime, type DockerRuntime, type DockerRuntimeOptions } from './src/docker/docker-runtime';
 export { bridgeName, networkName, type PodNetworkConfig } from './src/docker/network';
@@ -15,7 +17,8 @@ export { createFakeRuntime, type FakeRuntime, type FakeRuntimeOptions } from './
 export { connectToDocker, type DockerConnection } from './src/docker/connection';
 export { type Leftover } from './src/docker/purge-cluster';
 export { type CniDirectories } from './src/native/network/cni/cni-network';
-export { createNativeRuntime, type NativeRuntime, type NativeRuntimeOptions } from './src/native/native-runtime';
+export { createNativeRuntime, type NativeRuntime } from './src/native/native-runtime';
+export { type NativeRuntimeOptions } from './src/native/open-services';
 export { olderLogs as rotatedLogs, rotate as rotateLog } from './src/native/log-rotation';
 export { type WantedPrograms } from './src/native/oci-runtime/find-programs';
 export { nodeAddress, resolverAddress } from './src/native/rootless/addresses';

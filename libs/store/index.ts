@@ -38,13 +38,15 @@ export { type Alarm, type AlarmType } from './src/alarms';
 export { type Author, type Permission } from './src/auth/auth-change';
 export { authErrors } from './src/auth/auth-errors';
 export { type SnapshotDownload } from './src/snapshot/download';
-export { type ConnectStoreOptions, type ConnectTls, connectStore } from './src/connect-store';
 export {
   type ConnectOperatorOptions,
-  connectOperator,
-  type MemberStatus,
-  type StoreOperator,
-} from './src/connect-operator';
+  type ConnectStoreOptions,
+  type ConnectTls,
+  type PeerTransportOptions,
+} from './src/connect-options';
+export { connectStore } from './src/connect-store';
+export { connectOperator } from './src/connect-operator';
+export { type MemberStatus, type StoreOperator } from './src/store-operator';
 export { migrateStore, type MigrateOptions, type Migration } from './src/migrate-store';
 export {
   DEFAULT_REVISION_BUMP,
@@ -54,11 +56,12 @@ export {
 } from './src/snapshot/restore-snapshot';
 export { snapshotStatus, type SnapshotStatus } from './src/snapshot/snapshot-status';
 export { type MemoryStoreOptions, createMemoryStore } from './src/memory-store';
-export { type DiskStore, type DiskStoreOptions, openStore } from './src/open-store';
+export { type DiskStore, type DiskStoreOptions } from './src/disk-store';
+export { openStore } from './src/open-store';
 export { type FileSystem, isNoSpace, nodeFileSystem, type StoreFile } from './src/files';
 export { type ClusterOptions } from './src/replication/bootstrap';
 export { parseInitialCluster } from './src/replication/initial-cluster';
 export { type ClusterAdministration } from './src/replication/cluster-administration';
 export { type Member as StoreMember } from './src/replication/membership';
 export { type PeerHandler, type PeerTransport, type SnapshotMessage } from './src/replication/peer-transport';
-export { createPeerTransport, type PeerTransportOptions } from './src/create-peer-transport';
+export { createPeerTransport } from './src/create-peer-transport';

@@ -1,4 +1,4 @@
-import { type FieldError } from './field-errors';
+import { type FieldError } from './field-error';
 import { goNumber, goQuote, shorten } from './go-text';
 import { goJsonKind, goTypeName } from './go-types';
 import { setOwn } from './json-tree';

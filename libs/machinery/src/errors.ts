@@ -1,5 +1,6 @@
 import { shortenErrors } from './validation-budget';
-import { aggregate, type FieldError, formatFieldError } from './field-errors';
+import { aggregate, formatFieldError } from './field-errors';
+import { type FieldError } from './field-error';
 import { goQuote } from './go-text';
 import { formatGroupKind, formatGroupResource, type GroupKind, type GroupResource } from './kinds';
 import { ApiError, type StatusDetails, type StatusReason } from './status';

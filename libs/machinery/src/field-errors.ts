@@ -2,32 +2,7 @@ import { chargeError } from './validation-budget';
 import { type FieldPath } from './field-path';
 import { goNumber, goQuote } from './go-text';
 import { encodeJson } from './json-text';
-
-/** `field.ErrorType` and the text it prints. */
-const errorTexts = {
-  FieldValueNotFound: 'Not found',
-  FieldValueRequired: 'Required value',
-  FieldValueDuplicate: 'Duplicate value',
-  FieldValueInvalid: 'Invalid value',
-  FieldValueNotSupported: 'Unsupported value',
-  FieldValueForbidden: 'Forbidden',
-  FieldValueTooLong: 'Too long',
-  FieldValueTooMany: 'Too many',
-  InternalError: 'Internal error',
-  FieldValueTypeInvalid: 'Invalid value',
-} as const;
-
-export type FieldErrorReason = keyof typeof errorTexts;
-
-/** One validation error of an object. It becomes one cause of a 422. */
-export interface FieldError {
-  readonly reason: FieldErrorReason;
-  readonly field: string;
-  /** The message of the cause, without the field: `Invalid value: "x": must be …`. */
-  readonly message: string;
-  /** Where the shown value is in the object. Default: at `field`. */
-  readonly valueAt?: string;
-}
+import { errorTexts, type FieldErrorReason, type FieldError } from './field-error';
 
 type Path = FieldPath | string;
 

@@ -1,4 +1,5 @@
-import { aggregate, field, type FieldError, formatFieldError } from './field-errors';
+import { aggregate, field, formatFieldError } from './field-errors';
+import { type FieldError } from './field-error';
 import { type FieldPath } from './field-path';
 import { isQualifiedName, isValidLabelValue } from './names';
 

@@ -1,4 +1,5 @@
-import { field, type FieldError } from './field-errors';
+import { field } from './field-errors';
+import { type FieldError } from './field-error';
 import { type FieldPath } from './field-path';
 import { type LabelSelector, type LabelSelectorRequirement } from './label-selector';
 import { isQualifiedName, isValidLabelValue } from './names';

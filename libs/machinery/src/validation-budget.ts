@@ -1,4 +1,4 @@
-import { type FieldError } from './field-errors';
+import { type FieldError } from './field-error';
 
 /** A small request can have millions of errors, or errors that each show a large value. Validation stops at these limits. */
 const maximumErrors = 20_000;

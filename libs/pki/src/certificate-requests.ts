@@ -1,34 +1,12 @@
 import crypto from 'node:crypto';
 import { CertificateRequestError } from './certificate-request-error';
-import { type KeyPair } from './certificates';
+import {
+  type CertificateRequestOptions,
+  type KeyPair,
+  type RequestedSubject,
+  type SigningOptions,
+} from './certificate-types';
 import type * as pkcs10 from './pkcs10';
-
-/** The contents of a PKCS #10 certificate request (RFC 2986). */
-export interface RequestedSubject {
-  /** If there are several, the last one, as in Go; '' if there is none. */
-  readonly commonName: string;
-  readonly organizations: readonly string[];
-  readonly dnsNames: readonly string[];
-  /** As text. IPv6 addresses are not normalised. */
-  readonly ipAddresses: readonly string[];
-  readonly emailAddresses: readonly string[];
-  readonly uris: readonly string[];
-}
-
-export interface CertificateRequestOptions {
-  readonly commonName: string;
-  readonly organizations?: readonly string[];
-  readonly dnsNames?: readonly string[];
-  readonly ipAddresses?: readonly string[];
-}
-
-export interface SigningOptions {
-  /** Kubernetes' names: `digital signature`, `client auth`, … */
-  readonly usages: readonly string[];
-  /** Milliseconds since the epoch. */
-  readonly notBefore: number;
-  readonly notAfter: number;
-}
 
 /** Loads the X.509 library on demand, since that takes 0.2 s. */
 function loadPkcs10(): typeof pkcs10 {

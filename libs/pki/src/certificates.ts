@@ -1,24 +1,6 @@
+import { type KeyPair, type CertificateRequest } from './certificate-types';
+
 import type * as x509 from './x509';
-
-/** A certificate and its private key (PKCS #8), both PEM. */
-export interface KeyPair {
-  readonly certificatePem: string;
-  readonly keyPem: string;
-}
-
-export type CertificateUsage = 'server' | 'client';
-
-export interface CertificateRequest {
-  /** The user name, for clients. */
-  readonly commonName: string;
-  /** The groups, for clients. */
-  readonly organizations?: readonly string[];
-  readonly dnsNames?: readonly string[];
-  readonly ipAddresses?: readonly string[];
-  readonly usages: readonly CertificateUsage[];
-  /** Lifetime in days. Default 365. */
-  readonly days?: number;
-}
 
 /** Loads the X.509 library on demand, since that takes 0.2 s. */
 function loadX509(): typeof x509 {

@@ -2,7 +2,8 @@ import crypto, { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { type Clock, errorMessage, systemClock } from '#machinery';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './atomic-file';
-import { type CertificateRequest, type KeyPair, createCa, issueCertificate } from './certificates';
+import { type CertificateRequest, type KeyPair } from './certificate-types';
+import { createCa, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';
 import { createSigningKey } from './tokens';
 

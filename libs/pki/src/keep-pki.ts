@@ -1,6 +1,6 @@
 import { type Clock } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type KeyPair } from './certificates';
+import { type KeyPair } from './certificate-types';
 import { ensurePki, type PkiOptions } from './ensure-pki';
 import { KeyPairHolder, type RenewedKeyPair } from './renewed-key-pair';
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { parse } from 'yaml';
-import { type KeyPair } from './certificates';
+import { type KeyPair } from './certificate-types';
 
 /** A server, and how a client of it authenticates. */
 export interface ServerAccess {

@@ -1,5 +1,5 @@
 import { parse, stringify } from 'yaml';
-import { type KeyPair } from './certificates';
+import { type KeyPair } from './certificate-types';
 
 /** The address of a cluster's API server, and the CA of its certificate. */
 export interface ClusterInfo {

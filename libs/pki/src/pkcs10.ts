@@ -8,8 +8,12 @@ import {
 } from '@peculiar/x509';
 import crypto from 'node:crypto';
 import { CertificateRequestError } from './certificate-request-error';
-import { type CertificateRequestOptions, type RequestedSubject, type SigningOptions } from './certificate-requests';
-import { type KeyPair } from './certificates';
+import {
+  type CertificateRequestOptions,
+  type KeyPair,
+  type RequestedSubject,
+  type SigningOptions,
+} from './certificate-types';
 import { algorithm, exportKey, generateKeys, issueForKey } from './x509';
 
 /** See `createCertificateRequest` of ./certificate-requests. */

@@ -1,5 +1,5 @@
 import crypto, { X509Certificate } from 'node:crypto';
-import { type KeyPair } from './certificates';
+import { type KeyPair } from './certificate-types';
 
 /**
  * A key pair that is renewed while the process runs. The properties always have the current pair, so clients read them for each

@@ -1,4 +1,4 @@
-import { type CertificateRequest } from './certificates';
+import { type CertificateRequest } from './certificate-types';
 import { type SignedRequest } from './ensure-pki';
 
 // Requests for the certificates of a cluster, with kubeadm's subjects.

@@ -16,7 +16,7 @@ import {
   cryptoProvider,
 } from '@peculiar/x509';
 import crypto, { type webcrypto } from 'node:crypto';
-import { type CertificateRequest, type KeyPair } from './certificates';
+import { type CertificateRequest, type KeyPair } from './certificate-types';
 import { keyUsages } from './key-usages';
 
 cryptoProvider.set(crypto.webcrypto);

@@ -1,8 +1,12 @@
-import { type databaseSettings, type Settings } from '#process';
 import { type PostgresServer, remoteServer } from './server-address';
 
+/** The values of `databaseSettings` in `#process`. Files have been read. */
+type DatabaseSettings = {
+  readonly [Name in `DATABASE_${'URL' | 'URL_FILE' | 'CA_FILE' | 'CERT_FILE' | 'KEY_FILE'}`]: string | undefined;
+};
+
 /** The server that the settings name. Undefined if they name none. @throws PostgresError if they are invalid */
-export function serverFromSettings(values: Settings<typeof databaseSettings>): PostgresServer | undefined {
+export function serverFromSettings(values: DatabaseSettings): PostgresServer | undefined {
   const url = values.DATABASE_URL_FILE?.trim() ?? values.DATABASE_URL;
   if (url === undefined) return undefined;
   return remoteServer(url, {

@@ -1,17 +1,8 @@
 import { type Readable, type Writable } from 'node:stream';
 import { type GarbagePolicy, type ImageCollection, type ImageCredentials, type ImageStatus } from '#images';
-import { type PodStats } from './stats/pod-stats';
+import { type PodIdentity, type PodStats, type ResourceStats } from './stats/pod-stats';
 
 export { RuntimeError, type RuntimeErrorCode } from '#process/host';
-
-/** Identifies a pod on this node. Runtimes store it in labels, so that a restarted agent finds its containers. */
-export interface PodIdentity {
-  readonly namespace: string;
-  readonly name: string;
-  readonly uid: string;
-  /** The number of sandboxes that the pod had before this one. */
-  readonly attempt: number;
-}
 
 export interface PortMapping {
   readonly containerPort: number;
@@ -185,19 +176,6 @@ export interface ExecOptions {
   /** Yields each new size of the terminal. */
   readonly resize?: AsyncIterable<{ readonly width: number; readonly height: number }>;
   readonly signal?: AbortSignal;
-}
-
-/** Use of resources. Times are milliseconds since the epoch. */
-export interface ResourceStats {
-  /** When the values were read. */
-  readonly timestamp: number;
-  /** When the container or the machine started. `cpuNanoseconds` counts from then. */
-  readonly startedAt: number;
-  readonly cpuNanoseconds: number;
-  /** Memory that cannot be reclaimed at once. */
-  readonly memoryWorkingSetBytes: number;
-  readonly memoryUsageBytes: number;
-  readonly memoryRssBytes: number;
 }
 
 export interface MachineStats extends ResourceStats {

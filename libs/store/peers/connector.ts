@@ -1,6 +1,6 @@
 import http from 'node:http';
 import https from 'node:https';
-import { type ConnectTls } from '../src/connect-store';
+import { type ConnectTls } from '../src/connect-options';
 import { storeErrors } from '../src/errors';
 import { parseEndpoint } from '../remote/endpoint';
 

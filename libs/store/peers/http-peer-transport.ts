@@ -1,6 +1,6 @@
 import { type Message } from '#raft';
 import { Registry } from '#telemetry';
-import { type PeerTransportOptions } from '../src/create-peer-transport';
+import { type PeerTransportOptions } from '../src/connect-options';
 import { storeErrors } from '../src/errors';
 import { type PeerHandler, type PeerTransport, type SnapshotMessage } from '../src/replication/peer-transport';
 import { Connector } from './connector';

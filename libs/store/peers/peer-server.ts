@@ -4,7 +4,7 @@ import { isIP, type Socket } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { bufferPausedConnections } from '#streaming';
-import { type PeerTransportOptions } from '../src/create-peer-transport';
+import { type PeerTransportOptions } from '../src/connect-options';
 import { type PeerHandler } from '../src/replication/peer-transport';
 import { MAX_FRAME_BYTES } from './frames';
 import { decodeMessage } from './message-codec';

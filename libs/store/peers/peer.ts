@@ -1,7 +1,7 @@
 import { type Clock, type Timer } from '#machinery';
 import { type Message } from '#raft';
 import { type Logger } from '#telemetry';
-import { type ConnectTls } from '../src/connect-store';
+import { type ConnectTls } from '../src/connect-options';
 import { storeErrors } from '../src/errors';
 import { type SnapshotMessage } from '../src/replication/peer-transport';
 import { backoffMs } from '../remote/backoff';

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { type ChannelCredentials, type ChannelOptions, Client, credentials } from '@grpc/grpc-js';
 import { storeErrors } from '../src/errors';
-import { type ConnectTls } from '../src/connect-store';
+import { type ConnectTls } from '../src/connect-options';
 import { parseEndpoint } from './endpoint';
 
 /**

@@ -7,7 +7,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { type Clock, type Timer } from '#machinery';
-import { type ConnectTls } from '../src/connect-store';
+import { type ConnectTls } from '../src/connect-options';
 import { openClient } from './channel';
 
 /** Minimum limit for connecting, including TLS, so that it succeeds on a busy machine. */

@@ -1,6 +1,6 @@
 import { type Clock } from '#machinery';
 import { storeErrors } from '../src/errors';
-import { type ConnectStoreOptions } from '../src/connect-store';
+import { type ConnectStoreOptions } from '../src/connect-options';
 import { Connection } from './connection';
 
 /**

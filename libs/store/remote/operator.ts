@@ -1,7 +1,8 @@
 import { type MethodDefinition, status } from '@grpc/grpc-js';
 import { clusterService, type etcdserverpb, maintenanceService } from '#protocols/etcd';
 import { type Clock } from '#machinery';
-import { type ConnectOperatorOptions, type MemberStatus, type StoreOperator } from '../src/connect-operator';
+import { type ConnectOperatorOptions } from '../src/connect-options';
+import { type MemberStatus, type StoreOperator } from '../src/store-operator';
 import { storeErrors } from '../src/errors';
 import { StoreError } from '../src/key-value-store';
 import { type Member } from '../src/replication/membership';

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { type MethodDefinition } from '@grpc/grpc-js';
 import { type etcdserverpb, kvService, leaseService, maintenanceService } from '#protocols/etcd';
 import { delay } from '#machinery';
-import { type ConnectStoreOptions } from '../src/connect-store';
+import { type ConnectStoreOptions } from '../src/connect-options';
 import { storeErrors } from '../src/errors';
 import {
   type DeleteRangeRequest,

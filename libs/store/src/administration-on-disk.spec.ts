@@ -1,7 +1,8 @@
 import crypto from 'node:crypto';
 import { FakeClock } from '#testing';
 import { decodeCommand, encodeCommand } from './command-codec';
-import { type DiskStore, openStore } from './open-store';
+import { type DiskStore } from './disk-store';
+import { openStore } from './open-store';
 import { SimulatedFiles } from './simulated-files.fixture';
 import { loadSnapshot } from './snapshot/load-snapshot';
 

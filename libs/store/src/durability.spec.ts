@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { FakeClock, seededRandom } from '#testing';
 import { type KeyValueStore, StoreError } from './key-value-store';
-import { type DiskStore, openStore } from './open-store';
+import { type DiskStore } from './disk-store';
+import { openStore } from './open-store';
 import { SimulatedFiles } from './simulated-files.fixture';
 import { scanSegment } from './wal/segment';
 

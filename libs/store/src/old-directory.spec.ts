@@ -1,6 +1,7 @@
 import { FakeClock } from '#testing';
 import { oldDirectory } from './old-directory.fixture';
-import { type DiskStore, openStore } from './open-store';
+import { type DiskStore } from './disk-store';
+import { openStore } from './open-store';
 import { StoreCluster } from './replication/store-cluster.fixture';
 import { type SimulatedFiles } from './simulated-files.fixture';
 

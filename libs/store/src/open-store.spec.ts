@@ -4,7 +4,8 @@ import path from 'node:path';
 import { FakeClock } from '#testing';
 import { crc32 } from './checksums';
 import { describeKeyValueStore } from './key-value-store.contract';
-import { type DiskStore, type DiskStoreOptions, openStore } from './open-store';
+import { type DiskStore, type DiskStoreOptions } from './disk-store';
+import { openStore } from './open-store';
 
 const directories: string[] = [];
 

@@ -1,31 +1,13 @@
-import { type Pod, type Resource, resources } from '#api';
-import { type InformerFactory } from '#controller';
-import { type Clock, type DeepReadonly, type Timer } from '#machinery';
-import { type Logger, type RunningComponent } from '#telemetry';
+import { type Pod, resources } from '#api';
+import { type DeepReadonly, type Timer } from '#machinery';
+import { type RunningComponent } from '#telemetry';
 import { type PolicyEnforcer } from './policy-enforcer';
-import { type PolicyHost, removePolicyTables } from './policy-host';
-
-export interface NetworkPolicyConfig {
-  /** Part of the tables' name, so that several clusters can share a host. */
-  readonly cluster: string;
-  /** Nodes of this process. */
-  readonly localNodes: ReadonlySet<string>;
-  /** The address of this host, to find the pods of its other node agents. */
-  readonly localIp: string;
-  /** Whether pods have IPv6 addresses, too. */
-  readonly hasIpv6?: boolean;
-  /** Where to read about the pods of all nodes: `pods`, or `podAddresses` for users that may only read the pods of their own node. */
-  readonly pods: Resource<Pod>;
-}
-
-export interface NetworkPolicyDependencies {
-  readonly informers: InformerFactory;
-  /** Absent if this process cannot use nftables: then policies have no effect, and a warning says so. */
-  readonly host?: PolicyHost;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
-}
+import {
+  type NetworkPolicyConfig,
+  type NetworkPolicyDependencies,
+  type PolicyHost,
+  removePolicyTables,
+} from './policy-host';
 
 export interface NetworkPolicies extends RunningComponent {
   /**

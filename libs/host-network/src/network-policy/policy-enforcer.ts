@@ -10,8 +10,14 @@ import {
 import { type DeepReadonly } from '#machinery';
 import { type IpFamily, isIngressSlice, type NftTable, renderNft, renderNftChange } from '#network';
 import { podAddressOf } from '#pods';
-import { type NetworkPolicyConfig, type NetworkPolicyDependencies } from './network-policies';
-import { bridgedIpv6TableName, type PolicyHost, policyTableName, removePolicyTables } from './policy-host';
+import {
+  bridgedIpv6TableName,
+  type NetworkPolicyConfig,
+  type NetworkPolicyDependencies,
+  type PolicyHost,
+  policyTableName,
+  removePolicyTables,
+} from './policy-host';
 import { CompiledPolicies } from './policy-table';
 
 type PodObject = DeepReadonly<Pod>;

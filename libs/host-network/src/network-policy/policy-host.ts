@@ -2,6 +2,10 @@ import { nftTableName } from '#network';
 import { createRunCommand, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
 import { listNftTables } from '../host/nft-tables';
+import { type Pod, type Resource } from '#api';
+import { type InformerFactory } from '#controller';
+import { type Clock } from '#machinery';
+import { type Logger } from '#telemetry';
 
 const BRIDGE_FILTERS = {
   ipv4: '/proc/sys/net/bridge/bridge-nf-call-iptables',
@@ -78,4 +82,26 @@ export async function removeNetworkPolicies(options: PolicyHostOptions): Promise
     // Without nft there are no rules.
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
   }
+}
+
+export interface NetworkPolicyConfig {
+  /** Part of the tables' name, so that several clusters can share a host. */
+  readonly cluster: string;
+  /** Nodes of this process. */
+  readonly localNodes: ReadonlySet<string>;
+  /** The address of this host, to find the pods of its other node agents. */
+  readonly localIp: string;
+  /** Whether pods have IPv6 addresses, too. */
+  readonly hasIpv6?: boolean;
+  /** Where to read about the pods of all nodes: `pods`, or `podAddresses` for users that may only read the pods of their own node. */
+  readonly pods: Resource<Pod>;
+}
+
+export interface NetworkPolicyDependencies {
+  readonly informers: InformerFactory;
+  /** Absent if this process cannot use nftables: then policies have no effect, and a warning says so. */
+  readonly host?: PolicyHost;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly logger: Logger;
 }

@@ -11,6 +11,7 @@ import { createRunCommand, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
 import { listNftTables } from '../host/nft-tables';
 import { ensureSysctl } from '../host/sysctl';
+import { type HostNetworkState } from './host-network-state';
 
 /** Access to the kernel's packet filter for the service proxy. */
 export interface HostNetwork {
@@ -26,15 +27,6 @@ export interface HostNetwork {
   deletePodFlows(ip: string): Promise<void>;
   /** Answers ARP requests and neighbour solicitations for exactly these addresses of load balancers, and announces them. */
   ownAddresses(addresses: readonly string[]): Promise<void>;
-}
-
-export interface HostNetworkState {
-  /** Whether bridged packets pass the firewall (`bridge-nf-call-iptables`), so that the addresses of their answers are translated back. */
-  readonly filtersBridges: boolean;
-  /** False if the pods' bridge does not exist yet: `prepare` has to be called again soon. Default true. */
-  readonly isComplete?: boolean;
-  /** Whether the proxy's nftables table exists. */
-  readonly hasTable: boolean;
 }
 
 export interface HostNetworkOptions {

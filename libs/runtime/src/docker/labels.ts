@@ -1,4 +1,5 @@
-import { type ContainerConfig, type PodIdentity, type SandboxConfig } from '../container-runtime';
+import { type ContainerConfig, type SandboxConfig } from '../container-runtime';
+import { type PodIdentity } from '../stats/pod-stats';
 
 /** The cluster and node that a container belongs to. Several of them may share one engine. */
 export interface Owner {

@@ -3,10 +3,10 @@ import {
   type ContainerConfig,
   type ContainerStatus,
   type FormerContainer,
-  type PodIdentity,
   RuntimeError,
   type SandboxConfig,
 } from '../container-runtime';
+import { type PodIdentity } from '../stats/pod-stats';
 import { type Behaviour } from './annotations';
 import { behaviourOf } from './behaviour';
 import { FakeLog } from './fake-log';

@@ -6,10 +6,8 @@ import {
   type ImageCredentials,
   type ImageStatus,
   type ImageStore,
-  type ImageStoreOptions,
 } from '#images';
-import { type Clock, type Timer, Semaphore } from '#machinery';
-import { type Logger } from '#telemetry';
+import { type Timer, Semaphore } from '#machinery';
 import { execBounded } from '../bounded-exec';
 import { limitsOf } from '../cgroups/limits';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
@@ -28,7 +26,6 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '../container-runtime';
-import { type PodNetworkConfig } from '../docker/network';
 import { forwardPort } from '../docker/port-forward';
 import { ImageVolumes } from '../image-volumes';
 import { isLocalImage } from '../local-image';
@@ -42,34 +39,17 @@ import { EventHub } from './event-hub';
 import { execInContainer } from './exec';
 import { Layout } from './layout';
 import { rotate } from './log-rotation';
-import { type CniDirectories } from './network/cni/cni-network';
-import { type WantedPrograms } from './oci-runtime/find-programs';
-import { closeServices, maxConcurrentStarts, openServices, type NativeServices } from './open-services';
+import {
+  closeServices,
+  maxConcurrentStarts,
+  type NativeRuntimeOptions,
+  type NativeServices,
+  openServices,
+} from './open-services';
 import { podStatsOf } from './pod-stats';
 import { isAlive } from './processes';
 import { type ContainerRecord, type SandboxRecord } from './records';
-import { type RootlessNetwork } from './rootless/host-ports';
 import { runtimeInfo } from './runtime-info';
-
-export interface NativeRuntimeOptions extends PodNetworkConfig {
-  /**
-   * State of this node's runtime; created if missing. Not shared, and on a file system that overlayfs accepts as its upper layer.
-   */
-  readonly directory: string;
-  /** The image store, which nodes may share. */
-  readonly images: Pick<ImageStoreOptions, 'directory' | 'mutex' | 'disk' | 'isDurable'>;
-  readonly node: string;
-  /** Absent: the best installed ones (`findPrograms`). */
-  readonly programs?: WantedPrograms;
-  /** Absent: the standard ones. */
-  readonly cni?: CniDirectories;
-  /** Present if the node runs without root, in a `NodeNamespace`. */
-  readonly rootless?: RootlessNetwork;
-  readonly clock: Clock;
-  /** Returns a number in [0, 1), for jitter. */
-  readonly random: () => number;
-  readonly logger: Logger;
-}
 
 /** The kubelet's `containerLogMonitorInterval`. */
 const rotationMs = 10_000;

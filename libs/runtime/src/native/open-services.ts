@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import path from 'node:path';
-import { ImageStore } from '#images';
-import { Semaphore } from '#machinery';
+import { ImageStore, type ImageStoreOptions } from '#images';
+import { type Clock, Semaphore } from '#machinery';
 import { removeDirectory, tryProgram } from '#process/host';
 import { cgroupOf } from '../cgroups/parent';
 import { RuntimeError } from '../container-runtime';
@@ -11,16 +11,18 @@ import { Containers } from './containers';
 import { hostPrivileges } from './host-privileges';
 import { type Layout } from './layout';
 import { unmount } from './mounts';
-import { type NativeRuntimeOptions } from './native-runtime';
-import { CniNetwork, standardCniDirectories } from './network/cni/cni-network';
+import { type CniDirectories, CniNetwork, standardCniDirectories } from './network/cni/cni-network';
 import { NativeNetwork } from './network/native-network';
-import { findPrograms } from './oci-runtime/find-programs';
+import { findPrograms, type WantedPrograms } from './oci-runtime/find-programs';
 import { type Supervisor } from './oci-runtime/supervisor';
 import { Records } from './records';
 import { userNamespaceObstacles } from './rootless/user-namespace';
 import { type SandboxDependencies, preparePause, Sandboxes } from './sandboxes';
 import { SyscallHelper } from './syscall-helper';
 import { settleUnfinished } from './unfinished';
+import { type Logger } from '#telemetry';
+import { type PodNetworkConfig } from '../docker/network';
+import { type RootlessNetwork } from './rootless/host-ports';
 
 export interface NativeServices extends SandboxDependencies {
   readonly images: ImageStore;
@@ -128,4 +130,24 @@ async function removeLeftovers(
       await removeDirectory(path.join(parent, id));
     }
   }
+}
+
+export interface NativeRuntimeOptions extends PodNetworkConfig {
+  /**
+   * State of this node's runtime; created if missing. Not shared, and on a file system that overlayfs accepts as its upper layer.
+   */
+  readonly directory: string;
+  /** The image store, which nodes may share. */
+  readonly images: Pick<ImageStoreOptions, 'directory' | 'mutex' | 'disk' | 'isDurable'>;
+  readonly node: string;
+  /** Absent: the best installed ones (`findPrograms`). */
+  readonly programs?: WantedPrograms;
+  /** Absent: the standard ones. */
+  readonly cni?: CniDirectories;
+  /** Present if the node runs without root, in a `NodeNamespace`. */
+  readonly rootless?: RootlessNetwork;
+  readonly clock: Clock;
+  /** Returns a number in [0, 1), for jitter. */
+  readonly random: () => number;
+  readonly logger: Logger;
 }

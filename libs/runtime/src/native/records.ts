@@ -3,7 +3,8 @@ import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/
 import path from 'node:path';
 import { type ImageConfig } from '#images';
 import { removeDirectory } from '#process/host';
-import { type ContainerConfig, type ContainerUser, type PodIdentity, type SandboxConfig } from '../container-runtime';
+import { type ContainerConfig, type ContainerUser, type SandboxConfig } from '../container-runtime';
+import { type PodIdentity } from '../stats/pod-stats';
 import { type Layout } from './layout';
 import { type CniAttachment } from './network/cni/cni-network';
 import { type ProcessRef } from './processes';

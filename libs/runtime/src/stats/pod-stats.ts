@@ -1,5 +1,3 @@
-import { type PodIdentity, type ResourceStats } from '../container-runtime';
-
 /** Traffic of a block device since the start of the container. */
 export interface DiskStats {
   /** For example `/dev/sda`, or `8:0` if its name is unknown. */
@@ -86,4 +84,26 @@ export interface PodStats {
   readonly interfaces: readonly InterfaceStats[];
   /** Running containers. */
   readonly containers: readonly DetailedContainerStats[];
+}
+
+/** Identifies a pod on this node. Runtimes store it in labels, so that a restarted agent finds its containers. */
+export interface PodIdentity {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  /** The number of sandboxes that the pod had before this one. */
+  readonly attempt: number;
+}
+
+/** Use of resources. Times are milliseconds since the epoch. */
+export interface ResourceStats {
+  /** When the values were read. */
+  readonly timestamp: number;
+  /** When the container or the machine started. `cpuNanoseconds` counts from then. */
+  readonly startedAt: number;
+  readonly cpuNanoseconds: number;
+  /** Memory that cannot be reclaimed at once. */
+  readonly memoryWorkingSetBytes: number;
+  readonly memoryUsageBytes: number;
+  readonly memoryRssBytes: number;
 }

@@ -7,7 +7,7 @@ import { type Identity } from '../file-header';
 import { measuredFiles } from '../measured-files';
 import { createMemberMetrics } from '../member-metrics';
 import { randomLeaseId } from '../memory-store';
-import { type DiskStore, type DiskStoreOptions } from '../open-store';
+import { type DiskStore, type DiskStoreOptions } from '../disk-store';
 import { ReplicatedStore } from '../replicated-store';
 import { Snapshotter } from '../snapshot/snapshotter';
 import { Wal } from '../wal/wal';

@@ -1,5 +1,6 @@
 import { FakeClock } from '#testing';
-import { type DiskStore, openStore } from '../open-store';
+import { type DiskStore } from '../disk-store';
+import { openStore } from '../open-store';
 import { SimulatedFiles } from '../simulated-files.fixture';
 import { MemoryNetwork } from './memory-network.fixture';
 

@@ -1,6 +1,7 @@
 import { FakeClock } from '#testing';
 import { type KeyValueStore, StoreError } from '../key-value-store';
-import { type DiskStore, openStore } from '../open-store';
+import { type DiskStore } from '../disk-store';
+import { openStore } from '../open-store';
 import { SimulatedFiles } from '../simulated-files.fixture';
 import { DEFAULT_REVISION_BUMP, restoreSnapshot } from './restore-snapshot';
 import { snapshotStatus } from './snapshot-status';

@@ -23,7 +23,8 @@ import {
   listenerSetStatus,
   type ListenerSetStatus,
 } from './listener-status';
-import { type ListenerState, listenerStates, parentKey, placeOf } from './listeners';
+import { type ListenerState } from './listener-state';
+import { listenerStates, parentKey, placeOf } from './listeners';
 import { PortRules } from './port-rules';
 import { type ReferenceGrants } from './reference-grants';
 import { invalidBackend, routeRules } from './route-rules';

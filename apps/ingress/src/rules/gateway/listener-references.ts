@@ -3,7 +3,7 @@ import { type Certificate } from '../../table/routing-table';
 import { readCertificate, type TlsPair } from '../read-certificate';
 import { isConfigMap, readCaBundle } from './ca-refs';
 import { type Outcome } from './conditions';
-import { type ListenerContext, type ListenerParent, type ListenerState } from './listeners';
+import { type ListenerContext, type ListenerParent, type ListenerState } from './listener-state';
 import { type ReferenceGrants } from './reference-grants';
 import {
   type FrontendTls,

@@ -2,7 +2,8 @@ import { type DeepReadonly } from '#machinery';
 import { type GatewayAddresses } from './addresses';
 import { conditionOf, ignoredFieldsCondition, type Outcome, presentFields } from './conditions';
 import { allowsInsecureClients } from './listener-references';
-import { type ListenerState, parametersProblem } from './listeners';
+import { type ListenerState } from './listener-state';
+import { parametersProblem } from './listeners';
 import { type Condition, type Gateway, gatewayGroup, type ListenerSet } from './types';
 
 export interface ListenerSetStatus {

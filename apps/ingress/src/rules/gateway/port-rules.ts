@@ -7,7 +7,8 @@ import {
   type VirtualHost,
 } from '../../table/routing-table';
 import { covers } from './hostnames';
-import { isDatagram, type ListenerState, terminatesTls } from './listeners';
+import { isDatagram, terminatesTls } from './listeners';
+import { type ListenerState } from './listener-state';
 import { bySpecificity } from './route-rules';
 import { type GatewayListener } from './types';
 

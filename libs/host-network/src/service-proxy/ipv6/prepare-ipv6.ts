@@ -4,7 +4,7 @@ import { type RunCommand } from '../../host/command';
 import { type HostFiles } from '../../host/host-files';
 import { listNftTables } from '../../host/nft-tables';
 import { ensureSysctl } from '../../host/sysctl';
-import { type HostNetworkState } from '../host-network';
+import { type HostNetworkState } from '../host-network-state';
 import { routeServices } from '../service-route';
 
 export interface Ipv6HostOptions {

@@ -1,0 +1,65 @@
+import { type Clock } from '#machinery';
+import { type Logger, type Registry } from '#telemetry';
+
+export interface ConnectTls {
+  /** CA that signed the servers' certificates. */
+  readonly caPem: string;
+  /** Client certificate, for servers that require one. Set both or neither. */
+  readonly certificatePem?: string;
+  readonly keyPem?: string;
+  /** Calls back with each pair that replaces the one above. @returns a function that removes the listener */
+  readonly onRenewed?: OnRenewed;
+}
+
+export type OnRenewed = (
+  listener: (pair: { readonly certificatePem: string; readonly keyPem: string }) => void,
+) => () => void;
+
+export interface ConnectStoreOptions {
+  /** Members of one cluster: all `https://host:port`, or all `http://host:port`. */
+  readonly endpoints: readonly string[];
+  readonly tls?: ConnectTls;
+  readonly clock: Clock;
+  /** Jitter for retries: [0, 1). */
+  readonly random: () => number;
+  readonly logger: Logger;
+  /** Limit for one request, including all attempts. Default 5,000. */
+  readonly requestTimeoutMs?: number;
+  /**
+   * Interval of HTTP/2 keepalive pings while a call or a watch is open. A connection that does not answer a ping within half of it is
+   * replaced. Default 10,000; etcd closes connections that ping more often than every 5,000.
+   */
+  readonly keepAliveMs?: number;
+}
+
+export interface ConnectOperatorOptions {
+  /** One member, Nestor's or etcd's: `https://host:port` or `http://host:port`. */
+  readonly endpoint: string;
+  readonly tls?: ConnectTls;
+  readonly clock: Clock;
+  /** Limit for a response, and for a pause within a snapshot download. Default 5,000. */
+  readonly requestTimeoutMs?: number;
+}
+
+export interface PeerTransportOptions {
+  /** Address on which peers reach this member. Without TLS it must be a loopback address. */
+  readonly listen: { readonly host: string; readonly port: number };
+  /** The certificate for both serving and connecting, and the CA that signs the peers' certificates. */
+  readonly tls?: {
+    readonly certificatePem: string;
+    readonly keyPem: string;
+    readonly caPem: string;
+    /** Calls back with each pair that replaces the one above. @returns a function that removes the listener */
+    readonly onRenewed?: OnRenewed;
+    /**
+     * Common names allowed in the peers' certificates, for a CA that also signs other certificates. Absent: any name.
+     */
+    readonly allowedNames?: readonly string[];
+  };
+  readonly clock: Clock;
+  /** Jitter for reconnects: [0, 1). */
+  readonly random: () => number;
+  readonly logger: Logger;
+  /** Registry for connection metrics, which have etcd's names. Use one transport per registry. */
+  readonly metrics?: Registry;
+}
