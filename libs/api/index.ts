@@ -11,16 +11,13 @@ export type * from './src/generated/types';
 export {
   type Resource,
   type ResourceDefinition,
-  type SubresourceDefinition,
-  type Verb,
   allVerbs,
   formatGroupVersion,
   parseGroupVersion,
-  storageVersionHash,
 } from './src/resource';
 export { customResources, storedVersion } from './src/custom-resources';
-export { allResources, findKind, findResource, resources } from './src/resources';
-export { allSchemas, definitionName, findSchema, schemaFor } from './src/schemas';
+export { allResources, findKind, resources } from './src/resources';
+export { allSchemas, findSchema, schemaFor } from './src/schemas';
 export {
   type APIGroupDiscoveryList,
   aggregatedDiscoveryDocument,
@@ -32,14 +29,7 @@ export {
   apiVersionsDocument,
 } from './src/discovery';
 export { type RemoteVersion } from './src/remote-versions';
-export {
-  type GroupResources,
-  type VersionResources,
-  compareVersions,
-  customGroupPriority,
-  groupPriorities,
-  groupResources,
-} from './src/group-order';
+export { compareVersions } from './src/group-order';
 export {
   defaultClusterRoleBindings,
   defaultClusterRoles,
@@ -61,15 +51,9 @@ export { mergeOpenApiV2 } from './src/openapi/merge-openapi-v2';
 export { type OpenApiObject } from './src/openapi/schema-objects';
 export { type OpenApiV3Index, openApiV3Document, openApiV3Index } from './src/openapi/openapi-v3';
 export { deleteAnswersObject, openApiDefinitionName } from './src/openapi/operations';
-export {
-  type PartialObjectMetadata,
-  type PartialObjectMetadataList,
-  type Table,
-  type TableColumnDefinition,
-  type TableRow,
-} from './src/table';
+export { type Table } from './src/table';
 export { decodeProtobufMessage } from './src/protobuf/decode-protobuf';
 export { encodeOpenApiV2 } from './src/protobuf/encode-openapi-v2';
-export { openProtobufEnvelope, type ProtobufEnvelope } from './src/protobuf/envelope';
+export { openProtobufEnvelope } from './src/protobuf/envelope';
 export { protobufEncoder } from './src/protobuf/load-encoder';
 export { ProtobufError, readFields } from './src/protobuf/wire-reader';

@@ -8,14 +8,8 @@ export {
   ExpressionError,
   type Meter,
   type TypedExpression,
-  type Variables,
 } from './src/expression';
-export {
-  type AuthorizationDecision,
-  type AuthorizationQuery,
-  authorizerValue,
-  resourceCheckValue,
-} from './src/functions/authorizer';
+export { type AuthorizationQuery, authorizerValue, resourceCheckValue } from './src/functions/authorizer';
 export { compilePattern } from './src/functions/patterns';
 export { toJson } from './src/json';
 export { Duration, Timestamp } from './src/values/times';

@@ -4,14 +4,11 @@ export {
   type ListOptions,
   type ObjectClient,
   type ObjectList,
-  type PatchType,
   type RawCall,
-  type WriteOptions,
 } from './src/object-client';
-export { type BusCredentialsOptions, type RenewedBusIdentity, obtainBusIdentity } from './src/bus-credentials';
-export { type BusCall, type BusClientOptions, createBusClient } from './src/bus-client';
+export { type RenewedBusIdentity, obtainBusIdentity } from './src/bus-credentials';
+export { type BusCall, createBusClient } from './src/bus-client';
 export { collectionPath, withQuery } from './src/paths';
 export { type Fence, fenceHeader, formatFence, parseFence } from './src/fence';
-export { expandGenerateName } from './src/generate-name';
-export { type HttpClientOptions, createHttpClient } from './src/http-client';
+export { createHttpClient } from './src/http-client';
 export { type ClosableObjectClient } from './src/transport-client';

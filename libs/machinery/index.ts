@@ -32,7 +32,6 @@ export {
   forbidden,
   generateNameConflict,
   genericServerResponse,
-  gone,
   internalError,
   invalid,
   methodNotSupported,
@@ -41,7 +40,6 @@ export {
   optimisticLockText,
   requestEntityTooLarge,
   requestTimeout,
-  serverTimeout,
   serviceUnavailable,
   timeout,
   tooManyRequests,
@@ -53,13 +51,7 @@ export { chargeValidation, validationStopped, withValidationBudget } from './src
 export { aggregate, field, formatFieldError } from './src/field-errors';
 export { type FieldError, type FieldErrorReason } from './src/field-error';
 export { FieldPath } from './src/field-path';
-export {
-  escapeFieldValue,
-  type FieldRequirement,
-  fieldsMatch,
-  formatFieldSelector,
-  parseFieldSelector,
-} from './src/field-selector';
+export { escapeFieldValue, type FieldRequirement, fieldsMatch, parseFieldSelector } from './src/field-selector';
 export { goNumber, goQuote, goValue } from './src/go-text';
 export { goJsonKind } from './src/go-types';
 export { type IntOrString, scaledValue } from './src/int-or-string';
@@ -76,7 +68,6 @@ export {
   type GroupKind,
   type GroupResource,
   type GroupVersionKind,
-  type GroupVersionResource,
   kindOf,
 } from './src/kinds';
 export { type LabelOperator, type LabelRequirement, type Labels, SelectorError } from './src/label-requirement';
@@ -99,7 +90,6 @@ export {
   isDns1035Label,
   isDns1123Label,
   isDns1123Subdomain,
-  isEnvVarName,
   isHttpHeaderName,
   isInRange,
   isPathSegmentName,

@@ -26,10 +26,8 @@ export {
   ipFamily,
   type IpFamily,
   ipOfBytes,
-  reverseName,
 } from './src/ip';
 export { type HealthCheck, healthChecks } from './src/health-checks';
-export { IpAllocator, type IpAllocatorOptions } from './src/ip-allocator';
 export { announcedAddresses, announcerOf, conditionsWithAnnouncer } from './src/announced-addresses';
 export { formatIpv4, type Ipv4Block, isIpv4, parseIpv4, parseIpv4Block } from './src/ipv4';
 export { inFamily } from './src/nft-family';
@@ -57,13 +55,7 @@ export {
   overlayMtu,
   type OverlayState,
 } from './src/overlay-changes';
-export {
-  type Backend,
-  type Decision,
-  type RuleSet,
-  type ServicePortRule,
-  type TransportProtocol,
-} from './src/service-rules';
+export { type Backend, type Decision, type RuleSet, type ServicePortRule } from './src/service-rules';
 export { ServiceTable } from './src/service-table';
-export { renderUdpFrontends, type UdpFrontend, udpFrontends } from './src/udp-frontends';
+export { renderUdpFrontends, udpFrontends } from './src/udp-frontends';
 export { ingressService, isIngressSlice } from './src/ingress-ports';

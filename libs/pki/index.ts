@@ -13,23 +13,14 @@
  * ```
  */
 export { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './src/atomic-file';
-export {
-  type BusOperator,
-  type BusKey,
-  type BusPermissions,
-  type BusTokenRequest,
-  createBusKey,
-  issueBusToken,
-} from './src/bus-operator';
+export { type BusOperator, type BusPermissions, createBusKey, issueBusToken } from './src/bus-operator';
 export { ensureBusOperator } from './src/ensure-bus-operator';
-export { type NatsServerConfig, natsServerConfig } from './src/nats-server-config';
+export { natsServerConfig } from './src/nats-server-config';
 export {
   type CertificateRequest,
   type CertificateRequestOptions,
-  type CertificateUsage,
   type KeyPair,
   type RequestedSubject,
-  type SigningOptions,
 } from './src/certificate-types';
 export { createCa, issueCertificate } from './src/certificates';
 export {
@@ -50,27 +41,18 @@ export {
   readCertificates,
   signCertificateRequest,
 } from './src/certificate-requests';
-export { type CertificateIdentity, identityOf } from './src/client-identity';
-export { type Pki, type PkiOptions, type SignedRequest, ensurePki } from './src/ensure-pki';
-export { type KeepPkiOptions, type KeptPki, keepPki } from './src/keep-pki';
+export { identityOf } from './src/client-identity';
+export { type SignedRequest, ensurePki } from './src/ensure-pki';
+export { type KeptPki, keepPki } from './src/keep-pki';
 export { isKeyUsage, keyUsageNames } from './src/key-usages';
-export {
-  type ClusterInfo,
-  type KubeconfigOptions,
-  clusterInfoKubeconfig,
-  kubeconfig,
-  readClusterInfo,
-  readKubeconfig,
-} from './src/kubeconfig';
+export { type ClusterInfo, clusterInfoKubeconfig, kubeconfig, readClusterInfo, readKubeconfig } from './src/kubeconfig';
 export { readKubeconfigFile, type ServerAccess } from './src/kubeconfig-file';
 export { createLegacyTokenReader, issueLegacyToken, type LegacyTokenClaims } from './src/legacy-tokens';
 export { KeyPairHolder, type RenewedKeyPair } from './src/renewed-key-pair';
 export { publicKeyPin } from './src/public-key-pin';
 export {
-  type ServingNames,
   adminRequest,
   apiServerRequest,
-  componentRequest,
   frontProxyCa,
   frontProxyRequest,
   kubeletClientRequest,
@@ -78,8 +60,6 @@ export {
 } from './src/requests';
 export {
   type BoundClaims,
-  type IssuedToken,
-  type ObjectIdentity,
   type TokenClaims,
   TokenError,
   type TokenIssuer,

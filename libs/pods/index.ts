@@ -1,7 +1,7 @@
 /** The rules about pods that several components share. All functions are pure; see README.md. */
-export { type DeletionRanking, podsToDelete } from './src/deletion-order';
+export { podsToDelete } from './src/deletion-order';
 export { type HostPort, hostPortsConflict, hostPortsOf } from './src/host-ports';
-export { type NodeMatcher, nodeSelectorTermMatcher, requiredNodeAffinity, selectsNode } from './src/node-affinity';
+export { type NodeMatcher, nodeSelectorTermMatcher, requiredNodeAffinity } from './src/node-affinity';
 export { podAddresses, podAddressOf } from './src/pod-addresses';
 export { podFromTemplate } from './src/pod-from-template';
 export {
@@ -13,15 +13,8 @@ export {
   msUntilAvailable,
   podCondition,
 } from './src/pod-state';
-export { computeQosClass, hasPodLevelResources, type QosClass, qosClassOf } from './src/qos';
-export {
-  containerResources,
-  isPodLevelResource,
-  podLimits,
-  podRequests,
-  type PodResourcesOptions,
-  type ResourceAmounts,
-} from './src/resources';
+export { computeQosClass, hasPodLevelResources, qosClassOf } from './src/qos';
+export { containerResources, isPodLevelResource, podLimits, podRequests, type ResourceAmounts } from './src/resources';
 export { mayRestartAllContainers } from './src/restart-rules';
 export { isTolerated, tolerates, untoleratedTaint, withDaemonTolerations } from './src/tolerations';
 export { type Workload, workloadOf } from './src/workload';

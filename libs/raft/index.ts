@@ -25,13 +25,12 @@
  * starts empty and receives a snapshot, because log entries alone do not contain the founding members. On a restart
  * `initialState().confState` is the one at `applied`.
  */
-export { type ConfChange, type ConfChangeStep, decodeConfChange, encodeConfChange } from './src/conf-change';
+export { type ConfChange, decodeConfChange, encodeConfChange } from './src/conf-change';
 export { type RaftConfig } from './src/config';
-export { type ConfState, type Entry, type EntryType, type HardState, type SnapshotMetadata } from './src/entry';
-export { type ProposalDrop, ProposalDroppedError } from './src/errors';
+export { type ConfState, type Entry, type HardState, type SnapshotMetadata } from './src/entry';
+export { ProposalDroppedError } from './src/errors';
 export { type Message, type ProposedEntry } from './src/message';
 export { RaftNode } from './src/node';
-export { type ProgressState } from './src/progress';
-export { type ReadState, type Ready, type Role, type SoftState } from './src/ready';
-export { type ProgressStatus, type RaftStatus } from './src/status';
+export { type ReadState, type Ready, type SoftState } from './src/ready';
+export { type RaftStatus } from './src/status';
 export { type RaftStorage } from './src/storage';

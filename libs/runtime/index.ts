@@ -10,15 +10,14 @@ export {
   type PodStats,
   type ResourceStats,
 } from './src/stats/pod-stats';
-export { createDockerRuntime, type DockerRuntime, type DockerRuntimeOptions } from './src/docker/docker-runtime';
-export { bridgeName, networkName, type PodNetworkConfig } from './src/docker/network';
+export { createDockerRuntime, type DockerRuntime } from './src/docker/docker-runtime';
+export { bridgeName, type PodNetworkConfig } from './src/docker/network';
 export { readFakeAnnotations } from './src/fake/annotations';
-export { createFakeRuntime, type FakeRuntime, type FakeRuntimeOptions } from './src/fake/fake-runtime';
-export { connectToDocker, type DockerConnection } from './src/docker/connection';
+export { createFakeRuntime } from './src/fake/fake-runtime';
+export { connectToDocker } from './src/docker/connection';
 export { type Leftover } from './src/docker/purge-cluster';
 export { type CniDirectories } from './src/native/network/cni/cni-network';
 export { createNativeRuntime, type NativeRuntime } from './src/native/native-runtime';
-export { type NativeRuntimeOptions } from './src/native/open-services';
 export { olderLogs as rotatedLogs, rotate as rotateLog } from './src/native/log-rotation';
 export { type WantedPrograms } from './src/native/oci-runtime/find-programs';
 export { nodeAddress, resolverAddress } from './src/native/rootless/addresses';

@@ -7,7 +7,6 @@ export {
   type KeyRange,
   type KeyValue,
   type KeyValueStore,
-  type LeaseStatus,
   type PutRequest,
   type PutResponse,
   type RangeRequest,
@@ -26,36 +25,19 @@ export {
   WatchHandlerError,
   type WatchRequest,
 } from './src/key-value-store';
-export {
-  type AuthRequest,
-  type AuthView,
-  type KeysHash,
-  type LocalStore,
-  type MemberState,
-  type StoreAdministration,
-} from './src/administration';
+export { type AuthRequest, type LocalStore, type MemberState, type StoreAdministration } from './src/administration';
 export { type Alarm, type AlarmType } from './src/alarms';
 export { type Author, type Permission } from './src/auth/auth-change';
 export { authErrors } from './src/auth/auth-errors';
 export { type SnapshotDownload } from './src/snapshot/download';
-export {
-  type ConnectOperatorOptions,
-  type ConnectStoreOptions,
-  type ConnectTls,
-  type PeerTransportOptions,
-} from './src/connect-options';
+export { type ConnectStoreOptions, type ConnectTls, type PeerTransportOptions } from './src/connect-options';
 export { connectStore } from './src/connect-store';
 export { connectOperator } from './src/connect-operator';
 export { type MemberStatus, type StoreOperator } from './src/store-operator';
-export { migrateStore, type MigrateOptions, type Migration } from './src/migrate-store';
-export {
-  DEFAULT_REVISION_BUMP,
-  type RestoredMember,
-  type RestoreOptions,
-  restoreSnapshot,
-} from './src/snapshot/restore-snapshot';
-export { snapshotStatus, type SnapshotStatus } from './src/snapshot/snapshot-status';
-export { type MemoryStoreOptions, createMemoryStore } from './src/memory-store';
+export { migrateStore } from './src/migrate-store';
+export { restoreSnapshot } from './src/snapshot/restore-snapshot';
+export { snapshotStatus } from './src/snapshot/snapshot-status';
+export { createMemoryStore } from './src/memory-store';
 export { type DiskStore, type DiskStoreOptions } from './src/disk-store';
 export { openStore } from './src/open-store';
 export { type FileSystem, isNoSpace, nodeFileSystem, type StoreFile } from './src/files';

@@ -1,6 +1,6 @@
 /** Logs, metrics, health checks, and the interface of running components. */
-export { type HealthAnswer, type HealthCheck, answerHealth } from './src/health';
-export { type Logger, type LoggerOptions, createLogger, silentLogger } from './src/logger';
+export { type HealthCheck, answerHealth } from './src/health';
+export { type Logger, createLogger, silentLogger } from './src/logger';
 export { addHandleGauges, processMetrics, renderMetrics } from './src/process-metrics';
 export { type RunningComponent } from './src/running-component';
 export { Counter, Gauge, Histogram, Registry } from 'prom-client';

@@ -7,7 +7,6 @@ import {
   apiResourceListDocument,
   compareVersions,
   findKind,
-  findResource,
   resources,
 } from '../index';
 
@@ -78,10 +77,9 @@ describe('resources', () => {
     expect(resources.bindings.storageVersionHash).toBeUndefined();
   });
 
-  it('are found by path and by kind', () => {
-    expect(findResource('apps', 'v1', 'deployments')).toBe(resources.deployments);
+  it('are found by kind', () => {
     expect(findKind('events.k8s.io', 'v1', 'Event')).toBe(resources.eventsEvents);
-    expect(findResource('apps', 'v1', 'deployment')).toBeUndefined();
+    expect(findKind('apps', 'v1', 'deployment')).toBeUndefined();
   });
 });
 

@@ -325,17 +325,9 @@ export const resources = {
 /** All built-in resources in the order of discovery. */
 export const allResources: readonly ResourceDefinition[] = Object.values(resources);
 
-const byPlural = new Map(
-  allResources.map((resource) => [`${resource.group}/${resource.version}/${resource.plural}`, resource]),
-);
 const byKind = new Map(
   allResources.map((resource) => [`${resource.group}/${resource.version}/${resource.kind}`, resource]),
 );
-
-/** Finds the built-in resource for a request path. */
-export function findResource(group: string, version: string, plural: string): ResourceDefinition | undefined {
-  return byPlural.get(`${group}/${version}/${plural}`);
-}
 
 /** Finds the built-in resource for a kind. */
 export function findKind(group: string, version: string, kind: string): ResourceDefinition | undefined {

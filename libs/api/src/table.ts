@@ -43,10 +43,3 @@ export interface PartialObjectMetadata {
   readonly apiVersion: 'meta.k8s.io/v1';
   readonly metadata: ObjectMeta;
 }
-
-export interface PartialObjectMetadataList {
-  readonly kind: 'PartialObjectMetadataList';
-  readonly apiVersion: 'meta.k8s.io/v1';
-  readonly metadata: ListMeta;
-  readonly items: readonly PartialObjectMetadata[];
-}

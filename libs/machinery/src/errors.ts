@@ -118,20 +118,9 @@ export function requestTimeout(message: string): ApiError {
   return failure(504, 'Timeout', message, {});
 }
 
-/** 500: the server could not complete the request now. The client can retry. */
-export function serverTimeout(resource: GroupResource, operation: string, retryAfterSeconds = 0): ApiError {
-  const message = `The ${operation} operation against ${formatGroupResource(resource)} could not be completed at this time, please try again.`;
-  return failure(500, 'ServerTimeout', message, resourceDetails(resource, operation, retryAfter(retryAfterSeconds)));
-}
-
 /** 410: the resourceVersion or continue token is too old. */
 export function expired(message: string): ApiError {
   return failure(410, 'Expired', message);
-}
-
-/** 410: the resource is no longer available. */
-export function gone(message: string): ApiError {
-  return failure(410, 'Gone', message);
 }
 
 /** 429: for evictions that a disruption budget forbids, and for requests over a limit. */

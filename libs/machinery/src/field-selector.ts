@@ -43,12 +43,6 @@ export function escapeFieldValue(value: string): string {
   return value.replace(/[\\,=]/g, '\\$&');
 }
 
-export function formatFieldSelector(requirements: readonly FieldRequirement[]): string {
-  return requirements
-    .map(({ field, negated, value }) => `${field}${negated ? '!=' : '='}${escapeFieldValue(value)}`)
-    .join(',');
-}
-
 /** Whether all requirements match the values that `valueOf` returns. It returns '' for an absent field. */
 export function fieldsMatch(requirements: readonly FieldRequirement[], valueOf: (field: string) => string): boolean {
   return requirements.every(({ field, negated, value }) => (valueOf(field) === value) !== negated);

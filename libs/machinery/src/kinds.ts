@@ -4,10 +4,6 @@ export interface GroupResource {
   readonly resource: string;
 }
 
-export interface GroupVersionResource extends GroupResource {
-  readonly version: string;
-}
-
 export interface GroupKind {
   readonly group: string;
   readonly kind: string;

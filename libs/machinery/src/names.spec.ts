@@ -8,7 +8,6 @@ describe('names', () => {
     ['isQualifiedName', ['a', 'A_b.c', 'example.com/Name'], ['', '/a', 'a/', 'a/b/c', '-a', 'EXAMPLE/a']],
     ['isValidLabelValue', ['', 'A_1'], ['-', 'a b', 'a'.repeat(64)]],
     ['isConfigMapKey', ['.a', 'a..b', 'A_'], ['', '.', '..', '..a', 'a/b']],
-    ['isEnvVarName', ['A', '_a', '.a'], ['1a', '', '..']],
     ['isRelaxedEnvVarName', ['1a', 'a b'], ['', 'a=b', 'é']],
     ['isPathSegmentName', ['a', 'A:b'], ['.', '..', 'a/b', 'a%b']],
     ['isValidPortName', ['http', 'a-1'], ['', '80', 'a--b', '-a', 'a'.repeat(16), 'A']],

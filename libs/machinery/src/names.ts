@@ -71,11 +71,6 @@ const rules = {
     examples: ['key.name', 'KEY_NAME', 'key-name'],
     maximum: 253,
   },
-  envVarName: {
-    pattern: '[-._a-zA-Z][-._a-zA-Z0-9]*',
-    text: "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', and must not start with a digit",
-    examples: ['my.env-name', 'MY_ENV.NAME', 'MyEnvName1'],
-  },
 } as const satisfies Record<string, Rule>;
 
 const expressions = new Map<string, RegExp>();
@@ -173,11 +168,6 @@ export function isHttpHeaderName(value: string): string[] {
 /** The keys of ConfigMaps and Secrets, which are also file names. */
 export function isConfigMapKey(value: string): string[] {
   return [...check(rules.configMapKey, value), ...changesDirectory(value)];
-}
-
-/** The names of environment variables that are created from keys of ConfigMaps and Secrets. */
-export function isEnvVarName(value: string): string[] {
-  return [...check(rules.envVarName, value), ...changesDirectory(value)];
 }
 
 /** The rule for environment variables in pods (KEP-4369): any printable ASCII character except `=`. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { formatFieldError } from './field-errors';
 import { FieldPath } from './field-path';
-import { escapeFieldValue, fieldsMatch, formatFieldSelector, parseFieldSelector } from './field-selector';
+import { escapeFieldValue, fieldsMatch, parseFieldSelector } from './field-selector';
 import { labelSelectorMatcher, labelsMatcher, parseLabelSelector } from './label-selector';
 import { validateLabelSelector } from './label-validation';
 
@@ -120,7 +120,6 @@ describe('field selectors', () => {
       fc.property(fc.string(), (value) => {
         const requirements = parseFieldSelector(`a=${escapeFieldValue(value)}`);
         expect(requirements).toEqual([{ field: 'a', negated: false, value }]);
-        expect(parseFieldSelector(formatFieldSelector(requirements))).toEqual(requirements);
         expect(fieldsMatch(requirements, () => value)).toBe(true);
       }),
     );

@@ -56,16 +56,6 @@ const SERVICE_KEY = 'ip daddr . meta l4proto . th dport';
  */
 const TO_NODE = 'ip daddr != 127.0.0.0/8 fib daddr type local';
 
-/**
- * Compiles the table for a rule set. A new connection finds its rules with one lookup of address, protocol and port in a verdict
- * map, so the cost does not grow with the number of Services (as in KEP-3866). Established connections need no lookup.
- */
-export function compileNft(ruleSet: RuleSet, options: NftOptions): NftTable {
-  const table = baseTable(options);
-  for (const part of compileParts(ruleSet, options, new WeakMap())) table.add(part);
-  return table.build();
-}
-
 /** The chains and sets that do not depend on Services. */
 export function baseTable(options: NftOptions): TableBuilder {
   const mark = `0x${options.masqueradeMark.toString(16).padStart(8, '0')}`;
@@ -113,7 +103,11 @@ export function baseTable(options: NftOptions): TableBuilder {
   return table;
 }
 
-/** @param cache parts of earlier calls with the same family and cluster CIDR: only new rules are compiled */
+/**
+ * Compiles a rule set. A new connection finds its rules with one lookup of address, protocol and port in a verdict map, so the
+ * cost does not grow with the number of Services (as in KEP-3866). Established connections need no lookup.
+ * @param cache parts of earlier calls with the same family and cluster CIDR: only new rules are compiled
+ */
 export function compileParts(
   { rules }: RuleSet,
   { family, clusterCidr }: NftOptions,

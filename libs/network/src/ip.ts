@@ -33,18 +33,6 @@ export function ipOfBytes(bytes: Uint8Array): string | undefined {
   return address instanceof ipaddr.IPv6 ? address.toRFC5952String() : address.toString();
 }
 
-/** `4.3.2.1.in-addr.arpa` or the nibbles under `ip6.arpa`, without a trailing dot, or undefined if the address is invalid. */
-export function reverseName(text: string): string | undefined {
-  const family = ipFamily(text);
-  if (family === 'IPv4') return `${text.split('.').reverse().join('.')}.in-addr.arpa`;
-  const nibbles = ipBytes(text)?.flatMap((byte) => [byte >> 4, byte & 15]);
-  if (nibbles === undefined) return undefined;
-  return `${nibbles
-    .reverse()
-    .map((nibble) => nibble.toString(16))
-    .join('.')}.ip6.arpa`;
-}
-
 /** The address for a reverse name in lower case, or undefined if it is invalid. Inverse of `reverseName`. */
 export function addressOfReverseName(name: string): string | undefined {
   if (name.endsWith('.in-addr.arpa')) {

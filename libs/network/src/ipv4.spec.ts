@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { nthAddress } from './address-block';
-import { addressOfReverseName, canonicalIp, ipBytes, ipFamily, ipOfBytes, reverseName } from './ip';
+import { addressOfReverseName, canonicalIp, ipBytes, ipFamily, ipOfBytes } from './ip';
 import { isInCidr } from './address-block';
 import { blocksOverlap, formatIpv4, parseIpv4, parseIpv4Block } from './ipv4';
 
@@ -32,7 +32,6 @@ describe('IPv4 addresses', () => {
         parseIpv4(text);
         parseIpv4Block(text);
         canonicalIp(text);
-        reverseName(text);
         addressOfReverseName(text);
       }),
     );
@@ -74,10 +73,9 @@ describe('addresses of both families', () => {
     expect(canonicalIp(text)).toBe(canonical);
   });
 
-  test('addressOfReverseName inverts reverseName', () => {
-    expect(reverseName('10.96.0.1')).toBe('1.0.96.10.in-addr.arpa');
-    expect(reverseName('2001:db8::1')).toBe('1.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa');
-    for (const text of ['10.96.0.1', '2001:db8::1']) expect(addressOfReverseName(reverseName(text)!)).toBe(text);
+  test('addressOfReverseName reads the names of PTR records', () => {
+    expect(addressOfReverseName('1.0.96.10.in-addr.arpa')).toBe('10.96.0.1');
+    expect(addressOfReverseName(`1${'.0'.repeat(23)}.8.b.d.0.1.0.0.2.ip6.arpa`)).toBe('2001:db8::1');
     expect(addressOfReverseName('1.0.10.in-addr.arpa')).toBeUndefined();
   });
 });

@@ -1,4 +1,5 @@
-import { compileNft, nftTableName, type NftOptions } from './compile-nft';
+import { compileNft } from './compile-nft.fixture';
+import { nftTableName, type NftOptions } from './compile-nft';
 import { type NftTable, renderNft, renderNftChange, renderNftRemoval } from './nft-table';
 import { type Decision, type ServicePortRule } from './service-rules';
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
-import { compileNft, type NftOptions } from './compile-nft';
+import { compileNft } from './compile-nft.fixture';
+import { type NftOptions } from './compile-nft';
 import { renderNft } from './nft-table';
 import { type Decision, type ServicePortRule } from './service-rules';
 import { ServiceTable } from './service-table';

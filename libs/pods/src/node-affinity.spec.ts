@@ -1,6 +1,6 @@
 import { type NodeSelectorRequirement, type NodeSelectorTerm, type PodSpec } from '#api';
 import { node } from '#testing';
-import { nodeSelectorTermMatcher, requiredNodeAffinity, selectsNode } from './node-affinity';
+import { nodeSelectorTermMatcher, requiredNodeAffinity } from './node-affinity';
 
 const n1 = node('n1').labels({ zone: 'a', cores: '8', version: 'v2' }).build();
 
@@ -53,7 +53,7 @@ describe('nodeSelectorTermMatcher', () => {
   });
 });
 
-describe('selectsNode', () => {
+describe('requiredNodeAffinity', () => {
   const required = (...nodeSelectorTerms: NodeSelectorTerm[]): PodSpec['affinity'] => ({
     nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
   });
@@ -63,15 +63,13 @@ describe('selectsNode', () => {
 
   it.each<[string, Partial<PodSpec>, boolean]>([
     ['no requirements', {}, true],
-    ['the same node name', { nodeName: 'n1' }, true],
-    ['another node name', { nodeName: 'n2' }, false],
     ['a matching node selector', { nodeSelector: { zone: 'a' } }, true],
     ['a node selector that does not match', { nodeSelector: { zone: 'a', cores: '4' } }, false],
     ['one matching affinity term of two', { affinity: required(inZone('b'), inZone('a')) }, true],
     ['no matching affinity term', { affinity: required(inZone('b')) }, false],
     ['a matching affinity but not selector', { nodeSelector: { zone: 'b' }, affinity: required(inZone('a')) }, false],
   ])('%s', (_, spec, expected) => {
-    expect(selectsNode({ containers: [], ...spec }, n1)).toBe(expected);
+    expect(requiredNodeAffinity({ containers: [], ...spec })?.(n1) ?? true).toBe(expected);
   });
 
   it('has nothing to compile without node selector and affinity', () => {

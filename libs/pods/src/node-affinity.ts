@@ -20,12 +20,6 @@ export function requiredNodeAffinity(spec: SpecView | undefined): NodeMatcher | 
     (terms === undefined || terms.some((matches) => matches(node)));
 }
 
-/** Whether `nodeName`, `nodeSelector` and the required node affinity allow the node. Taints are a separate question. */
-export function selectsNode(spec: SpecView, node: NodeView): boolean {
-  if (spec.nodeName && spec.nodeName !== node.metadata?.name) return false;
-  return requiredNodeAffinity(spec)?.(node) ?? true;
-}
-
 /** Compiles one term of a node selector. A term without requirements matches no node. */
 export function nodeSelectorTermMatcher(term: DeepReadonly<NodeSelectorTerm>): NodeMatcher {
   const { matchExpressions = [], matchFields = [] } = term;

@@ -8,7 +8,7 @@ export {
   type VolumeCapability,
   VolumeCapability_AccessMode_Mode as AccessMode,
 } from './src/generated/csi';
-export { type Call, connectSocket, isNotFound, isRefusal, type SocketClient } from './src/socket-client';
+export { connectSocket, isNotFound, isRefusal, type SocketClient } from './src/socket-client';
 
 export const nodeService = grpcService(NodeDefinition);
 export const registrationService = grpcService(RegistrationDefinition);

@@ -21,7 +21,7 @@ export * as health from './src/generated/health';
 export * as mvccpb from './src/generated/mvccpb';
 export * as v3electionpb from './src/generated/v3electionpb';
 export { messageFields, methodTypes } from './src/generated/fields';
-export { type Field, type MethodTypes } from './src/message-fields';
+export { type Field } from './src/message-fields';
 
 export const kvService = grpcService(KVDefinition);
 export const watchService = grpcService(WatchDefinition);

@@ -1,9 +1,2 @@
 /** Delegated authentication and authorization of HTTPS requests. See README.md. */
-export {
-  type AccessLifetimes,
-  type Action,
-  DelegatedAccess,
-  type DelegatedAccessOptions,
-  extensionServerLifetimes,
-  kubeletLifetimes,
-} from './src/delegated-access';
+export { type Action, DelegatedAccess, kubeletLifetimes } from './src/delegated-access';

@@ -1,4 +1,4 @@
 /** Publishes the running replicas of a component as endpoints of a Service without selector. */
-export { announceReplica, type AnnouncedReplica, type AnnouncerDependencies } from './src/announcer';
+export { announceReplica, type AnnouncerDependencies } from './src/announcer';
 export { ensureObject } from './src/ensure-object';
-export { publishService, type PublishedService, sliceOf } from './src/publish-service';
+export { publishService, sliceOf } from './src/publish-service';

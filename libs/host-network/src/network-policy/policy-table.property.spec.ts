@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { type LabelSelector, type NetworkPolicy, type NetworkPolicyPeer, type NetworkPolicyPort, type Pod } from '#api';
 import { isInCidr } from '#network';
 import { isForwarded, type Packet } from './packet-verdict.fixture';
-import { computePolicyTable } from './policy-table';
+import { computePolicyTable } from './policy-table.fixture';
 
 /** Labels and selectors with two keys and two values, so that many match. */
 const names = ['red', 'blue'] as const;

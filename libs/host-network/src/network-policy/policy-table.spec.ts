@@ -2,7 +2,8 @@ import { type NetworkPolicy, type NetworkPolicySpec, type Pod } from '#api';
 import { type NftTable, renderNftChange } from '#network';
 import { pod } from '#testing';
 import { isForwarded, reachesHost } from './packet-verdict.fixture';
-import { CompiledPolicies, computePolicyTable } from './policy-table';
+import { CompiledPolicies } from './policy-table';
+import { computePolicyTable } from './policy-table.fixture';
 
 const namespaces = [
   { metadata: { name: 'shop', labels: { 'kubernetes.io/metadata.name': 'shop', team: 'a' } } },

@@ -50,16 +50,6 @@ const priorities = { egress: -9, ingress: -8 } as const;
 /** Up to this number of policies that apply to a pod in one direction, the pod has an element for each, so that a changed pod changes no chains. */
 const SLOTS = 4;
 
-/** The table for NetworkPolicies on one host. Any input gives a valid table. */
-export function computePolicyTable(
-  policies: readonly Policy[],
-  namespaces: readonly DeepReadonly<Namespace>[],
-  pods: readonly PodObject[],
-  options: PolicyTableOptions,
-): NftTable {
-  return new CompiledPolicies(policies, namespaces, options).table(pods, 'ip');
-}
-
 /**
  * Policies and namespaces, prepared for the pods that they select. A pod contributes only elements of sets, which are computed once for
  * each state of the pod.

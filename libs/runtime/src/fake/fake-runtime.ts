@@ -74,11 +74,6 @@ export class FakeRuntime implements ContainerRuntime {
     if (isBack) for (const { resync } of this.listeners.values()) resync?.();
   }
 
-  /** Ends a container as if its process had exited. */
-  exitContainer(id: string, exitCode: number): void {
-    this.container(id).exit(exitCode);
-  }
-
   async info(): Promise<RuntimeInfo> {
     this.check();
     return {

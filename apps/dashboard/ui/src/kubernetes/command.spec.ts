@@ -28,15 +28,14 @@ describe('Command', () => {
     expect(socket.protocols[0]).toBe('v5.channel.k8s.io');
   });
 
-  it('sends input, sizes and the end of input on their channels', () => {
+  it('sends input and sizes on their channels', () => {
     const { command, socket } = start();
     command.write('lost before the connection is open');
     socket.open('v5.channel.k8s.io');
     command.write('ls');
     command.resize(80, 24);
-    command.closeStdin();
     const sent = socket.sent.map((message) => `${message[0]} ${Buffer.from(message.subarray(1)).toString('latin1')}`);
-    expect(sent).toEqual(['0 ls', '4 {"Width":80,"Height":24}', '255 \0']);
+    expect(sent).toEqual(['0 ls', '4 {"Width":80,"Height":24}']);
   });
 
   it('splits long input', () => {

@@ -29,7 +29,7 @@ export interface CommandOptions {
   stdin?: boolean;
 }
 
-const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
+const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as const;
 
 /** Larger input is sent in several messages. Servers accept at least this size. */
 const maximumMessageBytes = 32 * 1024;
@@ -76,11 +76,6 @@ export class Command {
 
   resize(columns: number, rows: number): void {
     this.send(channels.resize, this.encoder.encode(JSON.stringify({ Width: columns, Height: rows })));
-  }
-
-  /** Ends the command's standard input. Servers that only speak version 4 cannot do that. */
-  closeStdin(): void {
-    if (this.socket.protocol === 'v5.channel.k8s.io') this.send(channels.close, Uint8Array.of(channels.stdin));
   }
 
   /** Disconnects. `onEnd` is not called. */
