@@ -1,8 +1,9 @@
 import { NestFactory } from '@nestjs/core';
-import { type DnsConfig, type DnsDependencies, type RunningDns } from './src/dns';
-import { DnsModule, DnsService } from './src/dns.module';
+import { type DnsConfig, type DnsDependencies, type RunningDns } from './src/config';
+import { DnsModule } from './src/dns.module';
+import { Resolver } from './src/resolver';
 
-export { type DnsConfig, type DnsDependencies, type RunningDns } from './src/dns';
+export { type DnsConfig, type DnsDependencies, type RunningDns } from './src/config';
 export { announceDns, type PublishOptions } from './src/announce-dns';
 
 /** Starts the name server; resolves once it listens, rejects if an address is taken. */
@@ -11,6 +12,5 @@ export async function createDns(config: DnsConfig, dependencies: DnsDependencies
     logger: false,
     abortOnError: false,
   });
-  const { addresses } = context.get(DnsService).running;
-  return { name: 'dns', addresses, stop: () => context.close() };
+  return { name: 'dns', addresses: context.get(Resolver).ownAddresses, stop: () => context.close() };
 }

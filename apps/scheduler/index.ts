@@ -1,7 +1,7 @@
 import { NestFactory } from '@nestjs/core';
 import { type ControllerDependencies } from '#controller';
 import { type RunningComponent } from '#telemetry';
-import { type SchedulerConfig, SchedulerModule, SchedulerService } from './src/scheduler.module';
+import { type SchedulerConfig, SchedulerModule } from './src/scheduler.module';
 
 export { type SchedulerConfig } from './src/scheduler.module';
 
@@ -14,14 +14,6 @@ export async function createScheduler(
     logger: false,
     abortOnError: false,
   });
-  const { scheduler } = context.get(SchedulerService);
-  const leading = dependencies.elector.run((signal, since) => scheduler.run(signal, since));
-  leading.catch((error: unknown) => dependencies.logger.error({ err: error }, 'the scheduler ended'));
-  const stop = async (): Promise<void> => {
-    await dependencies.elector.stop();
-    await leading;
-    await context.close();
-  };
   let stopped: Promise<void> | undefined;
-  return { name: 'scheduler', stop: () => (stopped ??= stop()) };
+  return { name: 'scheduler', stop: () => (stopped ??= context.close()) };
 }

@@ -1,7 +1,7 @@
 import { NestFactory } from '@nestjs/core';
 import { type StoreServerConfig, type StoreServerDependencies } from './src/config';
-import { type RunningStoreServer } from './src/store-server';
-import { StoreModule, StoreServerService } from './src/store.module';
+import { type RunningStoreServer, StoreServer } from './src/store-server';
+import { StoreModule } from './src/store.module';
 
 export { type StoreServerConfig, type StoreServerDependencies } from './src/config';
 export { type RunningStoreServer } from './src/store-server';
@@ -15,6 +15,6 @@ export async function createStoreServer(
     logger: false,
     abortOnError: false,
   });
-  const { address } = context.get(StoreServerService).running;
-  return { name: 'store', address, stop: () => context.close() };
+  let stopped: Promise<void> | undefined;
+  return { name: 'store', address: context.get(StoreServer).address, stop: () => (stopped ??= context.close()) };
 }

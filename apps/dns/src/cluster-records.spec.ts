@@ -1,7 +1,8 @@
 import { type Endpoint, type EndpointSlice, type Service } from '#api';
+import { silentLogger } from '#telemetry';
 import { FakeCluster } from '#testing';
 import { lookup, type RecordsOptions } from './cluster-records';
-import { informerView } from './cluster-view';
+import { ClusterView } from './cluster-view';
 import { types } from './wire/constants';
 import { type DnsRecord } from './wire/records';
 
@@ -67,7 +68,7 @@ const cluster = new FakeCluster().add(
   service('number', { type: 'ExternalName', externalName: '192.0.2.1' }),
   service('pending', { ports }),
 );
-const view = informerView(cluster.informers);
+const view = new ClusterView({ informers: cluster.informers, logger: silentLogger() });
 
 /** One line per record, additional ones after `+`. */
 function ask(name: string, type: keyof typeof types = 'A'): string | string[] {

@@ -1,24 +1,24 @@
-import { type DynamicModule, Inject, Injectable, Module, type OnApplicationShutdown } from '@nestjs/common';
-import { type DnsConfig, type DnsDependencies, type RunningDns, startDns } from './dns';
-
-const RUNNING = Symbol('running dns');
-
-/** Stops the server when Nest's application context closes. */
-@Injectable()
-export class DnsService implements OnApplicationShutdown {
-  constructor(@Inject(RUNNING) readonly running: RunningDns) {}
-
-  onApplicationShutdown(): Promise<void> {
-    return this.running.stop();
-  }
-}
+import { type DynamicModule, Module } from '@nestjs/common';
+import { ClusterView } from './cluster-view';
+import { CONFIG, DEPENDENCIES, type DnsConfig, type DnsDependencies, ZONE } from './config';
+import { DnsMetrics } from './metrics';
+import { Resolver } from './resolver';
+import { DnsServer } from './server';
 
 @Module({})
 export class DnsModule {
   static with(config: DnsConfig, dependencies: DnsDependencies): DynamicModule {
     return {
       module: DnsModule,
-      providers: [DnsService, { provide: RUNNING, useFactory: () => startDns(config, dependencies) }],
+      providers: [
+        { provide: CONFIG, useValue: config },
+        { provide: DEPENDENCIES, useValue: dependencies },
+        { provide: ZONE, useValue: (config.zone ?? 'cluster.local').toLowerCase() },
+        ClusterView,
+        DnsMetrics,
+        DnsServer,
+        Resolver,
+      ],
     };
   }
 }

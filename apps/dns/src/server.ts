@@ -1,24 +1,18 @@
 import dgram from 'node:dgram';
 import { once } from 'node:events';
 import net from 'node:net';
-import { type Clock, type Timer } from '#machinery';
-import { type Logger } from '#telemetry';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import { type Timer } from '#machinery';
+import { CONFIG, DEPENDENCIES, type DnsConfig, type DnsDependencies, ZONE } from './config';
 import { ConnectionTable } from './connection-table';
-import { type DnsAnswer, type DnsRequest } from './handler';
-import { type DnsMetrics } from './metrics';
+import { type DnsAnswer } from './handler';
+import { DnsMetrics } from './metrics';
+import { Resolver } from './resolver';
 import { FrameReader, frame } from './tcp-frames';
 import { type UpstreamAddress } from './upstream';
 import { rcodes } from './wire/constants';
 import { encodeAnswer, encodeError, udpLimit } from './wire/encode';
 import { parseQuery } from './wire/query';
-
-export interface ServerOptions {
-  readonly handle: (request: DnsRequest) => Promise<DnsAnswer>;
-  readonly zone: string;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: DnsMetrics;
-}
 
 const MAX_CONNECTIONS = 256;
 /** RFC 7766, 6.2.3 recommends a few seconds. Also the limit for receiving a complete message and for sending an answer. */
@@ -29,15 +23,41 @@ const MAX_TCP_ANSWER = 65_535;
  * Answers queries over UDP and TCP. One client cannot delay the answers of others: queries for the zone are answered immediately, and handlers limit how
  * many queries wait for upstream servers.
  */
-export class DnsServer {
+@Injectable()
+export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown {
   private readonly udp: dgram.Socket[] = [];
   private readonly tcp: net.Server[] = [];
   private readonly connections = new ConnectionTable<net.Socket>(MAX_CONNECTIONS);
 
-  constructor(private readonly options: ServerOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: DnsConfig,
+    @Inject(ZONE) private readonly zone: string,
+    @Inject(DEPENDENCIES) private readonly dependencies: DnsDependencies,
+    private readonly resolver: Resolver,
+    private readonly metrics: DnsMetrics,
+  ) {}
 
-  /** Listens over UDP and TCP. Resolves to the port, which is a free one if `port` is 0. Rejects if the address is in use. */
-  async listen({ address, port }: UpstreamAddress): Promise<number> {
+  /** Rejects if an address is in use, and then listens nowhere. */
+  async onApplicationBootstrap(): Promise<void> {
+    try {
+      for (const one of this.config.listen)
+        this.resolver.ownAddresses.push({ address: one.address, port: await this.listen(one) });
+    } catch (error) {
+      await this.onApplicationShutdown();
+      throw error;
+    }
+  }
+
+  async onApplicationShutdown(): Promise<void> {
+    for (const socket of this.connections.all()) socket.destroy();
+    const closed = [...this.udp.splice(0), ...this.tcp.splice(0)].map(
+      (one) => new Promise<void>((resolve) => void one.close(() => resolve())),
+    );
+    await Promise.all(closed);
+  }
+
+  /** Listens over UDP and TCP. Resolves to the port, which is a free one if `port` is 0. */
+  private async listen({ address, port }: UpstreamAddress): Promise<number> {
     const tcp = net.createServer((socket) => this.serve(socket));
     tcp.listen({ host: address, port, exclusive: true });
     await once(tcp, 'listening');
@@ -49,22 +69,16 @@ export class DnsServer {
     await once(udp, 'listening');
     this.udp.push(udp);
     for (const one of [tcp, udp]) {
-      one.on('error', (error: Error) => this.options.logger.warn({ err: error, address }, 'a DNS listener has failed'));
+      one.on('error', (error: Error) =>
+        this.dependencies.logger.warn({ err: error, address }, 'a DNS listener has failed'),
+      );
     }
     udp.on('message', (message, from) => {
       this.datagram(udp, message, from, family).catch((error: unknown) =>
-        this.options.logger.warn({ err: error }, 'a DNS query was dropped after an error'),
+        this.dependencies.logger.warn({ err: error }, 'a DNS query was dropped after an error'),
       );
     });
     return bound;
-  }
-
-  async stop(): Promise<void> {
-    for (const socket of this.connections.all()) socket.destroy();
-    const closed = [...this.udp.splice(0), ...this.tcp.splice(0)].map(
-      (one) => new Promise<void>((resolve) => void one.close(() => resolve())),
-    );
-    await Promise.all(closed);
   }
 
   private async datagram(socket: dgram.Socket, message: Buffer, from: dgram.RemoteInfo, family: 4 | 6): Promise<void> {
@@ -73,12 +87,12 @@ export class DnsServer {
     const answer = await this.answer(message, 'udp', family, from.address);
     if (answer === undefined || !this.udp.includes(socket)) return;
     socket.send(answer, from.port, from.address, (error) => {
-      if (error !== null) this.options.logger.debug({ err: error }, 'an answer could not be sent');
+      if (error !== null) this.dependencies.logger.debug({ err: error }, 'an answer could not be sent');
     });
   }
 
   private serve(socket: net.Socket): void {
-    const { clock, logger } = this.options;
+    const { clock, logger } = this.dependencies;
     const family = socket.remoteFamily === 'IPv6' ? 6 : 4;
     const source = socket.remoteAddress ?? '';
     this.connections.add(socket, source)?.destroy();
@@ -123,7 +137,8 @@ export class DnsServer {
     family: 4 | 6,
     source: string,
   ): Promise<Buffer | undefined> {
-    const { handle, zone, clock, logger, metrics } = this.options;
+    const { zone, metrics } = this;
+    const { clock, logger } = this.dependencies;
     const start = clock.monotonic();
     const parsed = parseQuery(message);
     if (parsed.kind === 'ignore') return undefined;
@@ -140,7 +155,7 @@ export class DnsServer {
       return answer.message.length <= limit ? answer.message : encodeAnswer(query, truncated, 0);
     };
     try {
-      const answer = await handle({ query, transport, source });
+      const answer = await this.resolver.resolve({ query, transport, source });
       const rcode = answer.kind === 'message' ? answer.rcode : rcodes[answer.answer.rcode];
       metrics.response((clock.monotonic() - start) / 1000, rcode, answer.by, isInZone);
       return encode(answer);

@@ -1,5 +1,6 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
-import { type InformerFactory } from '#controller';
+import { type ControllerDependencies } from '#controller';
 import {
   controllerOf,
   type DeepReadonly,
@@ -10,8 +11,10 @@ import {
   labelsMatcher,
 } from '#machinery';
 import { type PodInfo } from './pod-info';
+import { DEPENDENCIES } from './tokens';
 
 /** Finds the selectors of the Services and controllers that a pod belongs to. */
+@Injectable()
 export class DefaultSelectors {
   private readonly services;
   private readonly namespaces;
@@ -21,7 +24,7 @@ export class DefaultSelectors {
   /** Compiled selectors by object. They are garbage collected with their objects. */
   private readonly compiled = new WeakMap<object, LabelMatcher>();
 
-  constructor(informers: InformerFactory) {
+  constructor(@Inject(DEPENDENCIES) { informers }: Pick<ControllerDependencies, 'informers'>) {
     this.services = informers.informer(resources.services).lister;
     this.namespaces = informers.informer(resources.namespaces).lister;
     this.replicaSets = informers.informer(resources.replicaSets).lister;

@@ -5,7 +5,7 @@ import { type QueuedPod } from './scheduling-queue';
 
 test('the time until a pod is scheduled begins with its first attempt', async () => {
   const [registry, clock] = [new Registry(), new FakeClock()];
-  const metrics = new SchedulerMetrics(registry, clock);
+  const metrics = new SchedulerMetrics({ metrics: registry, clock });
   const queued = { attempts: 1, firstAttemptAt: clock.monotonic() } as QueuedPod;
   metrics.attempt('default-scheduler', queued)('unschedulable');
   await clock.advance(3000);

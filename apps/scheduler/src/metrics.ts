@@ -1,6 +1,9 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type ControllerDependencies } from '#controller';
 import { type Clock } from '#machinery';
 import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
 import { type QueuedPod } from './scheduling-queue';
+import { DEPENDENCIES } from './tokens';
 
 export type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
 
@@ -13,6 +16,7 @@ function doubling(start: number, count: number): number[] {
 const countedAttempts = 15;
 
 /** Upstream's metric names. */
+@Injectable()
 export class SchedulerMetrics {
   private readonly attempts: Histogram;
   private readonly results: Counter;
@@ -22,12 +26,11 @@ export class SchedulerMetrics {
   private readonly victims: Histogram;
   private readonly preemptions: Counter;
   private readonly registry: Registry;
+  private readonly clock: Clock;
 
-  constructor(
-    registry: Registry,
-    private readonly clock: Clock,
-  ) {
+  constructor(@Inject(DEPENDENCIES) { metrics: registry, clock }: Pick<ControllerDependencies, 'metrics' | 'clock'>) {
     this.registry = registry;
+    this.clock = clock;
     this.results = new Counter({
       name: 'scheduler_schedule_attempts_total',
       help: "Number of attempts to schedule pods, by the result. 'unschedulable' means a pod could not be scheduled, while 'error' means an internal scheduler problem.",

@@ -1,11 +1,13 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { type Binding, resources } from '#api';
 import { type ActionRecorder, type ControllerDependencies } from '#controller';
 import { errorMessage, hasReason, keyOf, parseKey } from '#machinery';
 import { ClusterCache } from './cluster-cache';
 import { ClusterWatch } from './cluster-watch';
-import { type DefaultSelectors } from './default-selectors';
+import { type SchedulerConfiguration } from './config/read-configuration';
+import { DefaultSelectors } from './default-selectors';
 import { type Volumes } from './framework';
-import { type SchedulerMetrics } from './metrics';
+import { SchedulerMetrics } from './metrics';
 import { Nominations } from './nominations';
 import { type PodInfo, priorityOf } from './pod-info';
 import { changedCondition, patchStatus } from './pod-status';
@@ -13,7 +15,8 @@ import { type Preemption } from './preemption';
 import { Preemptor } from './preemptor';
 import { type Profile } from './profile';
 import { schedulePod, type Rotation } from './schedule-pod';
-import { type QueuedPod, type QueueSettings, SchedulingQueue } from './scheduling-queue';
+import { type QueuedPod, SchedulingQueue } from './scheduling-queue';
+import { CONFIGURATION, DEPENDENCIES } from './tokens';
 import { BindingCancelled, VolumeBinder } from './volume-binder';
 
 /** How long scheduling may occupy the event loop at a time. */
@@ -31,7 +34,8 @@ interface ActiveProfile {
 type StopTimer = (result: 'scheduled' | 'error') => void;
 
 /** Schedules the pods of all profiles, one at a time. Bindings run concurrently. */
-export class Scheduler {
+@Injectable()
+export class Scheduler implements OnApplicationBootstrap, OnApplicationShutdown {
   /** Recreated in every term, because assumed pods of an earlier term and objects deleted since then must not remain. */
   private cache = new ClusterCache();
   private nominations = new Nominations();
@@ -39,25 +43,26 @@ export class Scheduler {
   private readonly rotation: Rotation = { start: 0 };
   private readonly profiles: ReadonlyMap<string, ActiveProfile>;
   private readonly surroundings: Parameters<ClusterCache['snapshot']>[0];
-  private readonly volumeBinder: VolumeBinder;
   private readonly bindings = new Set<Promise<void>>();
   private isPumping = false;
   private isActive = false;
+  private leading: Promise<void> | undefined;
 
   constructor(
-    profiles: readonly Profile[],
-    queueSettings: QueueSettings,
-    private readonly deps: ControllerDependencies,
+    @Inject(CONFIGURATION) { profiles, queue, ignored }: SchedulerConfiguration,
+    @Inject(DEPENDENCIES) private readonly deps: ControllerDependencies,
     private readonly metrics: SchedulerMetrics,
+    private readonly volumeBinder: VolumeBinder,
     selectors: DefaultSelectors,
   ) {
+    if (ignored.length > 0)
+      deps.logger.warn({ fields: ignored }, "fields of the scheduler's configuration have no effect");
     this.profiles = new Map(
       profiles.map((profile) => {
         const recorder = deps.actionRecorder(profile.schedulerName);
         return [profile.schedulerName, { profile, recorder, preemptor: new Preemptor(deps, recorder) }];
       }),
     );
-    this.volumeBinder = new VolumeBinder(deps);
     const { claims, volumes } = this.volumeBinder;
     const classes = deps.informers.informer(resources.storageClasses);
     const csiNodes = deps.informers.informer(resources.csiNodes);
@@ -85,7 +90,7 @@ export class Scheduler {
     };
     this.queue = new SchedulingQueue(
       deps.clock,
-      queueSettings,
+      queue,
       (pod, plugins, event) =>
         this.profileOf(pod)?.profile.filters.some(
           (plugin) => plugins.has(plugin.name) && (plugin.canBenefit?.(pod, event, this.surroundings) ?? true),
@@ -95,11 +100,23 @@ export class Scheduler {
     metrics.observeQueue(() => this.queue.counts());
   }
 
+  /** Does not wait for leadership. */
+  onApplicationBootstrap(): void {
+    const { elector, logger } = this.deps;
+    this.leading = elector.run((signal, since) => this.run(signal, since));
+    this.leading.catch((error: unknown) => logger.error({ err: error }, 'the scheduler ended'));
+  }
+
+  async onApplicationShutdown(): Promise<void> {
+    await this.deps.elector.stop();
+    await this.leading;
+  }
+
   /**
    * Schedules until the signal aborts, and then waits for running bindings. May be called again.
    * @param since the store revision that the caches must reach first, so that they show all pods that an earlier leader has bound
    */
-  async run(signal: AbortSignal, since = 0): Promise<void> {
+  private async run(signal: AbortSignal, since = 0): Promise<void> {
     const { informers } = this.deps;
     informers.informer(resources.pods);
     informers.informer(resources.nodes);

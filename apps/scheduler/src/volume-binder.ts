@@ -1,3 +1,4 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type ControllerDependencies } from '#controller';
 import { type DeepReadonly, hasReason, keyOf, parseKey } from '#machinery';
@@ -5,6 +6,7 @@ import { volumeAnnotations, volumeBoundTo } from '#volumes';
 import { AssumeCache } from './assume-cache';
 import { type Snapshot } from './framework';
 import { type PodInfo } from './pod-info';
+import { DEPENDENCIES } from './tokens';
 import { claimsOf, isBound, type VolumePlan, volumePlanner } from './volume-plan';
 
 type Claim = DeepReadonly<PersistentVolumeClaim>;
@@ -24,6 +26,7 @@ export class BindingCancelled extends Error {
 }
 
 /** Makes volumes available on the nodes that are chosen for pods. */
+@Injectable()
 export class VolumeBinder {
   /** Include the reservations of scheduled pods. */
   readonly claims: AssumeCache<PersistentVolumeClaim>;
@@ -34,7 +37,9 @@ export class VolumeBinder {
     { readonly cancellation: AbortController; readonly done: Promise<void> }
   >();
 
-  constructor(private readonly deps: Pick<ControllerDependencies, 'client' | 'informers' | 'clock'>) {
+  constructor(
+    @Inject(DEPENDENCIES) private readonly deps: Pick<ControllerDependencies, 'client' | 'informers' | 'clock'>,
+  ) {
     this.claims = new AssumeCache(deps.informers.informer(resources.persistentVolumeClaims));
     this.volumes = new AssumeCache(deps.informers.informer(resources.persistentVolumes));
   }

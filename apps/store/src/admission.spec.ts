@@ -8,7 +8,12 @@ const rejection = (
   path: string,
   request?: unknown,
   requiresLeader = false,
-) => new Admission(new FakeClock(), () => memberState).refusal(path, request, requiresLeader)?.message;
+) =>
+  new Admission({ clock: new FakeClock(), store: { administration: { memberState } } } as never).refusal(
+    path,
+    request,
+    requiresLeader,
+  )?.message;
 
 it.each([
   [kvService.range.path, range(true), undefined],

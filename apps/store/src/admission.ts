@@ -1,6 +1,7 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type etcdserverpb, kvService, maintenanceService } from '#protocols/etcd';
-import { type Clock } from '#machinery';
 import { type MemberState, StoreError } from '#store';
+import { DEPENDENCIES, type StoreServerDependencies } from './config';
 import { LeaderMonitor, noLeader } from './leader-monitor';
 
 /** Methods that a learner serves, besides serializable ranges. */
@@ -12,13 +13,14 @@ const LEARNER_METHODS: ReadonlySet<string> = new Set([
 /**
  * Rejects requests because of this member's state in the cluster, as etcd's interceptors do: on a learner, or without a leader.
  */
+@Injectable()
 export class Admission {
+  private readonly memberState: () => MemberState;
   private readonly leaders: LeaderMonitor;
 
-  constructor(
-    clock: Clock,
-    private readonly memberState: () => MemberState,
-  ) {
+  constructor(@Inject(DEPENDENCIES) { clock, store }: StoreServerDependencies) {
+    // A remote store has no state in a cluster, so nothing is rejected.
+    this.memberState = () => store.administration?.memberState ?? { hasLeader: true, isLearner: false };
     this.leaders = new LeaderMonitor(clock, () => this.memberState().hasLeader);
   }
 

@@ -1,5 +1,7 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Author, authErrors, type KeyRange, type KeyValueStore, type StoreAdministration } from '#store';
 import { type Caller, type Credentials } from './call';
+import { DEPENDENCIES, type StoreServerDependencies } from './config';
 
 class AuthenticatedCaller implements Caller {
   constructor(
@@ -44,19 +46,16 @@ class UnrestrictedCaller implements Caller {
 }
 
 /** Identifies callers by their token or by the common name of their client certificate. */
+@Injectable()
 export class Authenticator {
-  /** @param administration undefined: the store has no authentication */
-  constructor(
-    private readonly store: KeyValueStore,
-    private readonly administration: StoreAdministration | undefined,
-  ) {}
+  constructor(@Inject(DEPENDENCIES) private readonly dependencies: StoreServerDependencies) {}
 
   /**
    * Another member may have issued the token a moment ago. Resolves when this member has applied the log far enough to know it.
    * @returns undefined if there is nothing to wait for
    */
   ready(credentials: Credentials): Promise<void> | undefined {
-    const { administration } = this;
+    const { administration } = this.dependencies.store;
     if (administration?.auth.isEnabled !== true) return undefined;
     const { token } = credentials;
     return token === undefined ? undefined : administration.settleToken(token);
@@ -64,8 +63,8 @@ export class Authenticator {
 
   /** No credentials: the caller is anonymous, which some methods allow. @throws StoreError if the token is invalid */
   authenticate(credentials: Credentials): Caller {
-    const { administration } = this;
-    if (administration === undefined) return new UnrestrictedCaller(this.store);
+    const { administration } = this.dependencies.store;
+    if (administration === undefined) return new UnrestrictedCaller(this.dependencies.store);
     const { isEnabled, revision } = administration.auth;
     const user = isEnabled ? userOf(administration, credentials) : '';
     return new AuthenticatedCaller(administration, { user, revision });

@@ -6,12 +6,10 @@ import { type UnaryMethods } from './served-method';
 /**
  * etcd's `Cluster` service.
  * @param administration undefined: the store has no member list, and this server reports itself as the only member
- * @param clientUrl the URL at which clients reach this member
  */
 export function clusterMethods(
   member: Member,
   administration: ClusterAdministration | undefined,
-  clientUrl: () => string,
 ): UnaryMethods<typeof clusterService> {
   const administer = (): ClusterAdministration => {
     if (administration !== undefined) return administration;
@@ -19,7 +17,7 @@ export function clusterMethods(
   };
   const self = async (): Promise<etcdserverpb.Member[]> => {
     const { memberId } = await member.status();
-    return [{ ID: memberId, name: 'store', peerURLs: [], clientURLs: [clientUrl()], isLearner: false }];
+    return [{ ID: memberId, name: 'store', peerURLs: [], clientURLs: [member.clientUrl], isLearner: false }];
   };
   const list = async (isLinearizable: boolean): Promise<etcdserverpb.Member[]> => {
     const members = (await administration?.memberList(isLinearizable))?.map(toMember) ?? [];

@@ -1,6 +1,6 @@
+import { type Clock } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
 import { type ClusterAdministration, type KeyValueStore, type LocalStore } from '#store';
-import { type Clock } from '#machinery';
 import { type Logger, type Registry } from '#telemetry';
 
 export interface StoreServerConfig {
@@ -35,7 +35,10 @@ export interface StoreServerDependencies {
   readonly metrics: Registry;
 }
 
-/** Allowance for the encoding of a request around its keys and values; etcd's `grpcOverheadBytes`. */
-export const GRPC_OVERHEAD_BYTES = 512 * 1024;
-export const DEFAULT_MAX_REQUEST_BYTES = 1.5 * 1024 * 1024;
-export const DEFAULT_PROGRESS_NOTIFY_MS = 10 * 60_000;
+export const CONFIG = Symbol('StoreServerConfig');
+export const DEPENDENCIES = Symbol('StoreServerDependencies');
+
+/** The largest message in Protobuf: the request, and etcd's `grpcOverheadBytes` for the encoding around its keys and values. */
+export function maxMessageBytes({ maxRequestBytes = 1.5 * 1024 * 1024 }: StoreServerConfig): number {
+  return maxRequestBytes + 512 * 1024;
+}

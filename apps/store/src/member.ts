@@ -1,19 +1,23 @@
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type etcdserverpb } from '#protocols/etcd';
-import { type KeyValueStore, type StoreStatus } from '#store';
+import { type StoreStatus } from '#store';
+import { DEPENDENCIES, type StoreServerDependencies } from './config';
 
 /** This member, as it appears in response headers. */
-export class Member {
-  private constructor(
-    private readonly store: KeyValueStore,
-    private last: StoreStatus,
-  ) {}
+@Injectable()
+export class Member implements OnModuleInit {
+  /** The URL at which clients reach this member; '' before it listens. */
+  clientUrl = '';
+  private last!: StoreStatus;
 
-  static async of(store: KeyValueStore): Promise<Member> {
-    return new Member(store, await store.status());
+  constructor(@Inject(DEPENDENCIES) private readonly dependencies: Pick<StoreServerDependencies, 'store'>) {}
+
+  async onModuleInit(): Promise<void> {
+    await this.status();
   }
 
   async status(): Promise<StoreStatus> {
-    this.last = await this.store.status();
+    this.last = await this.dependencies.store.status();
     return this.last;
   }
 

@@ -1,7 +1,7 @@
 import { type status } from '@grpc/grpc-js';
 import { type Clock } from '#machinery';
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
 import { type KeyValueStore, type LocalStore } from '#store';
+import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
 import { codeName } from './status';
 import { registerStoreMetrics } from './store-metrics';
 
@@ -12,6 +12,8 @@ export interface CallMetrics {
   /** Call once, with the final status code. */
   ended(code: status): void;
 }
+
+export const METRICS = Symbol('StoreServerMetrics');
 
 export interface StoreServerMetrics {
   call(path: string, type: 'unary' | 'server_stream' | 'bidi_stream'): CallMetrics;

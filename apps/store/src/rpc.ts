@@ -1,52 +1,48 @@
+import { setMaxListeners } from 'node:events';
 import { status } from '@grpc/grpc-js';
+import { Inject, Injectable } from '@nestjs/common';
 import { StoreError } from '#store';
-import { type Logger } from '#telemetry';
-import { type Admission } from './admission';
-import { type Authenticator } from './authenticator';
+import { Admission } from './admission';
+import { Authenticator } from './authenticator';
 import { type Call, type Credentials } from './call';
-import { type GrpcCall } from './grpc/grpc-call';
-import { type StoreServerMetrics } from './metrics';
+import { DEPENDENCIES, type StoreServerDependencies } from './config';
+import { GrpcCall } from './grpc/grpc-call';
+import { METRICS, type StoreServerMetrics } from './metrics';
 import { type ServedMethod } from './served-method';
+import { ServedMethods } from './served-methods';
 import { type Status, statusOf } from './status';
 
-export interface RpcOptions {
-  readonly authenticator: Authenticator;
-  /** Undefined: the store has no cluster state to check. */
-  readonly admission: Admission | undefined;
-  readonly metrics: StoreServerMetrics;
-  readonly logger: Logger;
-  readonly stopping: AbortSignal;
-}
-
 /** Dispatches gRPC calls to the handlers, with authentication, metrics, and error translation. */
+@Injectable()
 export class Rpc {
-  private readonly methods = new Map<string, ServedMethod>();
-  private readonly services = new Set<string>();
+  /** Aborts all calls when the server stops. */
+  readonly stopping = new AbortController();
 
-  constructor(private readonly options: RpcOptions) {}
-
-  register(methods: readonly ServedMethod[]): void {
-    for (const method of methods) {
-      const { path } = method.definition;
-      this.methods.set(path, method);
-      this.services.add(path.split('/')[1]!);
-    }
+  constructor(
+    @Inject(DEPENDENCIES) private readonly dependencies: StoreServerDependencies,
+    @Inject(METRICS) private readonly metrics: StoreServerMetrics,
+    private readonly methods: ServedMethods,
+    private readonly authenticator: Authenticator,
+    private readonly admission: Admission,
+  ) {
+    // Each watch stream adds a listener.
+    setMaxListeners(0, this.stopping.signal);
   }
 
   /** The gRPC status for an error. Logs unexpected errors. */
   failure(path: string, error: unknown): Status {
     const known = statusOf(error);
-    if (known === undefined) this.options.logger.error({ err: error, path }, 'unexpected error in a call');
+    if (known === undefined) this.dependencies.logger.error({ err: error, path }, 'unexpected error in a call');
     if (error instanceof StoreError && error.code === 'corrupt')
-      this.options.logger.error({ err: error, path }, 'the store is corrupt');
+      this.dependencies.logger.error({ err: error, path }, 'the store is corrupt');
     return known ?? { code: status.INTERNAL, details: 'internal error' };
   }
 
   serve(path: string, call: GrpcCall): void {
-    const method = this.methods.get(path);
+    const method = this.methods.byPath.get(path);
     if (method === undefined) return this.refuse(path, call);
     const { definition, kind } = method;
-    const metrics = this.options.metrics.call(path, kind);
+    const metrics = this.metrics.call(path, kind);
     const run = (work: Promise<void>): void => {
       work.then(
         () => call.finish(),
@@ -55,7 +51,7 @@ export class Rpc {
         },
       );
     };
-    const context = new RpcCall(call, this.options);
+    const context = new RpcCall(call, this.authenticator, this.stopping.signal);
     if (method.kind === 'bidi_stream') {
       call.open({ definition, metrics });
       return run(this.admit(method, context, () => serveBidiStream(call, method, context)));
@@ -75,17 +71,17 @@ export class Rpc {
     work: () => Promise<void>,
     request?: unknown,
   ): Promise<void> {
-    const { admission } = this.options;
-    const refusal = admission?.refusal(path, request, context.requiresLeader);
+    const { admission } = this;
+    const refusal = admission.refusal(path, request, context.requiresLeader);
     if (refusal !== undefined) return Promise.reject(refusal);
     const result = context.onceTokenIsKnown(work);
-    if (admission === undefined || kind === 'unary' || !context.requiresLeader) return result;
+    if (kind === 'unary' || !context.requiresLeader) return result;
     return result.finally(admission.monitorStream((error) => context.abandon(error, this.failure(path, error))));
   }
 
   private refuse(path: string, call: GrpcCall): void {
     const [, service = '', method = ''] = path.split('/');
-    const details = this.services.has(service)
+    const details = [...this.methods.byPath.keys()].some((known) => known.startsWith(`/${service}/`))
       ? `unknown method ${method} for service ${service}`
       : `unknown service ${service}`;
     call.fail({ code: status.UNIMPLEMENTED, details });
@@ -136,11 +132,12 @@ class RpcCall implements Call {
 
   constructor(
     private readonly call: GrpcCall,
-    private readonly options: Pick<RpcOptions, 'authenticator' | 'stopping'>,
+    private readonly authenticator: Authenticator,
+    private readonly stopping: AbortSignal,
   ) {}
 
   caller(): ReturnType<Call['caller']> {
-    return this.options.authenticator.authenticate(new LazyCredentials(this.call));
+    return this.authenticator.authenticate(new LazyCredentials(this.call));
   }
 
   /** Set by clientv3's `WithRequireLeader`. */
@@ -153,7 +150,7 @@ class RpcCall implements Call {
    * it.
    */
   onceTokenIsKnown(work: () => Promise<void>): Promise<void> {
-    return this.options.authenticator.ready(new LazyCredentials(this.call))?.then(work) ?? work();
+    return this.authenticator.ready(new LazyCredentials(this.call))?.then(work) ?? work();
   }
 
   /** Aborts the handler and ends the call. */
@@ -166,7 +163,7 @@ class RpcCall implements Call {
     if (this.ending !== undefined) return this.ending;
     const gone = (this.gone = new AbortController());
     this.call.onCancel(() => gone.abort(CLIENT_GONE));
-    return (this.ending = AbortSignal.any([gone.signal, this.options.stopping]));
+    return (this.ending = AbortSignal.any([gone.signal, this.stopping]));
   }
 }
 

@@ -1,22 +1,12 @@
-import { setMaxListeners } from 'node:events';
 import { isIP } from 'node:net';
-import { type RunningComponent } from '#telemetry';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { StoreError } from '#store';
-import { Admission } from './admission';
-import { Authenticator } from './authenticator';
-import {
-  DEFAULT_MAX_REQUEST_BYTES,
-  DEFAULT_PROGRESS_NOTIFY_MS,
-  GRPC_OVERHEAD_BYTES,
-  type StoreServerConfig,
-  type StoreServerDependencies,
-} from './config';
-import { Gateway } from './gateway/gateway';
+import { type RunningComponent } from '#telemetry';
+import { CONFIG, DEPENDENCIES, type StoreServerConfig, type StoreServerDependencies } from './config';
 import { GrpcServer } from './grpc/grpc-server';
+import { JsonGateway } from './json-gateway/json-gateway';
 import { Member } from './member';
-import { createStoreServerMetrics } from './metrics';
 import { Rpc } from './rpc';
-import { servedMethods } from './served-methods';
 import { SharedPort } from './shared-port';
 
 export interface RunningStoreServer extends RunningComponent {
@@ -24,60 +14,49 @@ export interface RunningStoreServer extends RunningComponent {
   readonly address: string;
 }
 
-/** Rejects if the configuration is insecure or the port is in use. */
-export async function startStoreServer(
-  config: StoreServerConfig,
-  { store, clock, logger, metrics: registry }: StoreServerDependencies,
-): Promise<RunningStoreServer> {
-  checkSafe(config);
-  const { administration } = store;
-  const member = await Member.of(store);
-  const metrics = createStoreServerMetrics(registry, store, clock);
-  const stopping = new AbortController();
-  // Each watch stream adds a listener.
-  setMaxListeners(0, stopping.signal);
-  const authenticator = new Authenticator(store, administration);
-  const admission = administration && new Admission(clock, () => administration.memberState);
-  const rpc = new Rpc({ authenticator, admission, metrics, logger, stopping: stopping.signal });
-  const { progressNotifyMs = DEFAULT_PROGRESS_NOTIFY_MS, maxRequestBytes = DEFAULT_MAX_REQUEST_BYTES } = config;
-  const watching = { store, member, clock, metrics, progressNotifyMs };
-  let address = '';
-  const clientUrl = (): string => `${config.tls ? 'https' : 'http'}://${address}`;
-  const methods = servedMethods({ store, member, watching, clientUrl });
+/** Serves gRPC and the JSON gateway on one port. */
+@Injectable()
+export class StoreServer implements OnApplicationBootstrap, OnApplicationShutdown {
+  /** `host:port`, with the port that was picked. */
+  address = '';
+  private port: SharedPort | undefined;
 
-  const maxMessageBytes = maxRequestBytes + GRPC_OVERHEAD_BYTES;
-  rpc.register(methods);
-  const grpc = new GrpcServer({ clock, logger, maxMessageBytes, onCall: (path, call) => rpc.serve(path, call) });
-  const gateway = new Gateway({
-    methods,
-    authenticator,
-    admission,
-    member,
-    rpc,
-    metrics,
-    registry,
-    stopping: stopping.signal,
-    hasAlarms: () => administration !== undefined && administration.alarms().length > 0,
-    maxRequestBytes: maxMessageBytes,
-  });
-  const port = new SharedPort({
-    tls: config.tls,
-    onHttp2: (socket) => grpc.accept(socket),
-    onHttp1: (socket) => gateway.accept(socket),
-    onRefused: (names) => logger.warn({ names }, 'rejected a client: its common name is not in the allowed names'),
-  });
-  const host = isIP(config.host) === 6 ? `[${config.host}]` : config.host;
-  address = `${host}:${await port.listen(config.host, config.port)}`;
-  logger.info({ address }, 'serving');
+  constructor(
+    @Inject(CONFIG) private readonly config: StoreServerConfig,
+    @Inject(DEPENDENCIES) private readonly dependencies: StoreServerDependencies,
+    private readonly member: Member,
+    private readonly rpc: Rpc,
+    private readonly grpc: GrpcServer,
+    private readonly json: JsonGateway,
+  ) {
+    checkSafe(config);
+  }
 
-  let stopped: Promise<void> | undefined;
-  const stop = async (): Promise<void> => {
-    stopping.abort(new StoreError('closed', 'etcdserver: server stopped'));
-    port.close();
-    await grpc.stop();
-    await port.destroy();
-  };
-  return { name: 'store', address, stop: () => (stopped ??= stop()) };
+  /** Rejects if the port is in use. */
+  async onApplicationBootstrap(): Promise<void> {
+    const { tls, host } = this.config;
+    const { logger } = this.dependencies;
+    this.port = new SharedPort({
+      tls,
+      onHttp2: (socket) => this.grpc.accept(socket),
+      onHttp1: (socket) => this.json.accept(socket),
+      onRefused: (names) => logger.warn({ names }, 'rejected a client: its common name is not in the allowed names'),
+    });
+    const port = await this.port.listen(host, this.config.port).catch((error: unknown) => {
+      this.port?.close();
+      throw error;
+    });
+    this.address = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+    this.member.clientUrl = `${tls ? 'https' : 'http'}://${this.address}`;
+    logger.info({ address: this.address }, 'serving');
+  }
+
+  async onApplicationShutdown(): Promise<void> {
+    this.rpc.stopping.abort(new StoreError('closed', 'etcdserver: server stopped'));
+    this.port?.close();
+    await this.grpc.stop();
+    await this.port?.destroy();
+  }
 }
 
 /** Without client certificates every client has full access, so only loopback addresses are safe. */

@@ -1,25 +1,34 @@
-import { type DynamicModule, Inject, Injectable, Module, type OnApplicationShutdown } from '@nestjs/common';
-import { type StoreServerConfig, type StoreServerDependencies } from './config';
-import { type RunningStoreServer, startStoreServer } from './store-server';
-
-const RUNNING = Symbol('running store server');
-
-/** Stops the server when the Nest application shuts down. */
-@Injectable()
-export class StoreServerService implements OnApplicationShutdown {
-  constructor(@Inject(RUNNING) readonly running: RunningStoreServer) {}
-
-  onApplicationShutdown(): Promise<void> {
-    return this.running.stop();
-  }
-}
+import { type DynamicModule, Module } from '@nestjs/common';
+import { Admission } from './admission';
+import { Authenticator } from './authenticator';
+import { CONFIG, DEPENDENCIES, type StoreServerConfig, type StoreServerDependencies } from './config';
+import { GrpcServer } from './grpc/grpc-server';
+import { JsonGateway } from './json-gateway/json-gateway';
+import { Member } from './member';
+import { createStoreServerMetrics, METRICS } from './metrics';
+import { Rpc } from './rpc';
+import { ServedMethods } from './served-methods';
+import { StoreServer } from './store-server';
 
 @Module({})
 export class StoreModule {
   static with(config: StoreServerConfig, dependencies: StoreServerDependencies): DynamicModule {
+    const { metrics, store, clock } = dependencies;
     return {
       module: StoreModule,
-      providers: [StoreServerService, { provide: RUNNING, useFactory: () => startStoreServer(config, dependencies) }],
+      providers: [
+        { provide: CONFIG, useValue: config },
+        { provide: DEPENDENCIES, useValue: dependencies },
+        { provide: METRICS, useFactory: () => createStoreServerMetrics(metrics, store, clock) },
+        Admission,
+        Authenticator,
+        GrpcServer,
+        JsonGateway,
+        Member,
+        Rpc,
+        ServedMethods,
+        StoreServer,
+      ],
     };
   }
 }

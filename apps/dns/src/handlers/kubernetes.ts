@@ -8,8 +8,6 @@ import { type DnsRecord } from '../wire/records';
 
 export interface KubernetesOptions extends RecordsOptions {
   readonly view: ClusterView;
-  /** Whether the view is complete. Until then, a name that is not found may still exist. */
-  readonly isReady: () => boolean;
   /** Resolves the target of an alias (ExternalName) outside the zone. Rejects if it cannot be resolved. */
   readonly resolve: (name: string, type: 'A' | 'AAAA', source: string) => Promise<readonly DnsRecord[]>;
   /** Seconds since the epoch, for the zone's serial number. */
@@ -27,7 +25,7 @@ export function kubernetes(options: KubernetesOptions): Handler {
   const isOurs = (name: string): boolean => name === options.zone || name.endsWith(`.${options.zone}`);
 
   return async ({ query, source }, next) => {
-    if (!options.isReady()) return isOurs(query.name) || query.name.endsWith('.arpa') ? failed : next();
+    if (!options.view.isSynced) return isOurs(query.name) || query.name.endsWith('.arpa') ? failed : next();
     const aliases: DnsRecord[] = [];
     let name = query.name;
     for (;;) {

@@ -1,21 +1,15 @@
 import { type Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
-import { type Clock, type Timer } from '#machinery';
-import { type Logger } from '#telemetry';
+import { Inject, Injectable } from '@nestjs/common';
+import { type Timer } from '#machinery';
+import { CONFIG, DEPENDENCIES, maxMessageBytes, type StoreServerConfig, type StoreServerDependencies } from '../config';
 import { Http2Connection } from '../http2/connection';
 import { encodeFields, type Field } from '../http2/hpack';
 import { type Http2Stream, type StreamListener } from '../http2/stream';
+import { Rpc } from '../rpc';
 import { BodyBudget } from './body-budget';
 import { GrpcCall } from './grpc-call';
 import { timeoutMs } from './grpc-timeout';
-
-export interface GrpcServerOptions {
-  readonly clock: Clock;
-  readonly maxMessageBytes: number;
-  readonly logger: Logger;
-  /** Called with the headers of a call, before its messages. */
-  onCall(path: string, call: GrpcCall): void;
-}
 
 /** Concurrent calls per connection. */
 const MAX_STREAMS = 10_000;
@@ -32,6 +26,7 @@ const DRAIN_MS = 5_000;
 const NO_LISTENER: StreamListener = { onData: () => undefined, onEnd: () => undefined, onGone: () => undefined };
 
 /** Accepts gRPC calls on HTTP/2 connections, and enforces their deadlines. */
+@Injectable()
 export class GrpcServer {
   private readonly connections = new Set<Http2Connection>();
   private readonly deadlines = new Map<GrpcCall, number>();
@@ -39,18 +34,22 @@ export class GrpcServer {
   private deadlineTimer: Timer | undefined;
   private onEmpty: (() => void) | undefined;
 
-  constructor(private readonly options: GrpcServerOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: StoreServerConfig,
+    @Inject(DEPENDENCIES) private readonly dependencies: StoreServerDependencies,
+    private readonly rpc: Rpc,
+  ) {}
 
   accept(socket: Socket): void {
     // The window must be larger than the limit, so that the prefix of a message that is too long arrives.
-    const streamWindowBytes = this.options.maxMessageBytes + 64 * 1024;
+    const streamWindowBytes = maxMessageBytes(this.config) + 64 * 1024;
     const budget = new BodyBudget(Math.max(MAX_UNFINISHED_BYTES, 2 * streamWindowBytes));
     const connection: Http2Connection = new Http2Connection(socket, {
       streamWindowBytes,
       maxStreams: MAX_STREAMS,
       onStream: (stream, fields) => this.begin(stream, fields, socket, budget),
       onClose: () => this.remove(connection),
-      onUnexpectedError: (err) => this.options.logger.error({ err }, 'unexpected error on an HTTP/2 connection'),
+      onUnexpectedError: (err) => this.dependencies.logger.error({ err }, 'unexpected error on an HTTP/2 connection'),
     });
     this.connections.add(connection);
     if (socket.destroyed) this.remove(connection);
@@ -62,7 +61,7 @@ export class GrpcServer {
     for (const connection of this.connections) connection.drain();
     if (this.connections.size > 0) {
       await new Promise<void>((resolve) => {
-        const timer = this.options.clock.setTimer(DRAIN_MS, () => {
+        const timer = this.dependencies.clock.setTimer(DRAIN_MS, () => {
           for (const { socket } of this.connections) socket.destroy();
         });
         this.onEmpty = () => {
@@ -76,13 +75,13 @@ export class GrpcServer {
   }
 
   private begin(stream: Http2Stream, fields: readonly Field[], socket: Socket, budget: BodyBudget): StreamListener {
-    const call = new GrpcCall(stream, fields, socket, this.options.maxMessageBytes, budget);
+    const call = new GrpcCall(stream, fields, socket, maxMessageBytes(this.config), budget);
     const errorStatus = httpErrorStatus(call);
     if (errorStatus !== undefined) {
       stream.end(encodeFields([[':status', errorStatus]]));
       return NO_LISTENER;
     }
-    this.options.onCall(call.field(':path') ?? '', call);
+    this.rpc.serve(call.field(':path') ?? '', call);
     const timeout = call.field('grpc-timeout');
     if (timeout !== undefined) this.setDeadline(call, timeoutMs(timeout));
     const encoding = call.field('grpc-encoding') ?? 'identity';
@@ -102,14 +101,14 @@ export class GrpcServer {
   private setDeadline(call: GrpcCall, ms: number | undefined): void {
     if (call.isOver) return;
     if (ms === undefined) return call.fail({ code: status.INTERNAL, details: 'malformed grpc-timeout' });
-    this.deadlines.set(call, this.options.clock.monotonic() + ms);
+    this.deadlines.set(call, this.dependencies.clock.monotonic() + ms);
     this.armDeadlineTimer();
   }
 
   private armDeadlineTimer(): void {
-    this.deadlineTimer ??= this.options.clock.setTimer(DEADLINE_CHECK_MS, () => {
+    this.deadlineTimer ??= this.dependencies.clock.setTimer(DEADLINE_CHECK_MS, () => {
       this.deadlineTimer = undefined;
-      const now = this.options.clock.monotonic();
+      const now = this.dependencies.clock.monotonic();
       for (const [call, deadline] of this.deadlines) {
         if (deadline <= now) call.expire();
         if (call.isOver) this.deadlines.delete(call);
@@ -119,7 +118,7 @@ export class GrpcServer {
   }
 
   private armKeepaliveTimer(): void {
-    this.keepaliveTimer ??= this.options.clock.setTimer(KEEPALIVE_CHECK_MS, () => {
+    this.keepaliveTimer ??= this.dependencies.clock.setTimer(KEEPALIVE_CHECK_MS, () => {
       this.keepaliveTimer = undefined;
       for (const connection of this.connections) connection.checkKeepalive(IDLE_CHECKS_BEFORE_PING);
       if (this.connections.size > 0) this.armKeepaliveTimer();

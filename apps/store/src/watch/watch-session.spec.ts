@@ -21,10 +21,12 @@ beforeEach(async () => {
   failures = [];
   const waiting: (() => void)[] = [];
   read = () => waiting.splice(0).forEach((taken) => taken());
+  const member = new Member({ store });
+  await member.onModuleInit();
   session = new WatchSession(
     {
       store,
-      member: await Member.of(store),
+      member,
       clock,
       metrics: createStoreServerMetrics(new Registry(), store, clock),
       progressNotifyMs: 60_000,

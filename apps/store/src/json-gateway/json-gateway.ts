@@ -1,18 +1,21 @@
 import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import { type Duplex } from 'node:stream';
 import { status } from '@grpc/grpc-js';
+import { Inject, Injectable } from '@nestjs/common';
 import { methodTypes } from '#protocols/etcd';
 import { StoreError } from '#store';
-import { type Registry, renderMetrics } from '#telemetry';
 import { bufferPausedConnections } from '#streaming';
-import { type Admission } from '../admission';
-import { type Authenticator } from '../authenticator';
+import { renderMetrics } from '#telemetry';
+import { Admission } from '../admission';
+import { Authenticator } from '../authenticator';
 import { type Call } from '../call';
+import { CONFIG, DEPENDENCIES, maxMessageBytes, type StoreServerConfig, type StoreServerDependencies } from '../config';
 import { API_VERSION } from '../maintenance-service';
-import { type Member } from '../member';
-import { type StoreServerMetrics } from '../metrics';
-import { type Rpc } from '../rpc';
+import { Member } from '../member';
+import { METRICS, type StoreServerMetrics } from '../metrics';
+import { Rpc } from '../rpc';
 import { type ServedMethod } from '../served-method';
+import { ServedMethods } from '../served-methods';
 import { type Status } from '../status';
 import { errorBody, httpStatusOf, streamErrorBody } from './http-status';
 import { jsonDocuments } from './json-documents';
@@ -20,30 +23,24 @@ import { fromJson, JsonMessageError, toJson } from './json-messages';
 import { JsonStream, writeLine } from './json-stream';
 import { routes } from './routes';
 
-export interface GatewayOptions {
-  readonly methods: readonly ServedMethod[];
-  readonly authenticator: Authenticator;
-  readonly admission: Admission | undefined;
-  readonly member: Member;
-  readonly rpc: Rpc;
-  readonly metrics: StoreServerMetrics;
-  readonly registry: Registry;
-  readonly stopping: AbortSignal;
-  hasAlarms(): boolean;
-  /** Maximum size of a message in protobuf encoding. */
-  readonly maxRequestBytes: number;
-}
-
 /** Idle connections without an open stream are closed after this time. */
 const IDLE_MS = 60_000;
 
 /** Serves etcd's HTTP/1.1 endpoints: the API as JSON, `/health`, `/version` and `/metrics`. */
-export class Gateway {
-  private readonly methods: ReadonlyMap<string, ServedMethod>;
+@Injectable()
+export class JsonGateway {
   private readonly server: http.Server;
 
-  constructor(private readonly options: GatewayOptions) {
-    this.methods = new Map(options.methods.map((method) => [method.definition.path, method]));
+  constructor(
+    @Inject(CONFIG) private readonly config: StoreServerConfig,
+    @Inject(DEPENDENCIES) private readonly dependencies: StoreServerDependencies,
+    @Inject(METRICS) private readonly metrics: StoreServerMetrics,
+    private readonly methods: ServedMethods,
+    private readonly authenticator: Authenticator,
+    private readonly admission: Admission,
+    private readonly member: Member,
+    private readonly rpc: Rpc,
+  ) {
     this.server = http.createServer((request, response) => {
       // Connection errors of clients are expected.
       response.on('error', () => undefined);
@@ -69,29 +66,34 @@ export class Gateway {
       case '/version':
         return sendJson(response, 200, { etcdserver: API_VERSION, etcdcluster: API_VERSION });
       case '/metrics':
-        return send(response, 200, await renderMetrics(this.options.registry), this.options.registry.contentType);
+        return send(
+          response,
+          200,
+          await renderMetrics(this.dependencies.metrics),
+          this.dependencies.metrics.contentType,
+        );
     }
-    const method = this.methods.get(Object.hasOwn(routes, pathname) ? routes[pathname]! : '');
+    const method = this.methods.byPath.get(Object.hasOwn(routes, pathname) ? routes[pathname]! : '');
     if (method === undefined) return send(response, 404, '404 page not found\n');
     if (request.method !== 'POST') return send(response, 405, 'Method Not Allowed\n');
     await this.call(method, request, response);
   }
 
   private async health(response: ServerResponse): Promise<void> {
-    const isHealthy = await this.options.member.status().then(
+    const isHealthy = await this.member.status().then(
       () => true,
       () => false,
     );
-    const healthy = isHealthy && !this.options.hasAlarms();
-    this.options.metrics[healthy ? 'healthy' : 'unhealthy'].inc();
+    const healthy = isHealthy && (this.dependencies.store.administration?.alarms() ?? []).length === 0;
+    this.metrics[healthy ? 'healthy' : 'unhealthy'].inc();
     return send(response, healthy ? 200 : 503, JSON.stringify({ health: String(healthy) }));
   }
 
   private async call(method: ServedMethod, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { path } = method.definition;
-    const metrics = this.options.metrics.call(path, method.kind);
+    const metrics = this.metrics.call(path, method.kind);
     try {
-      await this.options.authenticator.ready({ token: request.headers.authorization });
+      await this.authenticator.ready({ token: request.headers.authorization });
       const call = this.callOf(request, response);
       const types = methodTypes[path]!;
       if (method.kind === 'bidi_stream') {
@@ -142,12 +144,12 @@ export class Gateway {
 
   private get maxBytes(): number {
     // Base64 turns three bytes into four.
-    return Math.ceil((this.options.maxRequestBytes * 4) / 3);
+    return Math.ceil((maxMessageBytes(this.config) * 4) / 3);
   }
 
   /** @throws StoreError */
   private admit(path: string, message?: unknown): void {
-    const refusal = this.options.admission?.refusal(path, message, false);
+    const refusal = this.admission.refusal(path, message, false);
     if (refusal !== undefined) throw refusal;
   }
 
@@ -155,17 +157,16 @@ export class Gateway {
     const gone = new AbortController();
     response.once('close', () => gone.abort(new StoreError('unavailable', 'the client has gone away')));
     const token = request.headers.authorization;
-    const { authenticator, stopping } = this.options;
     return {
       // As in etcd, the common name of a client certificate does not authenticate JSON requests.
-      caller: () => authenticator.authenticate({ token }),
-      signal: AbortSignal.any([gone.signal, stopping]),
+      caller: () => this.authenticator.authenticate({ token }),
+      signal: AbortSignal.any([gone.signal, this.rpc.stopping.signal]),
     };
   }
 
   private failure(path: string, error: unknown): Status {
     if (error instanceof JsonMessageError) return { code: status.INVALID_ARGUMENT, details: error.message };
-    return this.options.rpc.failure(path, error);
+    return this.rpc.failure(path, error);
   }
 
   private refuse(request: IncomingMessage, response: ServerResponse, error: unknown): void {

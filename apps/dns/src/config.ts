@@ -1,0 +1,36 @@
+import { type InformerFactory } from '#controller';
+import { Clock } from '#machinery';
+import { Logger, Registry, type RunningComponent } from '#telemetry';
+import { type UpstreamAddress } from './upstream';
+
+export interface DnsConfig {
+  /** Where to listen, on UDP and TCP. Port 0 picks a free one. */
+  readonly listen: readonly UpstreamAddress[];
+  /** Default `cluster.local`. */
+  readonly zone?: string;
+  /** TTL of the zone's records in seconds. Default 5, as in CoreDNS. */
+  readonly ttl?: number;
+  /** Servers for all other names; default: those of `resolvConf`. */
+  readonly upstreams?: readonly UpstreamAddress[];
+  /** Default `/etc/resolv.conf`. */
+  readonly resolvConf?: string;
+}
+
+export interface DnsDependencies {
+  readonly informers: InformerFactory;
+  readonly clock: Clock;
+  readonly random: () => number;
+  readonly logger: Logger;
+  readonly metrics: Registry;
+}
+
+export interface RunningDns extends RunningComponent {
+  /** The addresses it listens on, with the actual ports. */
+  readonly addresses: readonly UpstreamAddress[];
+}
+
+// Injection tokens.
+export const CONFIG = Symbol('DnsConfig');
+export const DEPENDENCIES = Symbol('DnsDependencies');
+/** The cluster's zone, in lower case. */
+export const ZONE = Symbol('zone');

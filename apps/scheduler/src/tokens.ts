@@ -1,0 +1,2 @@
+export const DEPENDENCIES = Symbol('ControllerDependencies');
+export const CONFIGURATION = Symbol('SchedulerConfiguration');
