@@ -8,7 +8,6 @@ import { type ApiRequest } from '../core/request/api-request';
 import { type ApiResult, textResult } from '../core/request/api-result';
 import { type RequestAudit } from '../core/request/request-audit';
 import { infoOf, type RequestInfo } from '../core/request/request-info';
-import { checkTimeout } from '../core/request/request-timeout';
 import { ResourceTable } from '../core/resources/resource-table';
 import { type ServedResource } from '../core/resources/served-resource';
 import { Aggregator } from '../extensions/aggregation/aggregator';
@@ -39,7 +38,6 @@ export class ApiServer {
   /** Rejects with `ApiError` unless the request succeeds. */
   async handle(request: ApiRequest): Promise<ApiResult> {
     const info = infoOf(request);
-    checkTimeout(request.query, info);
     this.authorize(attributesOf(request.user, info, request.query), request.audit);
     const remote = this.aggregator.handle(request);
     if (remote !== undefined) return remote;

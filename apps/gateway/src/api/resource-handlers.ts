@@ -212,7 +212,7 @@ export class ResourceHandlers {
       manager,
       fence: request.fence,
       audit: request.audit,
-      body: request.body,
+      request,
       warn: (message) => {
         if (warnings.length < maximumWarnings && !warnings.includes(message)) warnings.push(message);
       },

@@ -12,6 +12,7 @@ import { type GatewayConfig } from '../config';
 import { CacheFeed, resourcePrefix } from '../core/cache/cache-feed';
 import { decodeValue, type StoredValue } from '../core/cache/stored-value';
 import { type VersionedObject, decodeStored, encodeForStore, storedAs } from '../core/cache/versioned-object';
+import { timedOut } from '../core/request/request-timeout';
 import { type WriteContext } from '../core/request/write-context';
 import { CONFIG, STORE } from '../core/tokens';
 import { ChangeLog } from './changes/change-log';
@@ -150,6 +151,7 @@ export class ObjectStorage {
     const endWrite = after && value && this.feed.ownWrites.begin(key, after, value);
     let revision: number | undefined;
     try {
+      if (context.request?.hasTimedOut === true) throw timedOut();
       const write: RequestOp =
         decision.type === 'put' && value !== undefined
           ? { type: 'put', request: { key, value, ...(await this.leaseOf(decision.ttlSeconds)) } }

@@ -15,7 +15,7 @@ export interface WebhookServerFixture {
  * @param answer returns the answer to a review: an object, or text that is sent as it is
  */
 export async function startWebhookServer(
-  answer: (path: string, review: unknown) => object | string,
+  answer: (path: string, review: unknown) => Promise<object> | object | string,
 ): Promise<WebhookServerFixture> {
   const now = Date.now();
   const ca = await createCa('webhooks', now);
@@ -26,7 +26,7 @@ export async function startWebhookServer(
     void (async () => {
       let body = '';
       for await (const chunk of incoming) body += String(chunk);
-      const result = answer(incoming.url?.split('?')[0] ?? '', JSON.parse(body));
+      const result = await answer(incoming.url?.split('?')[0] ?? '', JSON.parse(body));
       response.end(typeof result === 'string' ? result : JSON.stringify(result));
     })();
   });

@@ -19,8 +19,10 @@ export interface ApiRequest {
   readonly fence?: Fence;
   /** Maximum size of the objects in a list. Longer lists end early with a continue token. Undefined: no limit. */
   readonly maximumListBytes?: number;
-  /** Aborts when the caller disconnects. */
+  /** Aborts when the caller disconnects, or the request times out. */
   readonly signal: AbortSignal;
+  /** Becomes true when the caller has got 504 for the parameter `timeout`. No write may begin afterwards. */
+  readonly hasTimedOut?: boolean;
   /** Use `infoOf`, which derives it on first use. */
   info?: RequestInfo;
   /** Absent without an audit log. */

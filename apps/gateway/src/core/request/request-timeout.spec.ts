@@ -1,11 +1,19 @@
-import { checkTimeout } from './request-timeout';
+import { timeoutMs } from './request-timeout';
 
-const check = (timeout: string, verb = 'list'): void =>
-  checkTimeout(new URLSearchParams({ timeout }), { verb, subresource: '' });
+const check = (timeout: string, verb = 'list'): number | undefined =>
+  timeoutMs(new URLSearchParams({ timeout }), { verb, subresource: '' });
 
 describe('the timeout parameter', () => {
-  it.each(['', '0', '0s', '3m', '-3m', '1.5h2µs', '.5s'])('accepts %p', (timeout) => {
-    expect(() => check(timeout)).not.toThrow();
+  it.each([
+    ['', undefined],
+    ['0', undefined],
+    ['0s', undefined],
+    ['-3m', undefined],
+    ['.5s', 500],
+    ['3m', 60_000],
+    ['1.5h2µs', 60_000],
+  ])('reads %p as %p ms', (timeout, ms) => {
+    expect(check(timeout)).toBe(ms);
   });
 
   it.each([

@@ -1,14 +1,20 @@
-import { badRequest, parseDuration } from '#machinery';
+import { ApiError, badRequest, parseDuration, timeout } from '#machinery';
 import { isLongRunning } from './long-running';
 import { type RequestInfo } from './request-info';
 
+/** Upstream's `--request-timeout`. */
+export const maximumRequestMs = 60_000;
+
 /**
- * Validates the parameter `timeout`, which client-go sends. It has no other effect, because requests are limited anyway. Streams ignore it.
+ * The time that the parameter `timeout` allots to a request. Undefined for streams, and if it is absent or not positive.
  * @throws BadRequest
  */
-export function checkTimeout(query: URLSearchParams, info: Pick<RequestInfo, 'verb' | 'subresource'>): void {
+export function timeoutMs(query: URLSearchParams, info: Pick<RequestInfo, 'verb' | 'subresource'>): number | undefined {
   const text = query.get('timeout');
-  if (text === null || text === '' || isLongRunning(info)) return;
+  if (text === null || text === '' || isLongRunning(info)) return undefined;
   const parsed = parseDuration(text);
   if ('error' in parsed) throw badRequest(`invalid timeout specified in the request URL - time: ${parsed.error}`);
+  return parsed.nanos > 0n ? Math.min(Number(parsed.nanos) / 1e6, maximumRequestMs) : undefined;
 }
+
+export const timedOut = (): ApiError => timeout('request did not complete within the allotted timeout');

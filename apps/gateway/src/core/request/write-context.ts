@@ -1,9 +1,9 @@
 import { type Fence } from '#client';
 import { type FeatureGate, type StrategyContext, type UserInfo } from '#kinds';
 import { type Clock, formatTime } from '#machinery';
-import { type RequestBody } from './api-request';
-import { type RequestAudit } from './request-audit';
+import { type ApiRequest } from './api-request';
 import { type WriteOptions } from './options';
+import { type RequestAudit } from './request-audit';
 
 /** The parts of a write request that all stages need. */
 export interface WriteContext {
@@ -18,8 +18,8 @@ export interface WriteContext {
   /** For writes by a leader: the term in which they must happen. */
   readonly fence?: Fence;
   readonly audit?: RequestAudit;
-  /** Tells whether the request is large. */
-  readonly body?: Pick<RequestBody, 'isLarge'>;
+  /** Tells whether the request is large, or has timed out. Absent for the gateway's own writes. */
+  readonly request?: Pick<ApiRequest, 'body' | 'hasTimedOut'>;
   warn(message: string): void;
 }
 

@@ -376,8 +376,8 @@ export class Writer {
 }
 
 /** Whether the steps of a write may take long. A small patch is as much work as the object that it changes. */
-function isLarge({ body }: WriteContext, stored?: VersionedObject): boolean {
-  return body?.isLarge === true || (stored?.value.byteLength ?? 0) > largeBytes;
+function isLarge({ request }: WriteContext, stored?: VersionedObject): boolean {
+  return request?.body.isLarge === true || (stored?.value.byteLength ?? 0) > largeBytes;
 }
 
 function replaces(

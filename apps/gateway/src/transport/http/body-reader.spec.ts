@@ -3,7 +3,8 @@ import { type IncomingMessage } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { FakeClock } from '#testing';
 import { nextStep } from '../../core/request/pacing';
-import { HttpBody, maximumBodyBytes, maximumBodyMs } from './body-reader';
+import { maximumRequestMs } from '../../core/request/request-timeout';
+import { HttpBody, maximumBodyBytes } from './body-reader';
 import { LargeBodies } from './large-bodies';
 
 function upload(headers: Record<string, string> = {}, largeBodies = new LargeBodies()) {
@@ -68,7 +69,7 @@ describe('a request body', () => {
     const bytes = body.bytes();
     const refused = expect(bytes).rejects.toMatchObject({ code: 504, reason: 'Timeout' });
     stream.write('half');
-    await clock.advance(maximumBodyMs);
+    await clock.advance(maximumRequestMs);
     await refused;
   });
 

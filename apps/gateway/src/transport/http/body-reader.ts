@@ -2,13 +2,11 @@ import { type IncomingMessage } from 'node:http';
 import { badRequest, type Clock, requestEntityTooLarge, requestTimeout } from '#machinery';
 import { type RequestBody } from '../../core/request/api-request';
 import { largeBytes, nextStep } from '../../core/request/pacing';
+import { maximumRequestMs } from '../../core/request/request-timeout';
 import { type BodyClaim, type LargeBodies } from './large-bodies';
 
 /** Upstream's `MaxRequestBodyBytes`. */
 export const maximumBodyBytes = 3 * 1024 * 1024;
-
-/** Upstream's timeout for a whole request (`--request-timeout`), so that stalled clients do not hold connections. */
-export const maximumBodyMs = 60_000;
 
 /** The body of an HTTP request. It is read on first use, at most once. */
 export class HttpBody implements RequestBody {
@@ -45,7 +43,7 @@ export class HttpBody implements RequestBody {
     if (request.complete && request.readableLength <= largeBytes) return (request.read() as Buffer | null) ?? undefined;
     let onTimeout: (error: Error) => void = () => undefined;
     const late = new Promise<never>((_resolve, reject) => (onTimeout = reject));
-    const timer = this.clock.setTimer(maximumBodyMs, () => {
+    const timer = this.clock.setTimer(maximumRequestMs, () => {
       onTimeout(requestTimeout('request did not complete within the allotted timeout'));
     });
     try {

@@ -3,6 +3,7 @@ import { type Connection } from './http-request';
 
 /** The connection of a client that waits for an answer. */
 export class ClientConnection implements Connection {
+  hasTimedOut = false;
   private gone: AbortController | undefined;
 
   constructor(private readonly response: ServerResponse) {
@@ -17,10 +18,16 @@ export class ClientConnection implements Connection {
       const onClose = (): void => {
         if (!response.writableFinished) gone.abort();
       };
-      if (response.destroyed) onClose();
+      if (this.hasTimedOut) gone.abort();
+      else if (response.destroyed) onClose();
       else response.on('close', onClose);
     }
     return this.gone.signal;
+  }
+
+  timeOut(): void {
+    this.hasTimedOut = true;
+    this.gone?.abort();
   }
 }
 

@@ -4,7 +4,7 @@ import { isIP, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { Inject, Injectable } from '@nestjs/common';
 import { type Fence, fenceHeader, parseFence } from '#client';
-import { type Clock, type KubernetesObject, badRequest } from '#machinery';
+import { badRequest, type Clock, type KubernetesObject, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { ApiServer, statusOf } from '../../api/api-server';
 import { AuditService } from '../../api/audit/audit.service';
@@ -20,9 +20,11 @@ import { decodePath } from '../../core/request/decode-path';
 import { nextStep } from '../../core/request/pacing';
 import { type AuditTrail } from '../../core/request/request-audit';
 import { joinBatch } from '../../core/request/request-batch';
+import { infoOf } from '../../core/request/request-info';
+import { maximumRequestMs, timedOut, timeoutMs } from '../../core/request/request-timeout';
 import { CLOCK, LOGGER } from '../../core/tokens';
 import { FlowControl, type Ticket } from '../flow-control/flow-control';
-import { HttpBody, maximumBodyMs } from './body-reader';
+import { HttpBody } from './body-reader';
 import { ClientConnection } from './client-connection';
 import { type Connection, HttpRequest } from './http-request';
 import { LargeBodies } from './large-bodies';
@@ -73,19 +75,31 @@ export class HttpAdapter {
     const body = new HttpBody(incoming, this.clock, this.largeBodies);
     let request: ApiRequest | undefined;
     let ticket: Ticket | undefined;
+    let deadline: Timer | undefined;
     try {
       const connection = new ClientConnection(response);
+      const arrivedAt = url.includes('?') ? this.clock.monotonic() : undefined;
       await joinBatch();
       request = await this.toRequest(incoming, url, connection, audit, body);
+      if (arrivedAt !== undefined) {
+        deadline = this.atDeadline(request, arrivedAt, () => {
+          // Work that cannot be aborted continues, and keeps its seats until it ends.
+          connection.timeOut();
+          this.fail(timedOut(), request, response, head, incoming);
+        });
+      }
       const admitted = this.flows.admit(request);
       ticket = admitted instanceof Promise ? await admitted : admitted;
+      if (connection.hasTimedOut) throw timedOut();
       Object.assign(head, ticket?.headers);
       if (ticket?.retryAfterSeconds !== undefined) refuseForNow(response, head, ticket.retryAfterSeconds);
       else await this.answer(request, incoming, response, head, ticket);
     } catch (error) {
-      audit?.fail(error);
-      this.fail(error, request, response, head, incoming);
+      const hasTimedOut = request?.hasTimedOut === true;
+      audit?.fail(hasTimedOut ? timedOut() : error);
+      if (!hasTimedOut) this.fail(error, request, response, head, incoming);
     } finally {
+      deadline?.cancel();
       body.release();
       if (ticket !== undefined) this.release(ticket, response);
       finish(request, response.statusCode);
@@ -135,6 +149,15 @@ export class HttpAdapter {
     };
   }
 
+  /** Calls `expire` when the time of the parameter `timeout` is over. @throws BadRequest, or Timeout if it is over already */
+  private atDeadline(request: ApiRequest, arrivedAt: number, expire: () => void): Timer | undefined {
+    const allottedMs = timeoutMs(request.query, infoOf(request));
+    if (allottedMs === undefined) return undefined;
+    const leftMs = arrivedAt + allottedMs - this.clock.monotonic();
+    if (leftMs <= 0) throw timedOut();
+    return this.clock.setTimer(leftMs, expire);
+  }
+
   private async answer(
     request: ApiRequest,
     incoming: IncomingMessage,
@@ -145,6 +168,7 @@ export class HttpAdapter {
     const options = this.renderOptions(request);
     const result = await this.api.handle(request);
     if (request.body.isLarge === true) await nextStep();
+    if (request.hasTimedOut === true) throw timedOut();
     addWarnings(head, result.warnings);
     request.audit?.answer(result, () => jsonOf(result, options));
     if (result.type === 'stream') {
@@ -163,7 +187,7 @@ export class HttpAdapter {
     if (result.type !== 'watch') {
       const items = encodeItems(result, options);
       const { status, headers, body } = render(result, options, items && (await items));
-      const timer = body.length < largeAnswer ? undefined : this.clock.setTimer(maximumBodyMs, () => ticket?.end());
+      const timer = body.length < largeAnswer ? undefined : this.clock.setTimer(maximumRequestMs, () => ticket?.end());
       try {
         // A copy: if Node.js rejects one of these headers, the answer with that error must not have it.
         return await send(incoming, response, status, { ...head, ...headers }, body);
@@ -193,7 +217,7 @@ export class HttpAdapter {
    */
   private release(ticket: Ticket, response: ServerResponse): void {
     if (response.destroyed || response.writableLength < largeAnswer) return ticket.end();
-    const timer = this.clock.setTimer(maximumBodyMs, () => ticket.end());
+    const timer = this.clock.setTimer(maximumRequestMs, () => ticket.end());
     response.once('close', () => {
       timer.cancel();
       ticket.end();

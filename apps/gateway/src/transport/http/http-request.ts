@@ -8,6 +8,7 @@ import { type RequestInfo } from '../../core/request/request-info';
 /** Aborts when the client disconnects. The signal is created when it is read, since most requests need none. */
 export interface Connection {
   readonly signal: AbortSignal;
+  readonly hasTimedOut?: boolean;
 }
 
 /** The URL of a request: the path without percent-encoding, and the query string unchanged. */
@@ -53,6 +54,10 @@ export class HttpRequest implements ApiRequest {
 
   get signal(): AbortSignal {
     return this.connection.signal;
+  }
+
+  get hasTimedOut(): boolean {
+    return this.connection.hasTimedOut === true;
   }
 
   get wire(): WireRequest {
