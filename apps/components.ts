@@ -1,4 +1,4 @@
-import { type Component, type ElectedComponent } from '#process';
+import { type AnyComponent } from '#process';
 import { component as autoscaler } from './autoscaler/component';
 import { component as cronJobController } from './cronjob-controller/component';
 import { component as daemonSetController } from './daemonset-controller/component';
@@ -6,7 +6,7 @@ import { component as dashboard } from './dashboard/component';
 import { component as deploymentController } from './deployment-controller/component';
 import { component as dns } from './dns/component';
 import { component as federation } from './federation/component';
-import { component as gateway } from './gateway/component';
+import { gatewayOf } from './gateway/component';
 import { component as ingress } from './ingress/component';
 import { component as jobController } from './job-controller/component';
 import { component as loadBalancer } from './load-balancer/component';
@@ -21,8 +21,16 @@ import { component as statefulSetController } from './statefulset-controller/com
 import { component as store } from './store/component';
 import { component as volumeController } from './volume-controller/component';
 
-/** Components with leader election. `nestor up` starts them in this order. */
-export const electedComponents: readonly ElectedComponent[] = [
+export const gateway = gatewayOf(() => components);
+
+/**
+ * All components, in the order of their start. `nestor up`, `nestor run`, `nestor pki init`, `cluster.yaml`, the default roles, the permissions on
+ * the bus and the documentation follow this list.
+ */
+export const components: readonly AnyComponent[] = [
+  store,
+  gateway,
+  loadBalancer,
   resourceController,
   nodeController,
   replicaSetController,
@@ -35,27 +43,15 @@ export const electedComponents: readonly ElectedComponent[] = [
   volumeController,
   autoscaler,
   scheduler,
-];
-
-/** Components with leader election that most clusters do not need. `nestor up` has an option for each. */
-export const optionalComponents: readonly ElectedComponent[] = [logs, dashboard, ingress, federation];
-
-/**
- * The components with leader election in the control plane of a federation. Those of workloads would create pods for the templates that are
- * placed on other clusters.
- */
-export const federationComponents: readonly ElectedComponent[] = [resourceController, nodeController, federation];
-
-/**
- * All components that can run as processes of their own. `nestor up`, `nestor pki init`, the permissions on the bus, the documentation and the
- * clusters of the tests follow this list.
- */
-export const components: readonly Component[] = [
-  store,
-  gateway,
-  loadBalancer,
-  ...electedComponents,
-  ...optionalComponents,
+  federation,
   dns,
   nodeAgent,
+  logs,
+  ingress,
+  dashboard,
 ];
+
+/** The controllers and the scheduler that a cluster of this kind runs from its start. */
+export function electedComponents(kind: 'cluster' | 'federation' = 'cluster'): AnyComponent[] {
+  return components.filter(({ isElected, runsIn = ['cluster'] }) => isElected && runsIn.includes(kind));
+}

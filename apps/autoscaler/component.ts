@@ -1,6 +1,9 @@
+import { rbac } from '#api';
 import { electedComponent, users } from '#process';
 import { cachedFields } from './src/cached-fields';
 import { settings } from './src/settings';
+
+const { announce, read, readAuthentication, rule } = rbac;
 
 export const component = electedComponent({
   name: 'autoscaler',
@@ -9,6 +12,29 @@ export const component = electedComponent({
   readsAs: users.informers,
   projections: cachedFields,
   serves: ['nestor-metrics.kube-system.svc'],
+  roles: [
+    {
+      name: 'nestor:metrics-server',
+      user: users.metrics,
+      rules: [
+        rule('get', 'core', 'nodes/metrics'),
+        rule(read, 'core', 'nodes pods'),
+        rule('create', 'apiregistration.k8s.io', 'apiservices'),
+        rule(
+          'get update',
+          'apiregistration.k8s.io',
+          'apiservices',
+          'v1beta1.metrics.k8s.io v1beta2.custom.metrics.k8s.io v1beta1.custom.metrics.k8s.io v1beta1.external.metrics.k8s.io v1.monitoring.nestor.dev v1alpha1.advice.nestor.dev',
+        ),
+      ],
+    },
+    {
+      name: 'nestor:metrics-server',
+      namespace: 'kube-system',
+      user: users.metrics,
+      rules: [readAuthentication, ...announce('nestor-metrics')],
+    },
+  ],
   settings,
   async create(values, dependencies) {
     const { createAutoscaler, metricsService, prometheusConfig, readComponents, serverConfig } =

@@ -1,9 +1,32 @@
-import { type Component, users } from '#process';
+import { rbac } from '#api';
+import { type Component, connect, users } from '#process';
 import { settings } from './src/settings';
 
-export const component = {
+const { announce, rule } = rbac;
+
+export const component: Component<typeof settings> = {
   name: 'dns',
   description: 'cluster DNS: resolves the names of Services and pods',
   actsAs: [users.dns],
+  roles: [
+    {
+      name: 'nestor:dns',
+      user: users.dns,
+      rules: [
+        rule('list watch', 'core', 'namespaces services'),
+        rule('list watch', 'discovery.k8s.io', 'endpointslices'),
+      ],
+    },
+    { name: 'nestor:dns', namespace: 'kube-system', user: users.dns, rules: announce('kube-dns') },
+  ],
   settings,
-} as const satisfies Component;
+  async create(values, dependencies, context) {
+    const { createDns, dnsConfig, publishDns } = await import('./index.js');
+    const dns = context.add(await createDns(dnsConfig(values), dependencies.as(users.dns, 'dns')));
+    context.logger.info({ addresses: dns.addresses }, 'serving names');
+    return publishDns(dns, values, dependencies, context);
+  },
+  async start(process) {
+    process.add(await this.create(process.settings, await connect(process), process));
+  },
+};

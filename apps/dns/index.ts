@@ -4,7 +4,7 @@ import { DnsModule } from './src/dns.module';
 import { Resolver } from './src/resolver';
 
 export { type DnsConfig, type DnsDependencies, type RunningDns } from './src/config';
-export { announceDns, type PublishOptions } from './src/announce-dns';
+export { dnsConfig, publishDns } from './src/from-settings';
 
 /** Starts the name server; resolves once it listens, rejects if an address is taken. */
 export async function createDns(config: DnsConfig, dependencies: DnsDependencies): Promise<RunningDns> {

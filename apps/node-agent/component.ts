@@ -1,8 +1,33 @@
-import { type Component } from '#process';
+import { resolve } from 'node:path';
+import { type Component, connect, holdHostMutex, SettingsError } from '#process';
+import { type NodesDependencies, type RunningNodes } from './index';
 import { settings } from './src/settings';
 
-export const component = {
+export const component: Component<typeof settings, NodesDependencies, RunningNodes> = {
   name: 'node-agent',
   description: 'runs the pods of a node',
   settings,
-} as const satisfies Component;
+  async create(values, dependencies, context) {
+    const { createNodeAgent, runAgents } = await import('./index.js');
+    return runAgents(values, dependencies, context, createNodeAgent);
+  },
+  async start(process) {
+    const { inspectHost, joinCluster, nodeNamesOf } = await import('./index.js');
+    const { settings: values } = process;
+    const lock = await holdHostMutex(`node-agent ${resolve(values.DATA_DIR)}`);
+    if (lock === undefined) throw new Error(`another agent has the pods in ${values.DATA_DIR}`);
+    process.add({ name: 'lock', stop: () => lock.release() });
+    if (values.SHUTDOWN_GRACE_PERIOD >= values.SHUTDOWN_TIMEOUT) {
+      throw new SettingsError(['SHUTDOWN_GRACE_PERIOD must be less than SHUTDOWN_TIMEOUT.']);
+    }
+    const { identity, ...joined } = await joinCluster(process);
+    const components = await connect(process, identity);
+    const host = await inspectHost(values, process);
+    const nodes = {
+      nodeNames: nodeNamesOf(values),
+      hasRealPods: values.RUNTIME !== 'fake',
+      runtimeFor: host.runtimes[values.RUNTIME],
+    };
+    process.add(await this.create(values, { ...joined, ...nodes, components, host }, process));
+  },
+};

@@ -13,7 +13,10 @@ export {
   type NodeIdentityOptions,
   type RenewedCertificate,
 } from './src/identity/node-identity';
-export { nodeConfigOf, nodeSettings } from './src/node-settings';
+export { joinCluster } from './src/join-cluster';
+export { inspectHost, type NodeHost } from './src/node-host';
+export { type NodesDependencies, runAgents, type RunningNodes } from './src/run-agents';
+export { nodeNamesOf } from './src/settings';
 
 /**
  * Starts the agent of one node. Resolves after the first attempt to register the node; if that fails, the agent keeps

@@ -1,8 +1,12 @@
+import { rbac } from '#api';
 import { busSettings, electedComponent, users } from '#process';
+
+const { read, rule } = rbac;
 
 export const component = electedComponent({
   name: 'node-controller',
   description: 'looks after nodes: pod networks, silence, eviction',
+  runsIn: ['cluster', 'federation'],
   actsAs: [
     users.controller('node-controller'),
     users.controller('certificate-controller'),
@@ -10,6 +14,17 @@ export const component = electedComponent({
   ],
   readsAs: users.informers,
   keys: { SIGNING_KEY_FILE: 'ca.key' },
+  roles: [
+    {
+      name: 'nestor:kubelet-serving-approver',
+      user: users.controller('kubelet-serving-approver'),
+      rules: [
+        rule(read, 'certificates.k8s.io', 'certificatesigningrequests'),
+        rule('update', 'certificates.k8s.io', 'certificatesigningrequests/approval'),
+        rule('approve', 'certificates.k8s.io', 'signers', 'kubernetes.io/kubelet-serving'),
+      ],
+    },
+  ],
   settings: {
     TLS_CA_FILE: busSettings.TLS_CA_FILE,
     CLUSTER_CIDR: {
@@ -19,6 +34,7 @@ export const component = electedComponent({
     },
     SIGNING_KEY_FILE: {
       kind: 'file',
+      isWiring: true,
       optional: true,
       absent: 'signs none',
       help: 'private key of the CA in TLS_CA_FILE, to sign certificates of nodes and clients',

@@ -3,6 +3,7 @@ import { electedComponent, users } from '#process';
 export const component = electedComponent({
   name: 'resource-controller',
   description: 'small controllers: namespaces, garbage collection, service accounts, disruption budgets, quotas',
+  runsIn: ['cluster', 'federation'],
   actsAs: [
     users.controller('resource-controller'),
     users.controller('namespace-controller'),
@@ -24,10 +25,12 @@ export const component = electedComponent({
   settings: {
     TLS_CA_FILE: {
       kind: 'file',
+      isWiring: true,
       help: 'CA certificate of the cluster, also published in the ConfigMaps kube-root-ca.crt',
     },
     SERVICE_ACCOUNT_KEY_FILE: {
       kind: 'file',
+      isWiring: true,
       optional: true,
       absent: 'these Secrets stay empty',
       help: 'private key that signs the tokens of service-account-token Secrets',

@@ -4,6 +4,7 @@ import { type RunningStoreServer, StoreServer } from './src/store-server';
 import { StoreModule } from './src/store.module';
 
 export { type StoreServerConfig, type StoreServerDependencies } from './src/config';
+export { openMember, servingTls } from './src/from-settings';
 export { type RunningStoreServer } from './src/store-server';
 
 /** Serves a store by etcd v3's gRPC API; resolves once it listens, rejects if the port is taken or the configuration is not safe. */

@@ -1,4 +1,7 @@
+import { rbac } from '#api';
 import { electedComponent, users } from '#process';
+
+const { read, rule } = rbac;
 
 export const component = electedComponent({
   name: 'volume-controller',
@@ -10,6 +13,14 @@ export const component = electedComponent({
     users.controller('attachdetach-controller'),
   ],
   readsAs: users.informers,
+  roles: [
+    // It creates the StorageClass `local-path`, and asks node agents by annotations to remove directories.
+    {
+      name: 'nestor:local-path-provisioner',
+      user: users.controller('local-path-provisioner'),
+      rules: [rule(`${read} patch`, 'core', 'nodes'), rule('create', 'storage.k8s.io', 'storageclasses')],
+    },
+  ],
   settings: {},
   async create(_settings, dependencies) {
     const { createVolumeController } = await import('./index.js');

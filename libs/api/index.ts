@@ -31,6 +31,7 @@ export {
 export { type RemoteVersion } from './src/remote-versions';
 export { compareVersions } from './src/group-order';
 export {
+  type DeclaredRole,
   defaultClusterRoleBindings,
   defaultClusterRoles,
   defaultRoleBindings,
@@ -44,7 +45,7 @@ export {
   joinRoles,
 } from './src/default-objects/node-join';
 export { defaultFlowSchemas, defaultPriorityLevelConfigurations } from './src/default-objects/flow-control';
-export { localPathClusterRole, localPathClusterRoleBinding } from './src/default-objects/local-path';
+export * as rbac from './src/default-objects/rules';
 export { defaultApiServices, defaultNamespaces, defaultPriorityClasses } from './src/default-objects/system-objects';
 export { type CustomDefinitions, openApiV2Document } from './src/openapi/openapi-v2';
 export { mergeOpenApiV2 } from './src/openapi/merge-openapi-v2';

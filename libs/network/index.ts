@@ -29,7 +29,15 @@ export {
 } from './src/ip';
 export { type HealthCheck, healthChecks } from './src/health-checks';
 export { announcedAddresses, announcerOf, conditionsWithAnnouncer } from './src/announced-addresses';
-export { formatIpv4, type Ipv4Block, isIpv4, parseIpv4, parseIpv4Block } from './src/ipv4';
+export {
+  blocksOverlap,
+  formatIpv4,
+  type Ipv4Block,
+  isIpv4,
+  parseIpv4,
+  parseIpv4Block,
+  requireIpv4Block,
+} from './src/ipv4';
 export { inFamily } from './src/nft-family';
 export {
   type NftChain,

@@ -1,21 +1,4 @@
-/**
- * The common parts of every process: declaration, settings, signals, health, connections. See README.md.
- *
- * ```ts
- * main(
- *   electedComponent({
- *     name: 'deployment-controller',
- *     description: 'rolls Deployments out',
- *     actsAs: [users.controller('deployment-controller')],
- *     settings: {},
- *     async create(settings, dependencies) {
- *       const { createDeploymentController } = await import('./index.js');
- *       return createDeploymentController({}, dependencies.forController('deployment-controller'));
- *     },
- *   }),
- * );
- * ```
- */
+/** How components are declared and started: settings, identities, signals, health, connections. See README.md. */
 export { ClientFactory } from './src/client-factory';
 export {
   busSettings,
@@ -26,17 +9,24 @@ export {
   oidcSettings,
   processSettings,
 } from './src/common-settings';
-export { busPermissions, type Component, processUser } from './src/component';
+export {
+  type AnyComponent,
+  busPermissions,
+  type Component,
+  type Declaration,
+  declaredRoles,
+  processUser,
+} from './src/component';
 export { ComponentDependencies } from './src/component-dependencies';
 export { connect, connectBus, connectReporter, type ProcessIdentity } from './src/connect';
-export { type ElectedComponent, electedComponent } from './src/elected-component';
+export { electedComponent } from './src/elected-component';
 export { holdHostMutex, withHostMutex } from './src/host-mutex';
 export { hostAddresses, hostIpv6Address } from './src/host-addresses';
 export { groupsOf, users } from './src/identities';
-export { main } from './src/main';
-export { type App, type ProcessContext } from './src/process-context';
+export { main, runProcess } from './src/main';
+export { type ComponentContext, type ProcessContext } from './src/process-context';
 export { ProcessReporter } from './src/process-reporter';
-export { type Address } from './src/setting-kinds';
+export { type Address, parsers } from './src/setting-kinds';
 export {
   ineffectiveSettings,
   readSettings,
@@ -45,4 +35,5 @@ export {
   SettingsError,
   type SettingsTable,
   settingsWith,
+  wiring,
 } from './src/settings';

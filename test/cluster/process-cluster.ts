@@ -11,7 +11,7 @@ import { systemClock } from '#machinery';
 import { hostAddresses } from '#process';
 import { connectToDocker, purgeNative } from '#runtime';
 import { silentLogger } from '#telemetry';
-import { electedComponents, optionalComponents } from '../../apps/components';
+import { components, electedComponents } from '../../apps/components';
 import { ensureDeploymentPki } from '../../apps/nestor/src/server/deployment-pki';
 import { freePlanIndex, networkPlan } from '../../apps/nestor/src/cluster/network-plan';
 import { freePorts } from '../tools/free-ports';
@@ -25,7 +25,9 @@ const dist = join(__dirname, '../../dist/apps');
 const TAKEN = /address already in use|EADDRINUSE/i;
 
 /** Apps with leader election. */
-export const electedApps = electedComponents.map(({ name }) => name);
+const allElected = components.filter(({ isElected }) => isElected);
+const optionalComponents = allElected.filter((component) => !electedComponents().includes(component));
+export const electedApps = electedComponents().map(({ name }) => name);
 
 /** Apps with leader election that only start if a test sets their number of replicas. Deployments do not need them. */
 const optionalApps: readonly string[] = [
@@ -75,7 +77,7 @@ export class ProcessCluster {
   readonly clusterName = randomBytes(4).toString('hex');
 
   /** Address ranges that nothing else on the machine uses, such as pods that another suite has left behind. */
-  readonly network = networkPlan(freePlanIndex());
+  readonly network = networkPlan({ plan: freePlanIndex() });
 
   /** Data directories of the agents. */
   readonly dataDirectories: readonly string[];
@@ -297,7 +299,7 @@ export class ProcessCluster {
         ...identity('load-balancer'),
       });
     }
-    for (const { name: app, keys = {} } of [...electedComponents, ...optionalComponents]) {
+    for (const { name: app, keys = {} } of allElected) {
       const keyFiles = Object.entries(keys).map(([setting, name]) => [setting, file(app, name)] as const);
       for (let index = 0; index < this.replicas(app, optionalApps.includes(app) ? 0 : 2); index++) {
         await this.addApp(app, `${app}-${index}`, {

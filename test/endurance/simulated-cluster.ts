@@ -1,16 +1,15 @@
 import { type Bus, createInProcessBus } from '#bus';
 import { type ClosableObjectClient } from '#client';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory, type InformerDump } from '#controller';
-import { ClientFactory, ComponentDependencies, settingsWith, users } from '#process';
+import { ClientFactory, type ComponentContext, ComponentDependencies, settingsWith, users } from '#process';
 import { createFakeRuntime } from '#runtime';
 import { openStore } from '#store';
 import { Registry, type RunningComponent, silentLogger } from '#telemetry';
 import { type Random } from '#testing';
-import { createGateway } from '../../apps/gateway';
 import { createNodeAgent } from '../../apps/node-agent';
-import { electedComponents } from '../../apps/components';
+import { electedComponents, gateway } from '../../apps/components';
 import { type ClusterPki } from '../../apps/nestor/src/cluster/cluster-state';
-import { gatewayConfigOf } from '../../apps/nestor/src/cluster/gateway-config';
+import { gatewaySettings, keyPairOf, keySettings, networkSettings } from '../../apps/nestor/src/cluster/wiring';
 import { networkPlan } from '../../apps/nestor/src/cluster/network-plan';
 import { Quiescence } from '../../apps/nestor/testing/quiescence';
 import { stateInMemory } from '../../apps/nestor/testing/state-in-memory';
@@ -33,7 +32,7 @@ const SNAPSHOT_BYTES = 1 << 20;
 /** Requests before a kill. */
 const LONGEST_WAIT = 100;
 const host = '127.0.0.1';
-const plan = networkPlan(0);
+const plan = networkPlan({ plan: 0 });
 
 /**
  * A cluster in this process on a simulated clock. Each component has its own connection and caches, as in a process of its own, and can be killed
@@ -89,7 +88,7 @@ export class SimulatedCluster {
 
   /** Names of all components that can be killed. */
   get components(): readonly string[] {
-    return [API, ...electedComponents.map(({ name }) => name), ...this.nodes];
+    return [API, ...electedComponents().map(({ name }) => name), ...this.nodes];
   }
 
   /** The informers of each component, for `informersAgree`. */
@@ -148,6 +147,17 @@ export class SimulatedCluster {
     await this.own.close();
   }
 
+  private get settings(): Readonly<Record<string, unknown>> {
+    return { API_SERVERS: [`https://${host}`], ...networkSettings(plan), ...keySettings(this.pki) };
+  }
+
+  private get context(): ComponentContext {
+    const { clock, logger, pki } = this;
+    const { signal } = new AbortController();
+    const random = (): number => this.random.next();
+    return { clock, logger, signal, random, add: (part) => part, keyPair: (setting) => keyPairOf(pki, setting) };
+  }
+
   private async startApi(connection: Connection): Promise<Life> {
     const { clock, logger, pki } = this;
     const random = (): number => this.random.next();
@@ -156,25 +166,16 @@ export class SimulatedCluster {
     const files = this.files.under(directory, '/store');
     const sizes = { segmentBytes: SEGMENT_BYTES, snapshotEveryBytes: SNAPSHOT_BYTES };
     const store = await openStore({ directory, files, clock, logger, random, ...sizes });
-    const options = { settings: {} } as Parameters<typeof gatewayConfigOf>[0];
-    const config = gatewayConfigOf(options, plan, pki, { host, port: 0, hostIp: host });
-    const gateway = await createGateway(config, { store, bus: connection, logger, clock, random });
-    return { connection, parts: [{ name: 'store', stop: () => store.close() }, gateway] };
+    const settings = settingsWith(gateway.settings, { ...this.settings, ...gatewaySettings(pki, host, 0) });
+    const api = await gateway.create(settings, { store, bus: connection }, this.context);
+    return { connection, parts: [{ name: 'store', stop: () => store.close() }, api] };
   }
 
   private async startController(name: string, connection: Connection): Promise<Life> {
-    const component = electedComponents.find((one) => one.name === name);
+    const component = electedComponents().find((one) => one.name === name);
     if (component === undefined) throw new Error(`there is no component ${name}`);
-    const { pki } = this;
-    const known = {
-      API_SERVERS: [`https://${host}`],
-      CLUSTER_CIDR: [plan.clusterCidr],
-      TLS_CA_FILE: pki.ca.certificatePem,
-      SIGNING_KEY_FILE: pki.ca.keyPem,
-      SERVICE_ACCOUNT_KEY_FILE: pki.serviceAccountKeyPem,
-    };
     const { informers, dependencies } = this.dependenciesOf(connection);
-    const running = await component.create(settingsWith(component.settings, known), dependencies);
+    const running = await component.create(settingsWith(component.settings, this.settings), dependencies, this.context);
     return { connection, informers, parts: [asPart(informers), dependencies, running] };
   }
 

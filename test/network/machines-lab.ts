@@ -196,7 +196,7 @@ export class MachinesLab extends NamespaceLab {
       ...this.settings,
     });
     // Shorter than the default. Nodes renew their Leases every ten seconds.
-    for (const { name, keys = {} } of electedComponents) {
+    for (const { name, keys = {} } of electedComponents()) {
       const keyFiles = Object.entries(keys).map(([setting, key]) => [setting, this.pki(`${name}/${key}`)] as const);
       const settings = { NODE_MONITOR_GRACE_PERIOD: '16s', LOAD_BALANCER_POOL: '192.0.2.200-192.0.2.201' };
       app(name, { ...this.identity(name), ...settings, ...Object.fromEntries(keyFiles), ...this.settings });

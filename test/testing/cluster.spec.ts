@@ -228,6 +228,24 @@ test('a stopped node becomes unreachable, and its pods are replaced on other nod
   );
 });
 
+test('takes the settings of components, and refuses those without effect', async () => {
+  const components = { 'node-controller': { NODE_MONITOR_GRACE_PERIOD: '10m' } };
+  const patient = await Cluster.start({ nodes: 2, components });
+  try {
+    await patient.stopNode('node-2');
+    await patient.advance('2m');
+    await patient.waitFor('node/node-2', 'Ready', { timeoutMs: 1000 });
+  } finally {
+    await patient.stop();
+  }
+  await expect(Cluster.start({ components: { gateway: { EVENT_TL: '1m' } } })).rejects.toThrow(
+    'did you mean components.gateway.EVENT_TTL?',
+  );
+  await expect(Cluster.start({ components: { dns: { DNS_TTL: 1 } } })).rejects.toThrow(
+    'has no effect with simulated pods',
+  );
+});
+
 test('events expire after an hour', async () => {
   await cluster.apply(deployment('web', 1));
   await cluster.advance('10s');

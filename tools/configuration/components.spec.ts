@@ -2,11 +2,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { defaultRoleBindings } from '#api';
-import { readSettings } from '#process';
+import { declaredRoles, readSettings } from '#process';
 import { components, electedComponents } from '../../apps/components';
 import { nestProjects } from './nest-projects';
 
 const root = join(__dirname, '../..');
+
+const elected = components.filter(({ isElected }) => isElected);
 
 interface Service {
   readonly command?: readonly string[];
@@ -34,16 +36,15 @@ it.each(components.map(({ name, settings }) => [name, settings] as const))(
 );
 
 describe('the default roles', () => {
-  it.each(electedComponents.map(({ name, actsAs }) => [name, actsAs[0]]))(
-    'let %s write its lease as %s',
-    (name, user) => {
-      const binding = defaultRoleBindings().find(({ metadata }) => metadata?.name === `nestor:leader-election:${name}`);
-      const users = binding?.subjects?.map((subject) =>
-        subject.kind === 'User' ? subject.name : `system:serviceaccount:${subject.namespace}:${subject.name}`,
-      );
-      expect(users).toEqual([user]);
-    },
-  );
+  it.each(elected.map(({ name, actsAs }) => [name, actsAs?.[0]]))('let %s write its lease as %s', (name, user) => {
+    const binding = defaultRoleBindings(declaredRoles(components)).find(
+      ({ metadata }) => metadata?.name === `nestor:leader-election:${name}`,
+    );
+    const users = binding?.subjects?.map((subject) =>
+      subject.kind === 'User' ? subject.name : `system:serviceaccount:${subject.namespace}:${subject.name}`,
+    );
+    expect(users).toEqual([user]);
+  });
 });
 
 describe('docker-compose.yml', () => {
@@ -56,7 +57,7 @@ describe('docker-compose.yml', () => {
     expect(services.map(({ command }) => command?.[0])).toContain(`dist/apps/${name}/main.js`);
   });
 
-  it.each(electedComponents.map((component) => [component.name, component] as const))(
+  it.each(electedComponents().map((component) => [component.name, component] as const))(
     'gives %s its certificate and keys',
     (name, { keys = {} }) => {
       const { volumes, environment } = file.services[name] ?? {};

@@ -1,13 +1,14 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { components } from '../../apps/components';
+import { clusterSchema } from '../../apps/nestor/src/config/json-schema';
 import { settingsSections } from './settings-tables';
 
 const root = join(__dirname, '../..');
 const page = join(root, 'docs/configuration.md');
 
 /** The text before the sections is written by hand. */
-const firstSection = '## All components\n';
+const firstSection = '## Keys of cluster.yaml\n';
 
 describe('docs/configuration.md', () => {
   it('covers every component that has a process of its own', () => {
@@ -23,4 +24,11 @@ describe('docs/configuration.md', () => {
     if (process.env['UPDATE_DOCS'] === 'true') writeFileSync(page, expected);
     else expect(text).toBe(expected);
   });
+});
+
+it('docs/cluster.schema.json matches the declarations (UPDATE_DOCS=true writes it)', () => {
+  const file = join(root, 'docs/cluster.schema.json');
+  const expected = `${JSON.stringify(clusterSchema(), null, 2)}\n`;
+  if (process.env['UPDATE_DOCS'] === 'true') writeFileSync(file, expected);
+  else expect(readFileSync(file, 'utf8')).toBe(expected);
 });

@@ -9,8 +9,9 @@ import {
   type SettingsTable,
 } from '#process';
 import { components } from '../../apps/components';
+import { clusterOptions, keys } from '../../apps/nestor/src/config/keys';
 
-const columns = ['variable', 'type', 'if absent', 'description'];
+const columns = ['name', 'type', 'if absent', 'description'];
 const { API_SERVERS } = busSettings;
 
 /** Settings that several components have, by the title of their section. */
@@ -25,7 +26,12 @@ const shared: Readonly<Record<string, SettingsTable>> = {
 /** The sections of docs/configuration.md that list settings, as Markdown: shared ones first, then a section per component. */
 export function settingsSections(): string {
   return [
-    section('All components', '', processSettings),
+    section(
+      'Keys of cluster.yaml',
+      'Under `components`, each component takes its settings below that have no †.',
+      clusterOptions,
+    ),
+    section('Every separate process', '', processSettings),
     ...Object.entries(shared).map(([title, table]) => section(title, '', table)),
     ...[...components]
       .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -47,10 +53,10 @@ function componentSection(name: string, table: SettingsTable): string {
 
 function section(title: string, introduction: string, table: SettingsTable): string {
   const rows = Object.entries(table).map(([name, setting]) => [
-    `\`${name}\``,
+    `\`${name}\`${setting.isWiring ? ' †' : ''}`,
     setting.kind,
     valueIfAbsent(setting),
-    descriptionOf(setting),
+    `${descriptionOf(setting)}${topKeyOf(name)}`,
   ]);
   const parts = [`## ${title}`, introduction, rows.length === 0 ? '' : markdownTable([columns, ...rows])];
   return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
@@ -72,4 +78,9 @@ function valueIfAbsent(setting: Setting): string {
 function descriptionOf({ help, choices }: Setting): string {
   if (choices === undefined || choices.every((choice) => help.includes(choice))) return help;
   return `${help} (${choices.map((choice) => `\`${choice}\``).join(', ')})`;
+}
+
+function topKeyOf(name: string): string {
+  const key = [...keys.values()].find(({ component, variable }) => component === undefined && variable === name);
+  return key === undefined ? '' : `. In cluster.yaml: \`${key.path}\``;
 }

@@ -16,7 +16,7 @@ export const settings = {
     help: 'Prometheus server with the custom and external metrics for autoscalers',
   },
   PROMETHEUS_TOKEN_FILE: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     absent: 'none',
     help: 'path of a file with the bearer token for PROMETHEUS_URL, read for each query',

@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { apiError, FakeCluster } from '#testing';
 import { silentLogger, type RunningComponent } from '#telemetry';
-import { announceDns } from '../index';
+import { announceDns } from './announce-dns';
 
 const clusterIp = '10.96.0.10';
 const started: RunningComponent[] = [];

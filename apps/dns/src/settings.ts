@@ -1,27 +1,14 @@
-import { busSettings, type SettingsTable } from '#process';
+import { busSettings, type SettingsTable, wiring } from '#process';
 
 /** Settings from the environment. */
 export const settings = {
   ...busSettings,
-  LISTEN_ADDRESS: { kind: 'addresses', default: '0.0.0.0:53', help: 'addresses to serve on, over UDP and TCP' },
   CLUSTER_DOMAIN: { kind: 'string', default: 'cluster.local', help: 'DNS zone of Services and pods' },
   CLUSTER_DNS: {
     kind: 'ip',
     optional: true,
     absent: 'no Service is created',
     help: 'cluster IP of the Service kube-system/kube-dns, which gets this server as an endpoint',
-  },
-  ADVERTISE_ADDRESS: {
-    kind: 'ip',
-    optional: true,
-    absent: "listen address, or the machine's first",
-    help: 'address on which pods reach this server',
-  },
-  REPLICA: {
-    kind: 'string',
-    optional: true,
-    absent: 'host name',
-    help: 'unique name of this replica, which must stay the same after a restart',
   },
   DNS_TTL: { kind: 'integer', default: '5', help: "TTL of the zone's records, in seconds" },
   DNS_UPSTREAMS: {
@@ -30,4 +17,19 @@ export const settings = {
     absent: 'those of /etc/resolv.conf',
     help: 'name servers for all other names',
   },
+  ...wiring({
+    LISTEN_ADDRESS: { kind: 'addresses', default: '0.0.0.0:53', help: 'addresses to serve on, over UDP and TCP' },
+    ADVERTISE_ADDRESS: {
+      kind: 'ip',
+      optional: true,
+      absent: "listen address, or the machine's first",
+      help: 'address on which pods reach this server',
+    },
+    REPLICA: {
+      kind: 'string',
+      optional: true,
+      absent: 'host name',
+      help: 'unique name of this replica, which must stay the same after a restart',
+    },
+  }),
 } as const satisfies SettingsTable;

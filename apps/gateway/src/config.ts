@@ -1,4 +1,5 @@
 import { type Server } from 'node:https';
+import { type DeclaredRole } from '#api';
 import { type FeatureGate } from '#kinds';
 import { type OidcIssuerOptions } from '#oidc';
 import { type KeyPair, type RenewedKeyPair } from '#pki';
@@ -172,6 +173,8 @@ export interface GatewayConfig {
   readonly audit?: AuditConfig;
   /** Absent: objects are stored as they are. */
   readonly encryption?: EncryptionConfig;
+  /** Roles of the cluster's components, in addition to upstream's bootstrap policy. */
+  readonly roles?: readonly DeclaredRole[];
   /** Groups of components that use the bus, by user name. */
   readonly groupsOf?: (user: string) => readonly string[];
   /** Makes the gateway issue NATS credentials. Absent: the bus has no identities. */

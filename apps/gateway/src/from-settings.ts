@@ -2,8 +2,19 @@ import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { type ObjectClient } from '#client';
 import { type LeaderElector, leaseElector } from '#controller';
-import { groupsOf, hostAddresses, type ProcessContext, processUser } from '#process';
-import { type ConnectStoreOptions } from '#store';
+import {
+  busPermissions,
+  type ComponentContext,
+  connectBus,
+  type Declaration,
+  declaredRoles,
+  groupsOf,
+  hostAddresses,
+  type ProcessContext,
+  processUser,
+  type Settings,
+} from '#process';
+import { connectStore, type ConnectStoreOptions } from '#store';
 import { type BusIdentity } from '#bus';
 import { parseEnabledPlugins } from './admission/optional-plugins';
 import { admissionConfig } from './admission/settings';
@@ -13,12 +24,23 @@ import { gatewayBusIdentity } from './transport/bus/gateway-identity';
 import { type GatewayConfig } from './config';
 import { encryptionConfig } from './storage/encryption/settings';
 import { parseFeatureGates } from './feature-gates';
-import { type settings } from './settings';
+import { type GatewayDependencies } from './gateway';
+import { type settings as table } from './settings';
 
-type Process = ProcessContext<typeof settings>;
+type Process = ProcessContext<typeof table>;
+
+export type ClusterConnections = Pick<GatewayDependencies, 'store' | 'bus' | 'publisherElector'>;
 
 /** Listen on all addresses of the machine. */
 const ANY = '0.0.0.0';
+
+/** Connects a separate process to the bus and the store. */
+export async function connectGateway(process: Process): Promise<ClusterConnections> {
+  const bus = await connectBus(process, { bus: await busIdentity(process) });
+  const store = await connectStore(storeOptions(process));
+  process.add({ name: 'store connection', stop: () => store.close() });
+  return { store, bus, publisherElector: (client) => publisherElector(process, client) };
+}
 
 export function storeOptions({ settings, keyPair, clock, random, logger }: Process): ConnectStoreOptions {
   const caPem = settings.STORE_CA_FILE ?? settings.TLS_CA_FILE;
@@ -32,11 +54,13 @@ export function storeOptions({ settings, keyPair, clock, random, logger }: Proce
   };
 }
 
-/** @param actsAs permissions on the bus, by the common name of a component's certificate */
+/** @throws SettingsError */
 export function gatewayConfig(
-  { settings, keyPair }: Process,
-  actsAs: (user: string) => readonly string[] | undefined,
+  settings: Settings<typeof table>,
+  { keyPair }: ComponentContext,
+  components: readonly Declaration[],
 ): GatewayConfig {
+  const actsAs = busPermissions(components);
   const { host, port } = settings.LISTEN_ADDRESS;
   const kubeletClient = keyPair('KUBELET_CLIENT_CERT_FILE', 'KUBELET_CLIENT_KEY_FILE');
   const proxyClient = keyPair('PROXY_CLIENT_CERT_FILE', 'PROXY_CLIENT_KEY_FILE');
@@ -63,6 +87,7 @@ export function gatewayConfig(
     admission: admissionConfig(settings),
     serviceAccounts: { issuer, keyPem: settings.SERVICE_ACCOUNT_KEY_FILE, audiences: [issuer] },
     groupsOf,
+    roles: declaredRoles(components),
     ...issuersConfig(settings),
     audit: auditConfig(settings),
     workers: settings.GATEWAY_WORKERS,
@@ -80,7 +105,7 @@ export function gatewayConfig(
 }
 
 /** The gateway's identity on the bus; undefined if the bus has no identities. */
-export async function busIdentity(process: Process): Promise<BusIdentity | undefined> {
+async function busIdentity(process: Process): Promise<BusIdentity | undefined> {
   const accountSeed = process.settings.NATS_ACCOUNT_SEED_FILE?.trim();
   if (accountSeed === undefined) return undefined;
   const identity = await gatewayBusIdentity({ accountSeed, user: processUser(process.name), clock: process.clock });
@@ -89,7 +114,7 @@ export async function busIdentity(process: Process): Promise<BusIdentity | undef
 }
 
 /** The lease is shorter than those of controllers: two publishers do no harm, but a long time without one does. */
-export function publisherElector({ settings, clock, random, logger }: Process, client: ObjectClient): LeaderElector {
+function publisherElector({ settings, clock, random, logger }: Process, client: ObjectClient): LeaderElector {
   const { LEASE_DURATION: leaseDurationMs } = settings;
   return leaseElector({
     client,

@@ -1,4 +1,4 @@
-import { natsSettings, type SettingsTable } from '#process';
+import { natsSettings, type SettingsTable, wiring } from '#process';
 import { admissionSettings } from './admission/settings';
 import { auditSettings } from './api/audit/settings';
 import { oidcUserSettings } from './auth/authn/oidc-settings';
@@ -7,23 +7,6 @@ import { encryptionSettings } from './storage/encryption/settings';
 /** The process's settings from environment variables. */
 export const settings = {
   ...natsSettings,
-  STORE_ENDPOINTS: { kind: 'urls', help: "URLs of the store's members, all with https: or all with http:" },
-  STORE_CA_FILE: {
-    kind: 'file',
-    optional: true,
-    absent: 'TLS_CA_FILE',
-    help: "CA certificate of the store's members",
-  },
-  LISTEN_ADDRESS: { kind: 'address', default: '0.0.0.0:6443', help: 'address on which the API is served over HTTPS' },
-  ADVERTISE_ADDRESS: {
-    kind: 'ip',
-    optional: true,
-    absent: "listen address, or the machine's first",
-    help: 'address on which pods reach this gateway',
-  },
-  SERVING_CERT_FILE: { kind: 'file', help: 'serving certificate' },
-  SERVING_KEY_FILE: { kind: 'file', help: 'private key of SERVING_CERT_FILE' },
-  CLIENT_CA_FILE: { kind: 'file', help: 'CA that authenticates client certificates' },
   SERVICE_CIDR: {
     kind: 'cidrs',
     default: '10.96.0.0/16',
@@ -44,7 +27,6 @@ export const settings = {
   ...admissionSettings,
   EVENT_TTL: { kind: 'duration', default: '1h', help: 'how long Events are kept; 0: until they are deleted' },
   NODE_PORT_RANGE: { kind: 'range', default: '30000-32767', help: 'port range of node ports' },
-  SERVICE_ACCOUNT_KEY_FILE: { kind: 'file', help: 'private key that signs service account tokens' },
   SERVICE_ACCOUNT_ISSUER: {
     kind: 'string',
     default: 'https://kubernetes.default.svc.cluster.local',
@@ -58,71 +40,92 @@ export const settings = {
   },
   MAX_MUTATING_REQUESTS_INFLIGHT: { kind: 'integer', default: '200', help: 'added to MAX_REQUESTS_INFLIGHT' },
   GATEWAY_WORKERS: {
-    kind: 'integer',
+    kind: 'count',
+    bounds: [0, 64],
     default: '0',
-    help: 'further processes that serve the API on the same port, to use more cores',
+    help: 'additional processes that serve the API on the same port; auto, the default of nestor up: started when one is not enough',
   },
   ...auditSettings,
   ...encryptionSettings,
-  NATS_ADVERTISE_URL: {
-    kind: 'urls',
-    optional: true,
-    absent: 'NATS_URL',
-    needs: 'NATS_ACCOUNT_SEED_FILE',
-    help: 'NATS servers as other machines reach them, reported to components',
-  },
-  NATS_ACCOUNT_SEED_FILE: {
-    kind: 'file',
-    optional: true,
-    absent: 'NATS on loopback, without credentials',
-    help: 'seed of the NATS account that signs the credentials of components',
-  },
-  KUBELET_CA_FILE: {
-    kind: 'file',
-    optional: true,
-    needs: 'KUBELET_CLIENT_CERT_FILE',
-    help: "CA of the node agents' serving certificates",
-  },
-  KUBELET_CLIENT_CERT_FILE: {
-    kind: 'file',
-    optional: true,
-    absent: 'no logs, exec or port-forward',
-    needs: 'KUBELET_CLIENT_KEY_FILE',
-    help: 'client certificate for node agents',
-  },
-  KUBELET_CLIENT_KEY_FILE: {
-    kind: 'file',
-    optional: true,
-    needs: 'KUBELET_CLIENT_CERT_FILE',
-    help: 'private key of KUBELET_CLIENT_CERT_FILE',
-  },
-  PROXY_CLIENT_CERT_FILE: {
-    kind: 'file',
-    optional: true,
-    absent: 'extension API servers treat requests as anonymous',
-    needs: 'REQUESTHEADER_CLIENT_CA_FILE',
-    help: 'client certificate for extension API servers',
-  },
-  PROXY_CLIENT_KEY_FILE: {
-    kind: 'file',
-    optional: true,
-    needs: 'PROXY_CLIENT_CERT_FILE',
-    help: 'private key of PROXY_CLIENT_CERT_FILE',
-  },
-  REQUESTHEADER_CLIENT_CA_FILE: {
-    kind: 'file',
-    optional: true,
-    needs: 'PROXY_CLIENT_KEY_FILE',
-    help: 'CA of PROXY_CLIENT_CERT_FILE; it must sign no other certificates',
-  },
   SHUTDOWN_DELAY: {
     kind: 'duration',
     default: '0s',
     help: 'how long /readyz fails before connections are closed, so that load balancers can react',
   },
-  LEASE_DURATION: {
-    kind: 'duration',
-    default: '5s',
-    help: 'how long gateways wait before they replace a silent publisher of events',
-  },
+  ...wiring({
+    STORE_ENDPOINTS: { kind: 'urls', help: "URLs of the store's members, all with https: or all with http:" },
+    STORE_CA_FILE: {
+      kind: 'file',
+      optional: true,
+      absent: 'TLS_CA_FILE',
+      help: "CA certificate of the store's members",
+    },
+    LISTEN_ADDRESS: { kind: 'address', default: '0.0.0.0:6443', help: 'address on which the API is served over HTTPS' },
+    ADVERTISE_ADDRESS: {
+      kind: 'ip',
+      optional: true,
+      absent: "listen address, or the machine's first",
+      help: 'address on which pods reach this gateway',
+    },
+    SERVING_CERT_FILE: { kind: 'file', help: 'serving certificate' },
+    SERVING_KEY_FILE: { kind: 'file', help: 'private key of SERVING_CERT_FILE' },
+    CLIENT_CA_FILE: { kind: 'file', help: 'CA that authenticates client certificates' },
+    SERVICE_ACCOUNT_KEY_FILE: { kind: 'file', help: 'private key that signs service account tokens' },
+    NATS_ADVERTISE_URL: {
+      kind: 'urls',
+      optional: true,
+      absent: 'NATS_URL',
+      needs: 'NATS_ACCOUNT_SEED_FILE',
+      help: 'NATS servers as other machines reach them, reported to components',
+    },
+    NATS_ACCOUNT_SEED_FILE: {
+      kind: 'file',
+      optional: true,
+      absent: 'NATS on loopback, without credentials',
+      help: 'seed of the NATS account that signs the credentials of components',
+    },
+    KUBELET_CA_FILE: {
+      kind: 'file',
+      optional: true,
+      needs: 'KUBELET_CLIENT_CERT_FILE',
+      help: "CA of the node agents' serving certificates",
+    },
+    KUBELET_CLIENT_CERT_FILE: {
+      kind: 'file',
+      optional: true,
+      absent: 'no logs, exec or port-forward',
+      needs: 'KUBELET_CLIENT_KEY_FILE',
+      help: 'client certificate for node agents',
+    },
+    KUBELET_CLIENT_KEY_FILE: {
+      kind: 'file',
+      optional: true,
+      needs: 'KUBELET_CLIENT_CERT_FILE',
+      help: 'private key of KUBELET_CLIENT_CERT_FILE',
+    },
+    PROXY_CLIENT_CERT_FILE: {
+      kind: 'file',
+      optional: true,
+      absent: 'extension API servers treat requests as anonymous',
+      needs: 'REQUESTHEADER_CLIENT_CA_FILE',
+      help: 'client certificate for extension API servers',
+    },
+    PROXY_CLIENT_KEY_FILE: {
+      kind: 'file',
+      optional: true,
+      needs: 'PROXY_CLIENT_CERT_FILE',
+      help: 'private key of PROXY_CLIENT_CERT_FILE',
+    },
+    REQUESTHEADER_CLIENT_CA_FILE: {
+      kind: 'file',
+      optional: true,
+      needs: 'PROXY_CLIENT_KEY_FILE',
+      help: 'CA of PROXY_CLIENT_CERT_FILE; it must sign no other certificates',
+    },
+    LEASE_DURATION: {
+      kind: 'duration',
+      default: '5s',
+      help: 'how long gateways wait before they replace a silent publisher of events',
+    },
+  }),
 } as const satisfies SettingsTable;

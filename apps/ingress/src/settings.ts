@@ -3,8 +3,8 @@ import { type SettingsTable } from '#process';
 /** Settings from the environment. */
 export const settings = {
   LISTEN_HOST: { kind: 'string', default: '0.0.0.0', help: 'address to listen on' },
-  HTTP_PORT: { kind: 'integer', default: '80', help: 'port for HTTP' },
-  HTTPS_PORT: { kind: 'integer', default: '443', help: 'port for HTTPS' },
+  HTTP_PORT: { kind: 'integer', bounds: [0, 65_535], default: '80', help: 'port for HTTP' },
+  HTTPS_PORT: { kind: 'integer', bounds: [0, 65_535], default: '443', help: 'port for HTTPS' },
   INGRESS_ADDRESSES: {
     kind: 'list',
     optional: true,
@@ -30,6 +30,7 @@ export const settings = {
   },
   REACHES_PODS: {
     kind: 'bool',
+    isWiring: true,
     default: 'true',
     help: 'whether pods are real; the addresses of simulated ones may belong to other machines',
   },

@@ -23,7 +23,7 @@ export const settings = {
     help: 'what the server at LOGS_FORWARD_URL is',
   },
   LOGS_FORWARD_AUTHORIZATION_FILE: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     absent: 'none',
     help: 'path of a file with the header Authorization for LOGS_FORWARD_URL, such as "ApiKey …", read for each request',

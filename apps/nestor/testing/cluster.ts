@@ -10,6 +10,18 @@ export interface ClusterOptions {
    * stay pending.
    */
   readonly nodes?: number;
+  /** Settings by component, as in `cluster.yaml`: `{ gateway: { EVENT_TTL: '1m' } }`. The environment is not read. */
+  readonly components?: Readonly<
+    Record<string, Readonly<Record<string, string | number | boolean | readonly string[]>>>
+  >;
+  /** Whether pods and Services have IPv6 addresses, too. */
+  readonly dualStack?: boolean;
+  /** Addresses of pods. Default `10.244.0.0/16`. */
+  readonly clusterCidr?: string;
+  /** Addresses of Services. Default `10.96.0.0/16`. */
+  readonly serviceCidr?: string;
+  /** Default `cluster.local`. */
+  readonly clusterDomain?: string;
 }
 
 export interface WaitOptions {
@@ -47,10 +59,17 @@ export class Cluster {
 
   /** Starts a cluster. Resolves when it is ready to run pods. */
   static async start(options: ClusterOptions = {}): Promise<Cluster> {
-    checkOptions('Cluster.start', options, ['nodes']);
+    checkOptions('Cluster.start', options, [
+      'nodes',
+      'components',
+      'dualStack',
+      'clusterCidr',
+      'serviceCidr',
+      'clusterDomain',
+    ]);
     const { nodes = 1 } = options;
     if (!Number.isInteger(nodes) || nodes < 0) throw new TypeError('nodes must be an integer of at least 0');
-    return new Cluster(await loadHost().startHost({ nodes }));
+    return new Cluster(await loadHost().startHost({ ...options, nodes }));
   }
 
   /**

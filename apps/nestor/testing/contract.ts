@@ -30,6 +30,8 @@ export interface Host {
 
 export interface HostOptions {
   readonly nodes: number;
+  /** Keys of `cluster.yaml`. */
+  readonly [key: string]: unknown;
 }
 
 export interface HostModule {

@@ -5,11 +5,14 @@ import { resources } from '#api';
 import { createInProcessBus } from '#bus';
 import { type ClosableObjectClient } from '#client';
 import { ApiError, decodeJson, encodeJson, type KubernetesObject, errorMessage } from '#machinery';
-import { ClientFactory, users } from '#process';
+import { ClientFactory, SettingsError, users } from '#process';
 import { type KeyValueStore } from '#store';
 import { silentLogger } from '#telemetry';
 import { type RunningCluster, startCluster } from '../src/cluster/cluster';
 import { administratorKubeconfig, type ClusterPki } from '../src/cluster/cluster-state';
+import { ClusterConfig, labelOf } from '../src/config/cluster-config';
+import { ineffectiveValues } from '../src/config/ineffective-values';
+import { readValues } from '../src/config/read-values';
 import { applyAll, flatten, readManifests } from './apply';
 import { Changes } from './changes';
 import { hasCondition, parseCondition } from './conditions';
@@ -34,7 +37,11 @@ export async function startHost(options: HostOptions): Promise<Host> {
 }
 
 /** The parts of such a cluster, for tests that look inside. The caller stops the cluster, its changes and its bus, in this order. */
-export async function startInMemory({ nodes }: HostOptions): Promise<ClusterInMemory> {
+export async function startInMemory({ nodes, ...given }: HostOptions): Promise<ClusterInMemory> {
+  const config = configOf(given);
+  const { NODE_NAME: first } = config.settingsOf('node-agent') as { readonly NODE_NAME?: string };
+  const nameOf = (index: number): string =>
+    first === undefined ? `node-${index + 1}` : index === 0 ? first : `${first}-${index}`;
   const clock = new TestClock();
   const logger = silentLogger();
   let cluster: RunningCluster | undefined;
@@ -53,10 +60,8 @@ export async function startInMemory({ nodes }: HostOptions): Promise<ClusterInMe
     cluster = await startCluster({
       state: stateInMemory(onStore, onServing),
       host: '127.0.0.1',
-      port: 0,
-      runtime: 'fake',
-      nodes,
-      nodeName: (index) => `node-${index + 1}`,
+      config,
+      nodeNames: Array.from({ length: nodes }, (_, index) => nameOf(index)),
       clock,
       bus,
       logger,
@@ -69,6 +74,21 @@ export async function startInMemory({ nodes }: HostOptions): Promise<ClusterInMe
   }
   const client = new ClientFactory({ bus, clock, random: Math.random }).as(users.addons, 'nestor-testing');
   return { cluster, clock, quiescence, client, changes: changes!, kubeconfig, closeBus: () => own.close() };
+}
+
+/** @throws SettingsError if a setting is invalid, or has no effect in such a cluster */
+function configOf(given: object): ClusterConfig {
+  const values = readValues(given, { directory: process.cwd(), sourceOf: () => 'Cluster.start' });
+  const workers = 'components.gateway.GATEWAY_WORKERS';
+  const fixed = { runtime: 'fake', port: 0, [workers]: values.get(workers)?.text ?? 0 };
+  const config = new ClusterConfig(values).with(fixed, 'nestor/testing');
+  const absent = [...values.values()].filter(({ key }) => ['logs', 'dashboard'].includes(key.component ?? ''));
+  const problems = [
+    ...ineffectiveValues(config),
+    ...absent.map((value) => `${labelOf(value)} has no effect in a test cluster`),
+  ];
+  if (problems.length > 0) throw new SettingsError(problems);
+  return config;
 }
 
 export interface ClusterInMemory {

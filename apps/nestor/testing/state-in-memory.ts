@@ -18,10 +18,12 @@ export function stateInMemory(
   return {
     // Simulated pods do not use this directory.
     root: '/nonexistent',
-    identity: (nodes) => Promise.resolve({ name: 'test', plan: 0, podPrefix: podPrefixFor(nodes) }),
+    identity: (nodes, { clusterCidr, serviceCidr }) =>
+      Promise.resolve({ name: 'test', plan: 0, podPrefix: podPrefixFor(nodes), clusterCidr, serviceCidr }),
     pki: (plan, nodeName) => {
-      const known = keys.get(nodeName) ?? makeKeys(plan, nodeName);
-      keys.set(nodeName, known);
+      const names = [nodeName, plan.gateway, plan.apiService, plan.clusterDomain].join();
+      const known = keys.get(names) ?? makeKeys(plan, nodeName);
+      keys.set(names, known);
       return known;
     },
     openStore: (options) => {

@@ -4,7 +4,7 @@ import { type NodeAgentConfig } from './config';
 import { evictionPolicyOf, evictionSettings } from './node/thresholds';
 import { sysctlSettings } from './pods/worker/sysctls';
 
-/** The settings that a separate agent and the agents in `nestor up` have in common. */
+/** The settings of image collection, eviction and sysctls. */
 export const nodeSettings = {
   IMAGE_GC_HIGH_THRESHOLD: {
     kind: 'integer',

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { nodeNameOf } from '#machinery';
-import { busSettings, type SettingsTable } from '#process';
+import { busSettings, type Settings, type SettingsTable, wiring } from '#process';
 import { nodeSettings } from './node-settings';
 
 /** Settings of the process, from its environment. */
@@ -19,20 +19,10 @@ export const settings = {
     default: 'docker',
     help: 'container runtime: docker, native (no engine needed) or fake (simulated)',
   },
-  DATA_DIR: {
-    kind: 'string',
-    default: '/var/lib/nestor',
-    help: "directory of the pods' files; must have the same path on the container engine's host",
-  },
   HOST_ROOT: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     help: "for an agent in a container: where it sees the host's root directory, to check and create hostPath volumes",
-  },
-  CLUSTER_NAME: {
-    kind: 'string',
-    default: 'nestor',
-    help: 'distinguishes networks, containers and packet filter rules of clusters on one machine',
   },
   CLUSTER_CIDR: { kind: 'cidrs', default: '10.244.0.0/16', help: 'address range of all pods' },
   SERVICE_CIDR: { kind: 'cidrs', default: '10.96.0.0/16', help: 'address range of all Services' },
@@ -43,34 +33,6 @@ export const settings = {
     help: 'cluster IP of the DNS Service',
   },
   CLUSTER_DOMAIN: { kind: 'string', default: 'cluster.local', help: 'DNS zone of Services and pods' },
-  LISTEN_ADDRESS: {
-    kind: 'address',
-    default: '0.0.0.0:10250',
-    help: 'address for logs, exec, port-forward and statistics; port 0 for several nodes',
-  },
-  BOOTSTRAP_TOKEN_FILE: {
-    kind: 'file',
-    optional: true,
-    help: 'bootstrap token for the first start; later the certificate in DATA_DIR/identity is used',
-  },
-  CA_HASH: {
-    kind: 'string',
-    optional: true,
-    help: "sha256:… hash of the cluster CA's public key, to verify the gateways without TLS_CA_FILE",
-  },
-  SERVING_CERT_FILE: {
-    kind: 'file',
-    optional: true,
-    absent: 'requested from the cluster',
-    help: 'serving certificate',
-  },
-  SERVING_KEY_FILE: { kind: 'file', optional: true, help: 'private key of SERVING_CERT_FILE' },
-  CLIENT_CA_FILE: {
-    kind: 'file',
-    optional: true,
-    absent: 'TLS_CA_FILE, or the CA received when joining',
-    help: 'CA whose clients may connect',
-  },
   SERVICE_PROXY: {
     kind: 'bool',
     default: 'true',
@@ -98,7 +60,56 @@ export const settings = {
     default: 'vxlan',
     help: 'transport to pods of other machines, the same on all nodes',
   },
+  ...wiring({
+    DATA_DIR: {
+      kind: 'string',
+      default: '/var/lib/nestor',
+      help: "directory of the pods' files; must have the same path on the container engine's host",
+    },
+    CLUSTER_NAME: {
+      kind: 'string',
+      default: 'nestor',
+      help: 'distinguishes networks, containers and packet filter rules of clusters on one machine',
+    },
+    LISTEN_ADDRESS: {
+      kind: 'address',
+      default: '0.0.0.0:10250',
+      help: 'address for logs, exec, port-forward and statistics; port 0 for several nodes',
+    },
+    BOOTSTRAP_TOKEN_FILE: {
+      kind: 'file',
+      optional: true,
+      help: 'bootstrap token for the first start; later the certificate in DATA_DIR/identity is used',
+    },
+    CA_HASH: {
+      kind: 'string',
+      optional: true,
+      help: "sha256:… hash of the cluster CA's public key, to verify the gateways without TLS_CA_FILE",
+    },
+    SERVING_CERT_FILE: {
+      kind: 'file',
+      optional: true,
+      absent: 'requested from the cluster',
+      help: 'serving certificate',
+    },
+    SERVING_KEY_FILE: { kind: 'file', optional: true, help: 'private key of SERVING_CERT_FILE' },
+    CLIENT_CA_FILE: {
+      kind: 'file',
+      optional: true,
+      absent: 'TLS_CA_FILE, or the CA received when joining',
+      help: 'CA whose clients may connect',
+    },
+  }),
 } as const satisfies SettingsTable;
 
 /** The machine's host name in the form of a node name. */
 export const machineName = (): string => nodeNameOf(hostname());
+
+export type AgentSettings = Settings<typeof settings>;
+
+export function nodeNamesOf({
+  NODE_NAME: first = machineName(),
+  NODES,
+}: Pick<AgentSettings, 'NODE_NAME' | 'NODES'>): string[] {
+  return Array.from({ length: NODES }, (_, index) => (index === 0 ? first : `${first}-${index}`));
+}

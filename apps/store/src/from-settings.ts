@@ -1,7 +1,16 @@
 import { isIP } from 'node:net';
+import { resolve } from 'node:path';
 import { type Clock } from '#machinery';
-import { type ProcessContext, type Settings } from '#process';
-import { type ClusterOptions, createPeerTransport, parseInitialCluster, type PeerTransportOptions } from '#store';
+import { holdHostMutex, type ProcessContext, type Settings } from '#process';
+import {
+  type ClusterOptions,
+  createPeerTransport,
+  type DiskStore,
+  type DiskStoreOptions,
+  openStore,
+  parseInitialCluster,
+  type PeerTransportOptions,
+} from '#store';
 import { type Logger, type Registry } from '#telemetry';
 import { type StoreServerConfig } from './config';
 import { type settings } from './settings';
@@ -10,8 +19,20 @@ type StoreSettings = Settings<typeof settings>;
 type StoreProcess = ProcessContext<typeof settings>;
 type KeyPairOf = StoreProcess['keyPair'];
 
+/** Locks the data directory, and opens the store in it. */
+export async function openMember(process: StoreProcess, limits: Partial<DiskStoreOptions>): Promise<DiskStore> {
+  const { clock, keyPair, logger, metrics, random, settings, signal } = process;
+  const directory = resolve(settings.STORE_DATA_DIR);
+  const lock = await holdHostMutex(`store ${directory}`);
+  if (lock === undefined) throw new Error(`another process uses the store in ${directory}`);
+  process.add({ name: 'lock', stop: () => lock.release() });
+  const cluster = await clusterOptions(settings, { keyPair, clock, random, logger, metrics, signal });
+  const onFailure = (error: Error): void => process.fail(error, 'the store has failed');
+  return openStore({ ...limits, directory, clock, logger, metrics, cluster, onFailure });
+}
+
 /** The options of a multi-member cluster; undefined: this is the only member. @throws Error if the settings are invalid */
-export async function clusterOptions(
+async function clusterOptions(
   settings: StoreSettings,
   dependencies: {
     readonly keyPair: KeyPairOf;

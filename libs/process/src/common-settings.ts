@@ -1,4 +1,4 @@
-import { type SettingsTable } from './settings';
+import { type SettingsTable, wiring } from './settings';
 
 /** Settings of every process. */
 export const processSettings = {
@@ -21,7 +21,7 @@ export const processSettings = {
 } as const satisfies SettingsTable;
 
 /** Settings of every process that connects to the bus. */
-export const natsSettings = {
+export const natsSettings = wiring({
   NATS_URL: {
     kind: 'urls',
     optional: true,
@@ -31,7 +31,7 @@ export const natsSettings = {
   TLS_CA_FILE: { kind: 'file', optional: true, help: 'CA certificate of the cluster' },
   TLS_CERT_FILE: { kind: 'file', optional: true, needs: 'TLS_KEY_FILE', help: 'client certificate of this component' },
   TLS_KEY_FILE: { kind: 'file', optional: true, needs: 'TLS_CERT_FILE', help: 'private key of TLS_CERT_FILE' },
-} as const satisfies SettingsTable;
+});
 
 /** Settings of every process that connects to gateways. */
 export const busSettings = {
@@ -40,12 +40,13 @@ export const busSettings = {
     kind: 'urls',
     optional: true,
     absent: 'NATS without credentials',
+    isWiring: true,
     help: 'URLs of gateways, which issue credentials for NATS to clients with a certificate',
   },
 } as const satisfies SettingsTable;
 
 /** Settings of every component with leader election, as upstream's `--leader-elect-*`. */
-export const electionSettings = {
+export const electionSettings = wiring({
   LEASE_DURATION: {
     kind: 'duration',
     default: '15s',
@@ -57,13 +58,13 @@ export const electionSettings = {
     help: 'how long a leader keeps leading without a renewal; less than LEASE_DURATION',
   },
   RETRY_PERIOD: { kind: 'duration', default: '2s', help: 'time between attempts to acquire or renew the lease' },
-} as const satisfies SettingsTable;
+});
 
 /** Settings of every component that `electedComponent` declares. */
 export const controllerSettings = { ...busSettings, ...electionSettings } as const satisfies SettingsTable;
 
 /** Settings of every component that serves APIs to gateways (`#serving/extension-server`). */
-export const extensionServerSettings = {
+export const extensionServerSettings = wiring({
   LISTEN_ADDRESS: { kind: 'address', default: '0.0.0.0:0', help: 'address to serve APIs on, over HTTPS' },
   ADVERTISE_ADDRESS: {
     kind: 'ip',
@@ -77,7 +78,7 @@ export const extensionServerSettings = {
     absent: 'host name',
     help: 'unique name of this replica, which must stay the same after a restart',
   },
-} as const satisfies SettingsTable;
+});
 
 /** Settings of every service that has a database (`#postgres`). */
 export const databaseSettings = {

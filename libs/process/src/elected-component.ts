@@ -1,33 +1,25 @@
 import { type Projection } from '#controller';
 import { type RunningComponent } from '#telemetry';
 import { controllerSettings } from './common-settings';
-import { type Component } from './component';
+import { type Component, type Declaration } from './component';
 import { type ComponentDependencies } from './component-dependencies';
 import { connectElected } from './connect';
-import { type App } from './process-context';
 import { type Settings, type SettingsTable } from './settings';
 
-interface ElectedDeclaration<T extends SettingsTable> extends Component<T> {
+interface ElectedDeclaration<T extends SettingsTable, Running> extends Declaration<T> {
   readonly actsAs: readonly [string, ...string[]];
-  /** What the informers of a process of its own keep of some resources. In `nestor up` they share the objects of the gateway. */
+  /** What the informers of a separate process keep of some resources. In `nestor up` they share the objects of the gateway. */
   readonly projections?: () => readonly Projection[];
-  /**
-   * Starts the component, in a process of its own or in that of `nestor up`. Loads the code only now, since the list of components is also
-   * read by programs that start none.
-   */
-  create(settings: Settings<T>, dependencies: ComponentDependencies): Promise<RunningComponent>;
+  create(settings: Settings<T>, dependencies: ComponentDependencies): Promise<Running>;
 }
 
-/** A component of which one replica leads, such as a controller. `main` runs it. */
-export type ElectedComponent<T extends SettingsTable = SettingsTable> = ElectedDeclaration<T> & App<T>;
-
-/**
- * Declares a component with leader election. It competes for the lease `kube-system/<name>` as the first user of `actsAs`. The settings of the
- * bus and of the election are added to its own.
- */
-export function electedComponent<T extends SettingsTable>(declaration: ElectedDeclaration<T>): ElectedComponent<T> {
+/** Declares a component with leader election, such as a controller. The settings of the bus and of the election are added to its own. */
+export function electedComponent<T extends SettingsTable, Running extends RunningComponent>(
+  declaration: ElectedDeclaration<T, Running>,
+): Component<T, ComponentDependencies, Running> {
   return {
     ...declaration,
+    isElected: true,
     settings: { ...controllerSettings, ...declaration.settings },
     async start(process) {
       // The table has the settings of the bus and the election, which T does not show.
@@ -36,7 +28,7 @@ export function electedComponent<T extends SettingsTable>(declaration: ElectedDe
         declaration.actsAs[0],
         declaration.projections?.(),
       );
-      process.add(await declaration.create(process.settings, dependencies));
+      process.add(await this.create(process.settings, dependencies, process));
     },
   };
 }

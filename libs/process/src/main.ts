@@ -1,13 +1,16 @@
 import { systemClock } from '#machinery';
 import { createLogger } from '#telemetry';
-import { type App } from './process-context';
-import { runApp } from './run-app';
-import { type SettingsTable } from './settings';
+import { type App, runApps } from './run-app';
 
-/** Runs an app in this process, and ends the process when the app has stopped. A `main.ts` only calls this function. */
-export function main<T extends SettingsTable>(app: App<T>): void {
-  void runApp(app, {
-    args: process.argv.slice(2),
+/** Runs a component with the environment and the arguments of this process. A `main.ts` only calls this function. */
+export function main(component: App['component']): void {
+  void runProcess([{ component, env: process.env }], process.argv.slice(2));
+}
+
+/** Runs components in this process, and ends the process when they have stopped. */
+export function runProcess(apps: readonly App[], args: readonly string[] = []): Promise<void> {
+  return runApps(apps, {
+    args,
     env: process.env,
     clock: systemClock,
     random: Math.random,

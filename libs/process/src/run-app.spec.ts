@@ -1,7 +1,7 @@
 import { type RunningComponent, silentLogger } from '#telemetry';
 import { FakeClock, settle } from '#testing';
 import { type ProcessContext } from './process-context';
-import { type Host, runApp } from './run-app';
+import { type App, type Host, runApps } from './run-app';
 import { type SettingsTable } from './settings';
 
 /** A fake process that records output and exit codes. */
@@ -33,7 +33,7 @@ class TestHost implements Host {
 const settings = { N: { kind: 'integer', default: '1', help: 'a number' } } as const satisfies SettingsTable;
 type Start = (context: ProcessContext<typeof settings>) => Promise<void>;
 
-describe('runApp', () => {
+describe('runApps', () => {
   let host: TestHost;
   let stopped: string[];
   let context: ProcessContext<typeof settings> | undefined;
@@ -48,16 +48,21 @@ describe('runApp', () => {
     },
   });
   const run = (start: Start): Promise<void> =>
-    runApp(
-      {
-        name: 'app',
-        description: 'an app',
-        settings,
-        start: (given) => {
-          context = given;
-          return start(given);
+    runApps(
+      [
+        {
+          env: host.env,
+          component: {
+            name: 'app',
+            description: 'an app',
+            settings,
+            start: (given: ProcessContext<typeof settings>) => {
+              context = given;
+              return start(given);
+            },
+          } as App['component'],
         },
-      },
+      ],
       host,
     );
   const ended = async (): Promise<number[]> => {

@@ -1,11 +1,18 @@
 import { type Clock, type Timer, errorMessage } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
-import { addHandleGauges, type HealthCheck, type Logger, Registry, type RunningComponent } from '#telemetry';
+import {
+  addHandleGauges,
+  type HealthCheck,
+  type Logger,
+  Registry,
+  renderMetrics,
+  type RunningComponent,
+} from '#telemetry';
 import { processSettings } from './common-settings';
-import { readerOf } from './component';
+import { type AnyComponent, readerOf } from './component';
 import { type DebugPage, startHealthServer } from './health-server';
 import { KeyPairFiles } from './key-pair-files';
-import { type App, type ProcessContext } from './process-context';
+import { type ProcessContext } from './process-context';
 import {
   describeSettings,
   ineffectiveSettings,
@@ -32,32 +39,50 @@ export interface Host {
 /** Exit code for invalid settings or arguments, as in shells. */
 const USAGE = 2;
 
+/** A component that a process runs, with its environment variables. */
+export interface App {
+  readonly component: Omit<AnyComponent, 'create'>;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+interface ConfiguredApp extends App {
+  readonly settings: Settings<SettingsTable & typeof processSettings>;
+}
+
 /**
- * Runs an app until the process ends: reads its settings, serves health checks, starts it, and on SIGTERM or SIGINT stops its components in
- * reverse order. Exit codes: 0 for a clean stop; 1 for a failed start, an unhandled error, an exceeded stop timeout or a second signal; 2 for
- * invalid settings.
+ * Runs components until the process ends: reads their settings, serves health checks, starts them in order, and on SIGTERM or SIGINT stops them
+ * in reverse order. Each has its own identity and connections. Exit codes: 0 for a clean stop; 1 for a failed start, an unhandled error, an
+ * exceeded stop timeout or a second signal; 2 for invalid settings.
  */
-export async function runApp<T extends SettingsTable>(app: App<T>, host: Host): Promise<void> {
-  const table = { ...app.settings, ...processSettings };
+export async function runApps(apps: readonly App[], host: Host): Promise<void> {
+  const name = apps.map(({ component }) => component.name).join(',');
   if (host.args.some((argument) => argument === '--help' || argument === '-h')) {
-    host.print(
-      'out',
-      `${app.name}: ${app.description}\n\nIt is configured by its environment:\n${describeSettings(table)}`,
-    );
+    for (const { component } of apps) {
+      const variables = describeSettings({ ...component.settings, ...processSettings });
+      host.print(
+        'out',
+        `${component.name}: ${component.description}\n\nIt is configured by its environment:\n${variables}`,
+      );
+    }
     return host.exit(0);
   }
+  let current = name;
   try {
-    if (host.args.length > 0) throw new SettingsError([`${host.args[0]} is no argument of ${app.name}: try --help.`]);
-    const settings = readSettings(table, host.env);
-    await new Life<T>(app, settings, host).run();
+    if (host.args.length > 0) throw new SettingsError([`${host.args[0]} is no argument of ${name}: try --help.`]);
+    const configured = apps.map((app) => {
+      current = app.component.name;
+      return { ...app, settings: readSettings({ ...app.component.settings, ...processSettings }, app.env) };
+    });
+    current = name;
+    await new Life(name, configured, host).run();
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
-    host.print('err', error.problems.map((problem) => `${app.name}: ${problem}\n`).join(''));
+    host.print('err', error.problems.map((problem) => `${current}: ${problem}\n`).join(''));
     host.exit(USAGE);
   }
 }
 
-class Life<T extends SettingsTable> {
+class Life {
   private readonly logger: Logger;
   private readonly metrics = new Registry();
   private readonly checks: HealthCheck[];
@@ -71,12 +96,12 @@ class Life<T extends SettingsTable> {
   private starting: Promise<void> = Promise.resolve();
 
   constructor(
-    private readonly app: App<T>,
-    private readonly all: Settings<T & typeof processSettings>,
+    private readonly name: string,
+    private readonly apps: readonly ConfiguredApp[],
     private readonly host: Host,
   ) {
-    this.settings = all;
-    this.logger = host.createLogger(app.name, this.settings.LOG_LEVEL);
+    this.settings = readSettings(processSettings, host.env);
+    this.logger = host.createLogger(name, this.settings.LOG_LEVEL);
     this.checks = [
       { name: 'ping', on: ['healthz', 'livez', 'readyz'], check: () => undefined },
       { name: 'started', on: ['readyz'], check: () => this.mustHaveStarted() },
@@ -91,7 +116,9 @@ class Life<T extends SettingsTable> {
     for (const event of ['uncaughtException', 'unhandledRejection'] as const) {
       host.on(event, (error) => this.fatal(error, `${event}: this is a defect`));
     }
-    for (const warning of ineffectiveSettings(this.app.settings, host.env)) this.logger.warn(warning);
+    for (const { component, env } of this.apps) {
+      for (const warning of ineffectiveSettings(component.settings, env)) this.logger.warn(warning);
+    }
     // CPU time counts from here.
     addHandleGauges(this.metrics);
     this.starting = this.start();
@@ -109,7 +136,7 @@ class Life<T extends SettingsTable> {
           logger: this.logger,
         }),
       );
-      await this.app.start(this.context());
+      for (const app of this.apps) await app.component.start(this.context(app));
       this.hasStarted = true;
       this.logger.info('started');
     } catch (error) {
@@ -117,39 +144,47 @@ class Life<T extends SettingsTable> {
       if (this.stopping.signal.aborted) return;
       // The app has found invalid settings that `readSettings` does not recognise.
       if (error instanceof SettingsError) throw error;
-      this.host.print('err', `${this.app.name} does not start: ${errorMessage(error)}\n`);
+      this.host.print('err', `${this.name} does not start: ${errorMessage(error)}\n`);
       this.fatal(error, 'start failed');
     }
   }
 
-  private context(): ProcessContext<T> {
-    const { app, all: settings, logger, host, metrics } = this;
+  private context(app: ConfiguredApp): ProcessContext<SettingsTable> {
+    const { component, settings } = app;
+    const { name } = component;
+    const { host } = this;
     const { signal } = this.stopping;
+    // Components of one process have metrics, checks and pages of the same names.
+    const isAlone = this.apps.length === 1;
+    const metrics = isAlone ? this.metrics : new Registry();
+    if (!isAlone) this.pages.set(`/metrics/${name}`, () => renderMetrics(metrics));
     return {
-      name: app.name,
-      readsAs: readerOf(app),
+      name,
+      readsAs: readerOf(component),
       settings,
-      logger,
+      logger: isAlone ? this.logger : host.createLogger(name, settings.LOG_LEVEL),
       clock: host.clock,
       random: host.random,
       metrics,
       signal,
-      add: (component) => {
-        this.components.push(component);
+      add: (running) => {
+        this.components.push(running);
         signal.throwIfAborted();
-        return component;
+        return running;
       },
       fail: (error, message) => this.fatal(error, message),
-      ready: (name, check) => this.checks.push({ name, check, on: ['readyz', 'healthz'] }),
-      keyPair: (certificate, key) => this.keyPair(certificate, key),
-      page: (path, page) => this.pages.set(path, page),
+      ready: (check, run) =>
+        this.checks.push({ name: isAlone ? check : `${name}-${check}`, check: run, on: ['readyz', 'healthz'] }),
+      keyPair: (certificate, key) => this.keyPair(app, certificate, key),
+      page: (path, page) => this.pages.set(isAlone ? path : `${path}/${name}`, page),
     };
   }
 
-  private keyPair(certificate: keyof T & string, key: keyof T & string): RenewedKeyPair | undefined {
-    const { clock, env } = this.host;
+  /** Reads the files again every minute. */
+  private keyPair({ env, settings }: ConfiguredApp, certificate: string, key: string): RenewedKeyPair | undefined {
+    const { clock } = this.host;
     const [certificateFile, keyFile] = [env[certificate], env[key]];
-    const [certificatePem, keyPem] = [this.all[certificate], this.all[key]];
+    const [certificatePem, keyPem] = [settings[certificate], settings[key]];
     if (!certificateFile || !keyFile || typeof certificatePem !== 'string' || typeof keyPem !== 'string')
       return undefined;
     const name = `${certificateFile} ${keyFile}`;

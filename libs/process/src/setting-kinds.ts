@@ -19,6 +19,7 @@ export interface Kinds {
   /** Comma separated. */
   urls: readonly string[];
   integer: number;
+  count: number | 'auto';
   /** `host:port` or `[::1]:port`. Port 0 stands for any free port. */
   address: Address;
   addresses: readonly Address[];
@@ -34,6 +35,8 @@ export interface Kinds {
   bool: boolean;
   /** The contents of the file whose path is in the variable. */
   file: string;
+  /** The path of a file that the component opens itself. */
+  path: string;
   /** One of the setting's choices. */
   choice: string;
 }
@@ -50,7 +53,14 @@ export const parsers: { readonly [K in keyof Kinds]: Parser<Kinds[K]> } = {
     splitList(text).map((entry) =>
       URL.canParse(entry) ? entry : refuse(`${entry} is not a URL like nats://host:port`),
     ),
-  integer: (text) => (/^\d{1,15}$/.test(text) ? Number(text) : refuse('it must be a number')),
+  path: (text) => text,
+  integer: (text, { bounds }) => {
+    const value = /^\d{1,15}$/.test(text) ? Number(text) : NaN;
+    const [min, max] = bounds ?? [0, Infinity];
+    if (value >= min && value <= max) return value;
+    return refuse(bounds === undefined ? 'it must be a number' : `it must be a whole number from ${min} to ${max}`);
+  },
+  count: (text, setting) => (text === 'auto' ? text : parsers.integer(text, setting)),
   address: parseAddress,
   addresses: (text) => splitList(text).map(parseAddress),
   ip: (text) => (isIpv4(text) ? text : refuse('it must be an IPv4 address like 10.0.0.1')),

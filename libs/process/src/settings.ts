@@ -16,6 +16,10 @@ export interface Setting {
   readonly needs?: string;
   /** Valid values of the kind `choice`. */
   readonly choices?: readonly string[];
+  /** Least and greatest value of the kinds `integer` and `count`. */
+  readonly bounds?: readonly [number, number];
+  /** Connects a separate process to the others. Where the cluster is one process, Nestor supplies the value and users cannot set it. */
+  readonly isWiring?: true;
 }
 
 /** The settings of an app, by the name of the environment variable. */
@@ -58,6 +62,12 @@ export function readSettings<T extends SettingsTable>(table: T, env: NodeJS.Proc
   }
   if (problems.length > 0) throw new SettingsError(problems);
   return values as Settings<T>;
+}
+
+/** Marks all settings of a table as `isWiring`. */
+export function wiring<const T extends SettingsTable>(table: T): T {
+  const marked = Object.entries(table).map(([name, setting]) => [name, { ...setting, isWiring: true }]);
+  return Object.fromEntries(marked) as T;
 }
 
 /** A warning for each variable that is set, but has no effect because another one is not. */

@@ -6,6 +6,8 @@ export interface RunningComponent {
    * rejects only if something could not be released.
    */
   stop(): Promise<void>;
+  /** Time that its settings add to a stop, such as a delay for load balancers. */
+  readonly stopMs?: number;
   /** Whether the component will do nothing until time passes or it gets new work. Absent if the component does not know. */
   isIdle?(): boolean;
   /** What keeps the component from doing its work now, for `/readyz` and `nestor status`. Empty or absent if nothing does. */

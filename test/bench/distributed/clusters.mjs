@@ -16,7 +16,7 @@ const START_MS = 120_000;
 export const NODES = 4;
 
 /** Components with leader election. The benchmark runs one replica of each. */
-const { electedComponents: elected } = createRequire(import.meta.url)('../../../dist/apps/components.js');
+const elected = createRequire(import.meta.url)('../../../dist/apps/components.js').electedComponents();
 
 /** Sends a message to a child and waits for its answer. */
 export async function ask(child, message) {

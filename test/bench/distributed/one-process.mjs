@@ -9,6 +9,7 @@ const { systemClock: clock } = require('../../../dist/libs/machinery/index.js');
 const { users } = require('../../../dist/libs/process/index.js');
 const { silentLogger } = require('../../../dist/libs/telemetry/index.js');
 const { startCluster } = require('../../../dist/apps/nestor/src/cluster/cluster.js');
+const { ClusterConfig } = require('../../../dist/apps/nestor/src/config/cluster-config.js');
 const { stateOnDisk } = require('../../../dist/apps/nestor/src/cluster/cluster-state.js');
 const {
   dataDirectory,
@@ -23,9 +24,11 @@ const bus = createInProcessBus({ clock, random: Math.random, logger });
 serveInformers(async () => ({ bus, user: users.informers }));
 const cluster = await startCluster({
   state: stateOnDisk(directory),
-  port: 0,
-  runtime: 'fake',
-  nodes,
+  config: new ClusterConfig(new Map()).with(
+    { port: 0, runtime: 'fake', 'components.gateway.GATEWAY_WORKERS': 0 },
+    'bench',
+  ),
+  nodeNames: Array.from({ length: nodes }, (_, index) => `node-${index}`),
   bus,
   logger,
   progress: () => undefined,

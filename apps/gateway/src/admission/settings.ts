@@ -5,7 +5,7 @@ import type * as configuration from './configuration';
 /** kube-apiserver's `--admission-control-config-file`. */
 export const admissionSettings = {
   ADMISSION_CONTROL_CONFIG_FILE: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     absent: 'defaults of Kubernetes',
     help: 'path of an AdmissionConfiguration for PodSecurity and ResourceQuota',

@@ -46,45 +46,35 @@ function program(): Command {
       'NESTOR_HOME, or ~/.nestor',
     );
 
-  root
-    .command('up')
-    .description('start a cluster in the foreground')
-    .addOption(dataDir())
-    .option('--port <port>', 'port of the API server', integer(0, 65535), 6443)
-    .addOption(
-      new Option('--runtime <runtime>', 'container runtime')
-        .choices(['auto', 'docker', 'native', 'fake'])
-        .default('auto'),
-    )
-    .option('--nodes <count>', 'number of node agents', integer(1, 5000), 1)
-    .option(
-      '--gateway-workers <count>',
-      'further processes that serve the API; auto: started when one is not enough',
-      (text: string) => (text === 'auto' ? text : integer(0, 64)(text)),
-      'auto',
-    )
-    .option('--bus <url>', 'NATS server for messages between components (loopback only); default: in process')
-    .option('--scheduler-config <file>', 'profiles of the scheduler, a KubeSchedulerConfiguration')
-    .option('--feature-gates <gates>', 'features of Kubernetes that are off by default: HPAScaleToZero=true')
-    .option(
-      '--enable-admission-plugins <names>',
-      'admission plugins that are off by default: ExtendedResourceToleration',
-    )
-    .option('--dual-stack', 'IPv6 in addition to IPv4, for pods and for the Services that ask for it', false)
-    .option('--ha', 'create the cluster with three store members, each in a separate process', false)
-    .option('--dashboard', 'start the dashboard, too; nestor dashboard opens it', false)
-    .option('--logs', 'collect the logs of all containers; nestor logs searches them', false)
-    .option('--ingress', 'serve Ingresses on the ports 80 and 443 of this machine', false)
-    .option('--ingress-http-port <port>', 'port of the ingress for HTTP; 0: any free port', integer(0, 65535), 80)
-    .option('--ingress-https-port <port>', 'port of the ingress for HTTPS; 0: any free port', integer(0, 65535), 443)
-    .option('--federation', 'place workloads on the clusters that join, instead of running pods', false)
-    .option('--detach', 'run in the background; return when the cluster is ready', false)
-    .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
+  addClusterOptions(root.command('up').description('start a cluster in the foreground').addOption(dataDir()))
+    .option('--detach', 'run in the background; return when the cluster is ready')
     .addHelpText(
       'after',
-      '\nExamples:\n  nestor up                      a cluster of one node on Docker\n  nestor up --detach             … in the background\n  nestor up --runtime fake --nodes 100   a hundred simulated nodes\n\nEnvironment:\n  PROMETHEUS_URL   Prometheus server with the custom and external metrics for autoscalers\n  DATABASE_URL     PostgreSQL server for the dashboard; default: one of its own\n  OIDC_ISSUER_URL, OIDC_CLIENT_ID, …   OpenID Connect issuer of users (docs/dashboard.md)\n  AUTHENTICATION_CONFIG   several issuers (docs/security.md)\n  AUDIT_POLICY_FILE, AUDIT_LOG_PATH, …   audit log (docs/security.md)\n  ENCRYPTION_PROVIDER_CONFIG   encryption at rest (docs/security.md)',
+      '\nExamples:\n  nestor up                      a cluster of one node, or the same cluster as last time\n  nestor up --detach             … in the background\n  nestor up --runtime fake --nodes 100   a hundred simulated nodes\n\nOptions and environment variables are saved in cluster.yaml in the data directory, and hold for later starts.\nnestor config lists all settings; docs/configuration.md describes them.',
     )
     .action(lazyCommand(async () => (await import('../commands/up.js')).up));
+  addClusterOptions(
+    root
+      .command('config')
+      .description('print the settings that nestor up would use, and the source of each')
+      .addOption(dataDir()),
+  )
+    .addOption(new Option('-o, --output <format>', 'format').choices(['json']))
+    .option('--schema', 'print the JSON Schema of cluster.yaml instead')
+    .action(lazyCommand(async () => (await import('../commands/config.js')).printConfig));
+  root
+    .command('run')
+    .description('run components of a cluster of separate processes in this one, each with its own identity')
+    .argument(
+      '<component...>',
+      'store, gateway, scheduler, dns, node-agent …; controllers: all of them, and the scheduler',
+    )
+    .option('--pki <directory>', 'the directory of nestor pki init, with a folder for each component')
+    .addHelpText(
+      'after',
+      '\nSettings are environment variables (docs/configuration.md). DNS__LISTEN_ADDRESS is LISTEN_ADDRESS for dns alone.',
+    )
+    .action(lazyCommand(async () => (await import('../commands/run.js')).runComponents));
   root
     .command('down')
     .description('stop the control plane; containers keep running')
@@ -159,6 +149,41 @@ function program(): Command {
   addImageCommands(root.command('image').description('images of the native runtime'), dataDir);
   addPkiCommands(root.command('pki').description('keys and certificates for components in separate processes'));
   return root;
+}
+
+/** The flags that override `cluster.yaml`. They have no defaults here, so that absent ones change nothing. */
+function addClusterOptions(command: Command): Command {
+  command
+    .option('--config <file>', "a cluster.yaml that replaces the cluster's; - for standard input")
+    .option('--port <port>', 'port of the API server (default: 6443)', integer(0, 65535))
+    .addOption(new Option('--runtime <runtime>', 'container runtime').choices(['auto', 'docker', 'native', 'fake']))
+    .option('--nodes <count>', 'number of node agents (default: 1)', integer(1, 5000))
+    .option(
+      '--gateway-workers <count>',
+      'additional processes that serve the API (default: auto, started when one is not enough)',
+      (text: string) => (text === 'auto' ? text : integer(0, 64)(text)),
+    )
+    .option('--bus <url>', 'NATS server for messages between components (loopback only); default: in process')
+    .option('--scheduler-config <file>', 'profiles of the scheduler, a KubeSchedulerConfiguration')
+    .option('--feature-gates <gates>', 'features of Kubernetes that are off by default: HPAScaleToZero=true')
+    .option(
+      '--enable-admission-plugins <names>',
+      'admission plugins that are off by default: ExtendedResourceToleration',
+    )
+    .option('--ha', 'create the cluster with three store members, each in a separate process');
+  const switches = {
+    'dual-stack': 'IPv6 in addition to IPv4, for pods and for the Services that ask for it',
+    federation: 'place workloads on the clusters that join, instead of running pods',
+    dashboard: 'start the dashboard, too; nestor dashboard opens it',
+    logs: 'collect the logs of all containers; nestor logs searches them',
+    ingress: 'serve Ingresses on the ports 80 and 443 of this machine',
+  };
+  for (const [name, help] of Object.entries(switches))
+    command.option(`--${name}`, help).option(`--no-${name}`, 'turn that off again');
+  return command
+    .option('--ingress-http-port <port>', 'port of the ingress for HTTP; 0: any free port', integer(0, 65535))
+    .option('--ingress-https-port <port>', 'port of the ingress for HTTPS; 0: any free port', integer(0, 65535))
+    .option('--log-level <level>', 'trace, debug, info, warn (default), error or silent');
 }
 
 function addPkiCommands(pki: Command): void {

@@ -19,16 +19,19 @@ import { type Logger } from '#telemetry';
 import { type DiskStoreOptions, type KeyValueStore, type LocalStore, openStore } from '#store';
 import { components } from '../../../components';
 import { type DataDirectory } from '../data-directory/data-directory';
-import { freePlanIndex, type NetworkPlan, podPrefixFor } from './network-plan';
+import {
+  type AddressRanges,
+  checkedPlan,
+  freePlanIndex,
+  type NetworkOptions,
+  type NetworkPlan,
+  podPrefixFor,
+} from './network-plan';
 
 /** Properties of a cluster that never change. */
-export interface ClusterIdentity {
+export interface ClusterIdentity extends AddressRanges {
   /** Eight hexadecimal digits, part of the names of the cluster's networks, rules and containers. */
   readonly name: string;
-  /** Index of the network plan. */
-  readonly plan: number;
-  /** Prefix length of the cluster CIDR. Default 16, which is enough for 256 nodes. */
-  readonly podPrefix?: number;
 }
 
 export interface OpenedStore {
@@ -40,11 +43,11 @@ export interface OpenedStore {
 export interface ClusterState {
   /** Directory for the files of pods. */
   readonly root: string;
-  /** @param nodes the number of nodes that a new cluster needs pod addresses for; an existing cluster keeps its cluster CIDR */
-  identity(nodes: number): Promise<ClusterIdentity>;
+  /** @param nodes the number of nodes that a new cluster needs pod addresses for; an existing cluster keeps its ranges */
+  identity(nodes: number, network: NetworkOptions): Promise<ClusterIdentity>;
   /** All keys and certificates of the cluster. They are renewed until `stop` is called on the result. */
   pki(plan: NetworkPlan, nodeName: string, process: { clock: Clock; logger: Logger }): Promise<ClusterPki>;
-  openStore(options: Pick<DiskStoreOptions, 'clock' | 'logger'>): Promise<OpenedStore>;
+  openStore(options: Omit<DiskStoreOptions, 'directory'>): Promise<OpenedStore>;
   /** Writes the administrator's kubeconfig. Called when the API server is ready, and after each renewal of the certificate. */
   announce(pki: ClusterPki, server: string): Promise<void>;
 }
@@ -59,7 +62,7 @@ export function stateOnDisk(
 ): ClusterState {
   return {
     root: directory.root,
-    identity: (nodes) => ensureIdentity(directory, nodes),
+    identity: (nodes, network) => ensureIdentity(directory, nodes, network),
     pki: (plan, nodeName, process) =>
       keepPki(directory.pki, { certificates: certificateRequests(plan, nodeName), ...process }),
     openStore: async (options) => {
@@ -76,11 +79,23 @@ export function stateOnDisk(
 }
 
 /** Reads the cluster's identity, or creates it on the first start. */
-async function ensureIdentity(directory: DataDirectory, nodes: number): Promise<ClusterIdentity> {
+async function ensureIdentity(
+  directory: DataDirectory,
+  nodes: number,
+  network: NetworkOptions,
+): Promise<ClusterIdentity> {
   const known = await readIdentity(directory);
   if (known !== undefined) return known;
   const podPrefix = podPrefixFor(nodes);
-  const identity = { name: randomBytes(4).toString('hex'), plan: freePlanIndex(undefined, podPrefix), podPrefix };
+  const { clusterCidr, serviceCidr } = network;
+  const identity = {
+    name: randomBytes(4).toString('hex'),
+    plan: freePlanIndex(undefined, podPrefix),
+    podPrefix,
+    clusterCidr,
+    serviceCidr,
+  };
+  checkedPlan(identity, network);
   await writeFileAtomically(directory.clusterFile, `${JSON.stringify(identity)}\n`);
   return identity;
 }

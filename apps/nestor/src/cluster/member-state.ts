@@ -12,7 +12,8 @@ import { type LocalMember, StoreMembers } from './store-members';
 import { UserError } from '../user-error';
 
 export interface MemberStateOptions {
-  readonly logLevel: string;
+  /** Settings of the members, as environment variables. */
+  readonly environment: Readonly<Record<string, string>>;
   /** Called with a message when a member exits unexpectedly. */
   readonly say: (line: string) => void;
 }
@@ -55,7 +56,7 @@ export async function stateInStoreMembers(
 
 async function openStoreMembers(
   directory: DataDirectory,
-  { logLevel, say }: MemberStateOptions,
+  { environment, say }: MemberStateOptions,
   clock: Clock,
   logger: Logger,
 ): Promise<OpenedStore> {
@@ -70,7 +71,7 @@ async function openStoreMembers(
       keyFile: join(directory.pki, 'store-member.key'),
     },
     environment: {
-      LOG_LEVEL: logLevel,
+      ...environment,
       CLIENT_ALLOWED_NAMES: certificates['store-client'].commonName,
       PEER_ALLOWED_NAMES: certificates['store-member'].commonName,
     },

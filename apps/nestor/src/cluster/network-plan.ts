@@ -1,13 +1,12 @@
 import { readFileSync } from 'node:fs';
-import { hostAddresses } from '#process';
+import { blocksOverlap, isInCidr, nthAddress, requireIpv4Block } from '#network';
+import { hostAddresses, SettingsError } from '#process';
 
 /** Address ranges and well-known addresses of a cluster on one machine. */
 export interface NetworkPlan {
   readonly clusterDomain: string;
-  /** Range of all pod addresses. Each node gets a /24 of it. */
+  /** Range of all pod addresses. By default each node gets a /24 of it. */
   readonly clusterCidr: string;
-  /** How many nodes `clusterCidr` has a /24 for. */
-  readonly maxNodes: number;
   /** Address of the bridge, where pods reach this process. */
   readonly gateway: string;
   readonly serviceCidr: string;
@@ -15,8 +14,6 @@ export interface NetworkPlan {
   readonly apiService: string;
   /** Cluster IP of `kube-system/kube-dns`, the same as that of upstream's installers. */
   readonly dnsService: string;
-  /** Inclusive. */
-  readonly nodePortRange: readonly [number, number];
   /** Set in a cluster with both IP families. */
   readonly ipv6?: Ipv6Plan;
 }
@@ -43,34 +40,75 @@ export function podPrefixFor(nodes: number): number {
   return Math.min(POD_PREFIX, NODE_PREFIX - Math.ceil(Math.log2(nodes)));
 }
 
-/**
- * The plan with this index. Plan 0 has the addresses that upstream's installers use; the others are for further
- * clusters on the same machine.
- *
- * @param podPrefix prefix length of `clusterCidr`, from 9 to 16
- */
-export function networkPlan(index: number, podPrefix = POD_PREFIX, isDualStack = false): NetworkPlan {
-  const pods = `10.${firstPodOctet(index, podPrefix)}`;
-  const services = `10.${SERVICE_BASE - index}`;
+/** The addresses that a cluster got when it was created. */
+export interface AddressRanges {
+  /** Index of the ranges that Nestor chooses. Index 0 has those of upstream's installers; the others are for additional clusters on a machine. */
+  readonly plan: number;
+  /** Prefix length of the cluster CIDR, from 9 to 16. Default 16, which is enough for 256 nodes. */
+  readonly podPrefix?: number;
+  /** Ranges that the user chose: IPv4, and perhaps IPv6. */
+  readonly clusterCidr?: readonly string[];
+  readonly serviceCidr?: readonly string[];
+}
+
+/** The keys of `cluster.yaml` for the network. */
+export interface NetworkOptions extends Pick<AddressRanges, 'clusterCidr' | 'serviceCidr'> {
+  readonly dualStack?: boolean;
+  readonly clusterDomain?: string;
+  readonly clusterDns?: string;
+}
+
+export function networkPlan(ranges: AddressRanges, options: NetworkOptions = {}): NetworkPlan {
+  const { plan: index, podPrefix = POD_PREFIX } = ranges;
+  const chosen = ipv6Ranges(index, podPrefix);
+  const [clusterCidr = `10.${firstPodOctet(index, podPrefix)}.0.0/${podPrefix}`, pods6 = chosen.clusterCidr] =
+    ranges.clusterCidr ?? [];
+  const [serviceCidr = `10.${SERVICE_BASE - index}.0.0/16`, services6 = chosen.serviceCidr] = ranges.serviceCidr ?? [];
   return {
-    clusterDomain: 'cluster.local',
-    clusterCidr: `${pods}.0.0/${podPrefix}`,
-    maxNodes: 2 ** (NODE_PREFIX - podPrefix),
-    gateway: `${pods}.0.1`,
-    serviceCidr: `${services}.0.0/16`,
-    apiService: `${services}.0.1`,
-    dnsService: `${services}.0.10`,
-    nodePortRange: [30_000, 32_767],
-    ...(isDualStack ? { ipv6: ipv6Plan(index, podPrefix) } : {}),
+    clusterDomain: options.clusterDomain ?? 'cluster.local',
+    clusterCidr,
+    gateway: nthAddress(clusterCidr, 1),
+    serviceCidr,
+    apiService: nthAddress(serviceCidr, 1),
+    dnsService: options.clusterDns ?? nthAddress(serviceCidr, 10),
+    ...(options.dualStack
+      ? { ipv6: { clusterCidr: pods6, gateway: nthAddress(pods6, 1), serviceCidr: services6 } }
+      : {}),
   };
 }
 
+/** @throws SettingsError if the options contradict each other, or the ranges with which the cluster was created */
+export function checkedPlan(ranges: AddressRanges, options: NetworkOptions): NetworkPlan {
+  const plan = networkPlan(ranges, options);
+  const problems: string[] = [];
+  for (const [key, longestPrefix] of [
+    ['clusterCidr', 24],
+    ['serviceCidr', 28],
+  ] as const) {
+    const [wanted = plan[key], wanted6] = options[key] ?? [];
+    if (wanted6 !== undefined && plan.ipv6 === undefined)
+      problems.push(`${key} has an IPv6 range, which needs dualStack.`);
+    else if (wanted !== plan[key] || (wanted6 ?? plan.ipv6?.[key]) !== plan.ipv6?.[key]) {
+      const actual = [plan[key], ...(plan.ipv6 === undefined ? [] : [plan.ipv6[key]])].join(',');
+      problems.push(`${key} cannot be changed from ${actual}; create another cluster with --data-dir.`);
+    }
+    if (requireIpv4Block(wanted).prefix > longestPrefix) problems.push(`${key} must be at least a /${longestPrefix}.`);
+  }
+  if (blocksOverlap(requireIpv4Block(plan.clusterCidr), requireIpv4Block(plan.serviceCidr))) {
+    problems.push(`clusterCidr ${plan.clusterCidr} and serviceCidr ${plan.serviceCidr} overlap.`);
+  }
+  if (problems.length === 0 && (!isInCidr(plan.dnsService, plan.serviceCidr) || plan.dnsService === plan.apiService)) {
+    problems.push(`clusterDns must be in ${plan.serviceCidr}, and not its first address.`);
+  }
+  if (problems.length > 0) throw new SettingsError(problems);
+  return plan;
+}
+
 /** Contains the second octets of the IPv4 ranges, so that it is as unique, and has room for as many nodes. */
-function ipv6Plan(index: number, podPrefix: number): Ipv6Plan {
+function ipv6Ranges(index: number, podPrefix: number): Omit<Ipv6Plan, 'gateway'> {
   const pods = `fd00:10:${firstPodOctet(index, podPrefix)}::`;
   return {
     clusterCidr: `${pods}/${64 - (NODE_PREFIX - podPrefix)}`,
-    gateway: `${pods}1`,
     serviceCidr: `fd00:10:${SERVICE_BASE - index}::/112`,
   };
 }

@@ -1,22 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock } from '#machinery';
-import { withHostMutex } from '#process';
-import {
-  connectToDocker,
-  type ContainerRuntime,
-  createDockerRuntime,
-  createFakeRuntime,
-  createNativeRuntime,
-  type DockerRuntime,
-  type NativeRuntime,
-  type PodNetworkConfig,
-  type RootlessNetwork,
-  RuntimeError,
-} from '#runtime';
-import { type Logger } from '#telemetry';
-import { type ClusterIdentity } from './cluster-state';
-import { type NetworkPlan } from './network-plan';
+import { connectToDocker, type ContainerRuntime, type DockerRuntime, RuntimeError } from '#runtime';
+import { type NodeHost } from '../../../node-agent';
 import { UserError } from '../user-error';
 
 /** The selected container runtime. */
@@ -29,20 +14,13 @@ export interface RuntimeChoice {
   readonly notes: readonly string[];
   /** Creates the built-in images and the pod network. Call it when the API server is ready, and before using the network. */
   prepare(): Promise<void>;
-  runtimeFor(nodeName: string): ContainerRuntime;
+  readonly runtimeFor: (nodeName: string) => ContainerRuntime;
 }
 
 export interface RuntimeContext {
-  readonly identity: ClusterIdentity;
+  readonly host: NodeHost;
   /** The data directory. */
   readonly root: string;
-  readonly plan: NetworkPlan;
-  readonly pods: Pick<PodNetworkConfig, 'isMasqueraded' | 'mtu'>;
-  /** Set if this process runs without root, in a user namespace. */
-  readonly rootless?: RootlessNetwork | undefined;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
   readonly progress: (activity: string) => void;
 }
 
@@ -55,7 +33,7 @@ export type RuntimeOption = 'auto' | 'docker' | 'native' | 'fake';
  */
 export async function chooseRuntime(wanted: RuntimeOption, context: RuntimeContext): Promise<RuntimeChoice> {
   if (wanted === 'fake') return fake(context);
-  const isRootless = context.rootless !== undefined;
+  const isRootless = context.host.relay !== undefined;
   const candidates =
     wanted !== 'auto' ? [wanted] : isRootless ? (['native'] as const) : runtimeCandidates(context.root);
   const problems: string[] = [];
@@ -72,7 +50,7 @@ export async function chooseRuntime(wanted: RuntimeOption, context: RuntimeConte
   const problem = problems.join('; native runtime: ');
   if (wanted === 'docker') throw new UserError(`Docker is not available (${problem}). ${ADVICE}`);
   if (wanted === 'native') throw new UserError(`The native runtime is not available: ${problem}. ${NATIVE_ADVICE}`);
-  const runtimeFor = candidates[0] === 'docker' ? dockerRuntimes(context) : nativeRuntimes(context);
+  const runtimeFor = context.host.runtimes[candidates[0] ?? 'native'];
   const notes = [`no container runtime was found, so no pod can run: ${problem}. ${ADVICE}`];
   return { name: 'none', isAvailable: false, hasRealPods: false, notes, prepare: nothing, runtimeFor };
 }
@@ -91,7 +69,7 @@ async function docker(context: RuntimeContext): Promise<RuntimeChoice> {
   const connection = connectToDocker();
   try {
     const version = await connection.version();
-    const runtimeFor = dockerRuntimes(context);
+    const runtimeFor = context.host.runtimes.docker;
     const prepare = (): Promise<void> => prepareDocker(context, runtimeFor(''));
     return { name: `docker ${version}`, isAvailable: true, hasRealPods: true, notes: [], prepare, runtimeFor };
   } finally {
@@ -113,13 +91,13 @@ async function prepareDocker({ progress }: RuntimeContext, runtime: DockerRuntim
 const nothing = (): Promise<void> => Promise.resolve();
 
 async function native(context: RuntimeContext): Promise<RuntimeChoice> {
-  const runtimes = nativeRuntimes(context);
+  const runtimes = context.host.runtimes.native;
   const first = runtimes('setup');
   try {
     await first.ensureNetwork();
     await first.ensureLocalImages(context.progress);
     const program = await first.program();
-    const name = context.rootless === undefined ? 'native' : 'native without root';
+    const name = context.host.relay === undefined ? 'native' : 'native without root';
     const facts = { isAvailable: true, hasRealPods: true, notes: await first.networkNotes() };
     return { ...facts, name: `${name} (${program})`, prepare: nothing, runtimeFor: runtimes };
   } finally {
@@ -127,58 +105,13 @@ async function native(context: RuntimeContext): Promise<RuntimeChoice> {
   }
 }
 
-function fake({ clock, random }: RuntimeContext): RuntimeChoice {
+function fake({ host }: RuntimeContext): RuntimeChoice {
   return {
     name: 'fake',
     isAvailable: true,
     hasRealPods: false,
     notes: ['pods are simulated: nothing runs in them'],
     prepare: nothing,
-    runtimeFor: () => createFakeRuntime({ clock, random }),
+    runtimeFor: host.runtimes.fake,
   };
-}
-
-function dockerRuntimes({
-  identity,
-  root,
-  plan,
-  pods,
-  clock,
-  random,
-  logger,
-}: RuntimeContext): (node: string) => DockerRuntime {
-  const { clusterCidr, gateway, ipv6 } = plan;
-  const network = { cluster: identity.name, clusterCidr, gateway, ...(ipv6 === undefined ? {} : { ipv6 }), ...pods };
-  return (node) => {
-    const imageVolumes = { directory: join(root, 'nodes', node, 'image-volumes'), mutex: withHostMutex };
-    return createDockerRuntime({ ...network, imageVolumes, node, clock, random, logger });
-  };
-}
-
-/** All nodes and `nestor image` share the images. Everything else is separate for each node. */
-function nativeRuntimes({
-  identity,
-  root,
-  plan,
-  pods,
-  rootless,
-  clock,
-  random,
-  logger,
-}: RuntimeContext): (node: string) => NativeRuntime {
-  const { clusterCidr, gateway, ipv6 } = plan;
-  const network = { cluster: identity.name, clusterCidr, gateway, ...(ipv6 === undefined ? {} : { ipv6 }), ...pods };
-  const images = { directory: join(root, 'images'), mutex: withHostMutex };
-  const joined = rootless === undefined ? {} : { rootless };
-  return (node) =>
-    createNativeRuntime({
-      ...network,
-      ...joined,
-      directory: join(root, 'native', node),
-      images,
-      node,
-      clock,
-      random,
-      logger,
-    });
 }

@@ -14,11 +14,12 @@ const unhurriedLimitMs = 10_000;
  * for example because its writes wait for a webhook. Never rejects.
  */
 export async function stopComponents(components: RunningComponent[], clock: Clock, logger: Logger): Promise<void> {
-  const deadline = clock.monotonic() + totalLimitMs;
+  let deadline = clock.monotonic() + totalLimitMs;
   for (const component of components.splice(0).reverse()) {
-    const { name } = component;
+    const { name, stopMs = 0 } = component;
     const leftMs = Math.max(hurriedLimitMs, Math.min(componentLimitMs, deadline - clock.monotonic()));
-    const limitMs = neverHurried.has(name) ? unhurriedLimitMs : leftMs;
+    const limitMs = stopMs + (neverHurried.has(name) ? unhurriedLimitMs : leftMs);
+    deadline += stopMs;
     await new Promise<void>((resolve) => {
       const timer = clock.setTimer(limitMs, () => {
         logger.warn({ component: name, limitMs }, 'a component did not stop in time');

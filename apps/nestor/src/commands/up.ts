@@ -1,41 +1,14 @@
-import { ask } from '../data-directory/control-socket';
+import { existsSync } from 'node:fs';
+import { type ConfigFlags, type ResolvedConfig } from '../config/resolve-config';
+import { ask, type ClusterReport } from '../data-directory/control-socket';
 import { dataDirectory, ensureDataDirectory, type DataDirectory } from '../data-directory/data-directory';
 import { startDetached } from '../up/detach';
 import { DiskReserve } from '../data-directory/disk-reserve';
-import { describe } from '../up/report';
+import { describe, describeChanges } from '../up/report';
 import { isUnprivileged } from '../rootless/rootless';
-import { type RuntimeOption } from '../cluster/runtime-choice';
 import { UserError } from '../user-error';
 
-export interface UpOptions {
-  readonly dataDir: string;
-  readonly port: number;
-  readonly runtime: RuntimeOption;
-  readonly nodes: number;
-  readonly bus?: string;
-  /** Path of the scheduler's configuration file. */
-  readonly schedulerConfig?: string;
-  readonly featureGates?: string;
-  readonly enableAdmissionPlugins?: string;
-  /** Use IPv6 in addition to IPv4. */
-  readonly dualStack: boolean;
-  /** Start the log service. */
-  readonly logs: boolean;
-  /** Create a new cluster with three store members. An existing cluster keeps its store. */
-  readonly ha: boolean;
-  /** Start the dashboard. */
-  readonly dashboard: boolean;
-  /** Start the ingress. */
-  readonly ingress: boolean;
-  readonly ingressHttpPort: number;
-  readonly ingressHttpsPort: number;
-  /** Run the control plane of a federation, without nodes. */
-  readonly federation: boolean;
-  /** Further processes that serve the API. */
-  readonly gatewayWorkers: number | 'auto';
-  readonly detach: boolean;
-  readonly logLevel: string;
-}
+export type UpOptions = ConfigFlags & { readonly dataDir: string; readonly detach?: boolean };
 
 const MAX_SOCKET_PATH_BYTES = 103;
 
@@ -46,28 +19,43 @@ export async function up(options: UpOptions): Promise<void> {
     await startOrReport(directory, options);
   } catch (error) {
     const { explainStartError } = await import('../up/start-error.js');
-    throw explainStartError(error, { root: directory.root, port: options.port });
+    throw explainStartError(error, directory);
   }
 }
 
 async function startOrReport(directory: DataDirectory, options: UpOptions): Promise<void> {
   checkSocketPath(directory);
+  let resolved: Promise<ResolvedConfig> | undefined;
+  // On demand: it loads the declarations of all components, which the parent of a detached cluster rarely needs.
+  const resolve = (): Promise<ResolvedConfig> =>
+    (resolved ??= import('../config/resolve-config.js').then(({ resolveConfig }) =>
+      resolveConfig(directory, options, process.env),
+    ));
+  // An invalid file leaves no new directory behind.
+  if (options.config !== undefined && !existsSync(directory.root)) await resolve();
   await ensureDataDirectory(directory);
   const running = await ask(directory.socket, 'report');
-  if (running !== undefined) {
-    console.log(
-      `A cluster is already running here. It keeps its options; stop it with nestor down to change them.\n\n${describe(running, Date.now())}`,
-    );
-    return;
-  }
+  if (running !== undefined) return reportRunning(running, await resolve());
+  if (options.config !== undefined) await resolve();
   await new DiskReserve(directory.reserveFile).makeRoomToStart();
   if (isUnprivileged()) {
     const { startInNamespace } = await import('../rootless/user-namespace.js');
-    await startInNamespace(directory, options);
+    await startInNamespace(directory, (await resolve()).config.options);
   }
-  if (options.detach) return startDetached(directory, options);
+  if (options.detach) return startDetached(directory);
   const { runForeground } = await import('../up/foreground.js');
-  await runForeground(directory, options);
+  const holder = await runForeground(directory, await resolve());
+  if (holder !== undefined) await reportRunning(holder, await resolve());
+}
+
+async function reportRunning(report: ClusterReport, { config, changes }: ResolvedConfig): Promise<void> {
+  const { changesOf } = await import('../config/cluster-config.js');
+  const ignored = report.settings === undefined ? changes : changesOf(report.settings, config.values);
+  const title =
+    'It keeps its settings, so these changes are ignored. To apply them, run nestor down, and this command again:';
+  console.log(
+    `A cluster is already running here.\n${describeChanges(title, ignored)}\n${describe(report, Date.now())}`,
+  );
 }
 
 /** Longer socket paths are truncated without an error, see unix(7). */

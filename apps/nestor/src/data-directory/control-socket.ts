@@ -22,6 +22,10 @@ export interface ClusterReport {
   readonly problems?: readonly string[];
   /** Writes that components are retrying, with the reasons. */
   readonly refusedWrites?: readonly string[];
+  /** The settings that differ from their defaults, by key. Absent in the reports of older versions. */
+  readonly settings?: Readonly<Record<string, string>>;
+  /** What this start has changed in `cluster.yaml`. */
+  readonly changes?: readonly string[];
   readonly error?: string;
   readonly dashboard?: DashboardReport;
   /** Ports of the ingress, if it runs. */

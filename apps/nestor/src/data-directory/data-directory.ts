@@ -14,7 +14,9 @@ export interface DataDirectory {
   readonly logFile: string;
   /** See `DiskReserve`. */
   readonly reserveFile: string;
+  /** The cluster's name and address ranges, which never change. */
   readonly clusterFile: string;
+  readonly configFile: string;
   readonly pki: string;
   readonly store: string;
   /** Names and ports of the store members of a cluster with `--ha`. */
@@ -44,6 +46,7 @@ export function dataDirectory(path: string): DataDirectory {
     logFile: join(root, 'nestor.log'),
     reserveFile: join(root, 'nestor.reserve'),
     clusterFile: join(root, 'cluster.json'),
+    configFile: join(root, 'cluster.yaml'),
     pki: join(root, 'pki'),
     store: join(root, 'store'),
     membersFile: join(root, 'store-members.json'),

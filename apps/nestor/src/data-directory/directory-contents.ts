@@ -30,11 +30,14 @@ const folders: ReadonlyMap<string, { readonly sign: RegExp; readonly depth?: num
 ]);
 /** The files that Nestor creates, with their rotated and temporary copies. */
 const files =
-  /^(nestor\.(lock|pid|sock|out|reserve|log(\.\d)?)|kubeconfig|(cluster|store-members)\.json)(\.\d+\.(tmp|draft))?$/;
+  /^(nestor\.(lock|pid|sock|out|reserve|log(\.\d)?)|kubeconfig|(cluster|store-members)\.json|cluster\.yaml)(\.\d+\.(tmp|draft))?$/;
 /** Created only after `cluster.json`. Without that file they belong to somebody else, such as kubeadm or `nestor pki init`. */
 const afterIdentity: ReadonlySet<string> = new Set(['kubeconfig', 'pki', 'postgres', 'store']);
 /** Not Nestor's, but no sign that the directory has another purpose. Users put their seccomp profiles here. */
-const expected: ReadonlySet<string> = new Set(['seccomp', '.kube', 'lost+found', '.DS_Store']);
+const expected: ReadonlySet<string> = new Set(['cluster.yaml', 'seccomp', '.kube', 'lost+found', '.DS_Store']);
+
+/** The first line of a `cluster.yaml` that Nestor has created. Users may put their own into the directory. */
+export const configHeader = '# Written by nestor up. You may edit it; nestor config lists all keys.';
 
 /** Only reads. A missing directory counts as empty. Symbolic links are foreign, since Nestor creates none here. */
 export async function inspectDirectory(root: string): Promise<DirectoryContents> {
@@ -63,6 +66,8 @@ type Identity = 'valid' | 'empty' | 'none';
 async function isOwnEntry(root: string, entry: Dirent, identity: Identity): Promise<boolean> {
   const { name } = entry;
   if (entry.isSymbolicLink() || (afterIdentity.has(name) && identity !== 'valid')) return false;
+  if (name === 'cluster.yaml' && entry.isFile())
+    return (await readFile(join(root, name), 'utf8')).includes(configHeader);
   if (!entry.isDirectory()) return name === 'cluster.json' ? identity !== 'none' : files.test(name);
   const folder = folders.get(name);
   if (folder === undefined) return false;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { connectToDocker, type Leftover, purgeNative, RuntimeError } from '#runtime';
 import { createLogger } from '#telemetry';
-import { removeNetworkPolicies, removeOverlay, removeServiceRules } from '../cluster/cluster';
+import { removeNetworkPolicies, removeOverlay, removeServiceRules } from '#host-network';
 import { readIdentity } from '../cluster/cluster-state';
 import { type DataDirectory } from './data-directory';
 import { type DirectoryContents, inspectDirectory } from './directory-contents';
@@ -44,7 +44,7 @@ export async function purge(
   let leftovers: readonly Leftover[] = [];
   if (identity !== undefined) {
     // The cluster may have used IPv6 at some time.
-    const { clusterCidr, ipv6 } = networkPlan(identity.plan, identity.podPrefix, true);
+    const { clusterCidr, ipv6 } = networkPlan(identity, { dualStack: true });
     const network = { clusterCidr, ipv6ClusterCidr: ipv6?.clusterCidr };
     leftovers = await removeFromHost({ cluster: identity.name, ...network, dataDirs: [root] }, progress);
   }

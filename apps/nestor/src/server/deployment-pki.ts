@@ -93,7 +93,7 @@ export async function ensureDeploymentPki(options: DeploymentPkiOptions): Promis
   };
   const clusterKeys = { 'ca.key': pki.ca.keyPem, 'service-account.key': pki.serviceAccountKeyPem };
   for (const { name, keys = {} } of onBus) {
-    const copies = Object.values(keys).map((file) => [file, clusterKeys[file]] as const);
+    const copies = Object.values(keys).map((file) => [file, clusterKeys[file as keyof typeof clusterKeys]] as const);
     folders[name] = { ...identified(name), ...Object.fromEntries(copies) };
   }
   for (const node of options.nodes) folders[`node-${node}`] = identified(`node-${node}`);

@@ -1,17 +1,18 @@
-import { readFile } from 'node:fs/promises';
 import { errorMessage, systemClock } from '#machinery';
-import { hostAddresses } from '#process';
+import { hostAddresses, SettingsError } from '#process';
 import { Relay } from '#runtime';
 import { type LocalStore, type SnapshotDownload } from '#store';
 import { type Logger } from '#telemetry';
 import { nextAddress } from './address-change';
-import { ineffectiveVariables, type RunningCluster, settingsFromEnvironment, startCluster } from '../cluster/cluster';
+import { type RunningCluster, startCluster } from '../cluster/cluster';
 import { type ClusterState, stateOnDisk } from '../cluster/cluster-state';
-import { type UpOptions } from '../commands/up';
+import { type ClusterConfig, labelOf, textsOf } from '../config/cluster-config';
+import { ineffectiveValues } from '../config/ineffective-values';
+import { type Value } from '../config/keys';
+import { type ResolvedConfig } from '../config/resolve-config';
 import { type ClusterReport } from '../data-directory/control-socket';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { DiskReserve } from '../data-directory/disk-reserve';
-import { ineffectiveOptions } from './ineffective-options';
 import { hasStoreMembers, stateInStoreMembers } from '../cluster/member-state';
 import { ownNamespace } from '../rootless/rootless';
 import { UserError } from '../user-error';
@@ -23,27 +24,34 @@ const internalErrorMs = 300_000;
 export class ClusterRun {
   private readonly state: { -readonly [K in keyof ClusterReport]: ClusterReport[K] };
   private readonly reserve: DiskReserve;
-  private readonly optionNotes: readonly string[];
+  private readonly configNotes: string[];
+  /** What the next start uses. */
+  private config: ClusterConfig;
   private cluster: RunningCluster | undefined;
   private store: LocalStore | undefined;
+  /** Whether a command has started the log service. */
+  private hasLogs = false;
   private storeFailure: string | undefined;
   private internalError: { readonly text: string; readonly at: number } | undefined;
 
   constructor(
     private readonly directory: DataDirectory,
-    private options: UpOptions,
+    private readonly resolved: ResolvedConfig,
     private readonly logger: Logger,
     private readonly signal: AbortSignal,
   ) {
     this.reserve = new DiskReserve(directory.reserveFile);
-    this.optionNotes = ineffectiveOptions(options);
+    this.config = resolved.config;
+    this.configNotes = [...resolved.notes, ...ineffectiveValues(this.config)];
+    const { port, federation, runtime, nodes } = this.config.options;
     this.state = {
       pid: process.pid,
       phase: 'starting',
       activity: 'starting',
-      server: `https://127.0.0.1:${options.port}`,
+      server: `https://127.0.0.1:${port}`,
       kubeconfig: directory.kubeconfig,
-      ...nodesOf(options),
+      ...(federation ? { runtime: 'fake', nodes: 0 } : { runtime, nodes }),
+      settings: textsOf(this.config.values),
       startedAt: Date.now(),
       notes: [],
     };
@@ -71,19 +79,11 @@ export class ClusterRun {
   }
 
   async start(): Promise<void> {
-    const { options, state, logger, signal } = this;
+    const { config, state, logger, signal } = this;
     const namespace = ownNamespace();
     const cluster = await startCluster({
       state: await this.clusterState(),
-      port: options.port,
-      ...nodesOf(options),
-      isFederation: options.federation,
-      isDualStack: options.dualStack,
-      gatewayWorkers: options.gatewayWorkers,
-      bus: options.bus,
-      featureGates: options.featureGates?.split(','),
-      enabledAdmissionPlugins: options.enableAdmissionPlugins?.split(','),
-      settings: { ...settingsFromEnvironment(process.env), ...(await readSettings(options)) },
+      config,
       ...(namespace === undefined ? {} : { relay: new Relay(namespace) }),
       logger,
       signal,
@@ -91,11 +91,15 @@ export class ClusterRun {
         state.activity = activity;
         console.log(`  ${((Date.now() - state.startedAt) / 1000).toFixed(1).padStart(5)} s  ${activity}`);
       },
+    }).catch((error: unknown) => {
+      throw withSources(error, config);
     });
     this.cluster = cluster;
     await Promise.all([this.startServices(cluster), this.fillReserve()]);
     const { server, runtime } = cluster;
-    const notes = [...cluster.notes, ...this.optionNotes, ...ineffectiveVariables(process.env)];
+    // Only now, so that settings with which the cluster does not start are forgotten.
+    if (config === this.resolved.config) await this.saveConfig();
+    const notes = [...cluster.notes, ...this.configNotes];
     Object.assign(state, { phase: 'ready', activity: '', server, runtime, notes });
   }
 
@@ -112,13 +116,13 @@ export class ClusterRun {
       if (address === undefined) return;
       this.logger.warn({ from: current, to: address }, "the machine's address has changed; restarting the components");
       const { httpPort = 0, httpsPort = 0 } = state.ingress ?? {};
-      this.options = {
-        ...this.options,
-        port: Number(new URL(server).port || 443),
-        ingressHttpPort: httpPort,
-        ingressHttpsPort: httpsPort,
+      const running = {
+        port: new URL(server).port || 443,
+        'components.ingress.HTTP_PORT': httpPort,
+        'components.ingress.HTTPS_PORT': httpsPort,
         dashboard: state.dashboard?.url !== undefined,
       };
+      this.config = this.config.with(running, 'the running cluster');
       Object.assign(state, { phase: 'starting', activity: `moving to ${address}`, dashboard: undefined });
       await this.stopCluster();
       await this.start();
@@ -136,7 +140,7 @@ export class ClusterRun {
     if (cluster === undefined || (state.dashboard !== undefined && state.dashboard.error === undefined)) return;
     state.dashboard = {};
     try {
-      state.dashboard = { url: await cluster.startDashboard() };
+      state.dashboard = { url: await cluster.optional.startDashboard() };
     } catch (error) {
       this.logger.error({ err: error }, 'the dashboard does not start');
       state.dashboard = { error: errorMessage(error) };
@@ -146,9 +150,9 @@ export class ClusterRun {
   /** Never rejects. */
   async startLogs(): Promise<void> {
     try {
-      await this.cluster?.startLogs();
+      await this.cluster?.optional.startLogs();
       this.state.logsError = undefined;
-      if (this.cluster !== undefined) this.options = { ...this.options, logs: true };
+      if (this.cluster !== undefined) this.hasLogs = true;
     } catch (error) {
       this.logger.error({ err: error }, 'the log service does not start');
       this.state.logsError = errorMessage(error);
@@ -156,17 +160,15 @@ export class ClusterRun {
   }
 
   private async startServices(cluster: RunningCluster): Promise<void> {
-    const { options, state } = this;
-    if (options.logs) {
+    const { state } = this;
+    const { options } = this.config;
+    if (options.logs || this.hasLogs) {
       state.activity = 'starting the log service';
-      await cluster.startLogs();
+      await cluster.optional.startLogs();
     }
     if (options.ingress) {
       state.activity = 'starting the ingress';
-      state.ingress = await cluster.startIngress({
-        httpPort: options.ingressHttpPort,
-        httpsPort: options.ingressHttpsPort,
-      });
+      state.ingress = await cluster.optional.startIngress();
     }
     if (options.dashboard) {
       state.activity = 'starting the dashboard';
@@ -176,13 +178,24 @@ export class ClusterRun {
 
   /** Undefined if they do not matter, or cannot be read, as when the process has run out of file descriptors. */
   private machineAddresses(): readonly string[] | undefined {
-    // In a user namespace the node has an address of its own.
-    if (ownNamespace() !== undefined) return undefined;
+    // In a user namespace, or with NODE_IP, the node has a fixed address.
+    if (ownNamespace() !== undefined || this.config.values.has('components.node-agent.NODE_IP')) return undefined;
     try {
       return hostAddresses();
     } catch (error) {
       this.logger.warn({ err: error }, "cannot read the machine's addresses");
       return undefined;
+    }
+  }
+
+  private async saveConfig(): Promise<void> {
+    try {
+      await this.resolved.save();
+      this.state.changes = this.resolved.changes;
+    } catch (error) {
+      this.configNotes.push(
+        `cannot write ${this.directory.configFile}, so the next start needs the same options: ${errorMessage(error)}`,
+      );
     }
   }
 
@@ -197,9 +210,17 @@ export class ClusterRun {
   }
 
   private async clusterState(): Promise<ClusterState> {
-    const { directory, options } = this;
-    if (options.ha || (await hasStoreMembers(directory))) {
-      return stateInStoreMembers(directory, { logLevel: options.logLevel, say: (line) => console.log(line) });
+    const { directory, config } = this;
+    // Earlier versions have no `cluster.yaml` that says so.
+    if (config.options.ha || (await hasStoreMembers(directory))) {
+      const ha = config.values.get('ha');
+      if (ha !== undefined && !config.options.ha) {
+        throw new UserError(
+          `the cluster in ${directory.root} was created with --ha, which cannot be changed (${ha.source})`,
+        );
+      }
+      const environment = { ...config.environmentOf('store'), LOG_LEVEL: config.options.logLevel };
+      return stateInStoreMembers(directory, { environment, say: (line) => console.log(line) });
     }
     this.storeFailure = undefined;
     return stateOnDisk(directory, {
@@ -210,18 +231,15 @@ export class ClusterRun {
   }
 }
 
-/** The control plane of a federation has no nodes. */
-function nodesOf({ federation, runtime, nodes }: UpOptions): Pick<UpOptions, 'runtime' | 'nodes'> {
-  return federation ? { runtime: 'fake', nodes: 0 } : { runtime, nodes };
-}
-
-/** The settings of components that have an option. */
-async function readSettings({ schedulerConfig }: UpOptions): Promise<Readonly<Record<string, string>>> {
-  if (schedulerConfig === undefined) return {};
-  try {
-    return { SCHEDULER_CONFIG_FILE: await readFile(schedulerConfig, 'utf8') };
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    throw new UserError(`cannot read ${schedulerConfig}, the file of --scheduler-config (${code})`, { cause: error });
-  }
+/** Adds to a component's complaint where the values come from that it names or quotes. */
+function withSources(error: unknown, { values }: ClusterConfig): unknown {
+  if (!(error instanceof SettingsError)) return error;
+  const isMeant = (problem: string, { key, text }: Value): boolean =>
+    problem.includes(key.name) ||
+    (key.component !== undefined && text.split(/[,=]/).some((part) => part.length > 5 && problem.includes(part)));
+  const explain = (problem: string): string[] => [
+    problem,
+    ...[...values.values()].filter((value) => isMeant(problem, value)).map((value) => `  see ${labelOf(value)}`),
+  ];
+  return new SettingsError(error.problems.flatMap(explain));
 }

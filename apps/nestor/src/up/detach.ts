@@ -3,17 +3,16 @@ import { open, readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ask } from '../data-directory/control-socket';
 import { type DataDirectory } from '../data-directory/data-directory';
-import { describe, nextSteps } from './report';
+import { describeStart } from './report';
 import { UserError } from '../user-error';
-import { type UpOptions } from '../commands/up';
 
 const POLL_MS = 50;
 const LOG_TAIL_LINES = 20;
 
 /** Runs `nestor up` in the background. Resolves when the cluster is ready, or rejects with the last lines of its output. */
-export async function startDetached(directory: DataDirectory, options: UpOptions): Promise<void> {
+export async function startDetached(directory: DataDirectory): Promise<void> {
   const outputFile = `${directory.root}/nestor.out`;
-  const { child, start } = await spawnUp(outputFile, options);
+  const { child, start } = await spawnUp(outputFile);
   let exit: string | undefined;
   child.once('exit', (code, signal) => (exit = signal ?? `exit code ${code}`));
   child.once('error', (error) => (exit = error.message));
@@ -21,7 +20,7 @@ export async function startDetached(directory: DataDirectory, options: UpOptions
   for (;;) {
     const report = await ask(directory.socket, 'report');
     if (report?.phase === 'ready') {
-      console.log(`\n${describe(report, Date.now())}\n${nextSteps(directory.kubeconfig, options)}`);
+      console.log(describeStart(report, Date.now()));
       break;
     }
     if (report !== undefined && report.activity !== activity) {
@@ -40,44 +39,23 @@ export async function startDetached(directory: DataDirectory, options: UpOptions
 }
 
 /** Starts the process. Its output is in the file, from byte `start` on. */
-async function spawnUp(outputFile: string, options: UpOptions): Promise<{ child: ChildProcess; start: number }> {
+async function spawnUp(outputFile: string): Promise<{ child: ChildProcess; start: number }> {
   // Append, because a concurrent start may write to the same file.
   const output = await open(outputFile, 'a', 0o600);
   try {
     // Allocates a block, so that the reason for a failure can be written to a disk that is almost full.
     await output.appendFile('\n');
     const { size } = await output.stat();
-    const child = spawn(process.execPath, [process.argv[1] ?? '', 'up', ...argumentsOf(options)], {
-      detached: true,
-      stdio: ['ignore', output.fd, output.fd],
-    });
+    const child = spawn(
+      process.execPath,
+      process.argv.slice(1).filter((argument) => argument !== '--detach'),
+      {
+        detached: true,
+        stdio: ['ignore', output.fd, output.fd],
+      },
+    );
     return { child, start: size };
   } finally {
     await output.close();
   }
-}
-
-function argumentsOf(options: UpOptions): string[] {
-  return [
-    ...['--data-dir', options.dataDir],
-    ...['--port', String(options.port)],
-    ...['--runtime', options.runtime],
-    ...['--nodes', String(options.nodes)],
-    ...['--gateway-workers', String(options.gatewayWorkers)],
-    ...['--log-level', options.logLevel],
-    ...(options.dualStack ? ['--dual-stack'] : []),
-    ...(options.ha ? ['--ha'] : []),
-    ...(options.logs ? ['--logs'] : []),
-    ...(options.dashboard ? ['--dashboard'] : []),
-    ...(options.federation ? ['--federation'] : []),
-    ...(options.ingress ? ['--ingress'] : []),
-    ...['--ingress-http-port', String(options.ingressHttpPort)],
-    ...['--ingress-https-port', String(options.ingressHttpsPort)],
-    ...(options.bus === undefined ? [] : ['--bus', options.bus]),
-    ...(options.schedulerConfig === undefined ? [] : ['--scheduler-config', options.schedulerConfig]),
-    ...(options.featureGates === undefined ? [] : ['--feature-gates', options.featureGates]),
-    ...(options.enableAdmissionPlugins === undefined
-      ? []
-      : ['--enable-admission-plugins', options.enableAdmissionPlugins]),
-  ];
 }

@@ -2,12 +2,12 @@ import { rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createLogger } from '#telemetry';
 import { ClusterRun } from './cluster-run';
-import { ask, ControlSocket } from '../data-directory/control-socket';
+import { ask, type ClusterReport, ControlSocket } from '../data-directory/control-socket';
 import { holderOf } from '../data-directory/directory-holder';
 import { lockDirectory } from '../data-directory/directory-lock';
-import { type UpOptions } from '../commands/up';
+import { type ResolvedConfig } from '../config/resolve-config';
 import { type DataDirectory } from '../data-directory/data-directory';
-import { describe, nextSteps } from './report';
+import { describeStart } from './report';
 import { ownNamespace } from '../rootless/rootless';
 import { RotatingLog } from './rotating-log';
 import { releaseStartupMemory } from './startup-memory';
@@ -19,11 +19,15 @@ const POLL_MS = 50;
 const EXIT_GRACE_MS = 2_000;
 const logLimits = { maxBytes: 10 * 2 ** 20, keep: 4 };
 
-/** Runs a cluster until a signal or `nestor down` stops it. If one already runs on the data directory, prints its status. */
-export async function runForeground(directory: DataDirectory, options: UpOptions): Promise<void> {
+/** Runs a cluster until a signal or `nestor down` stops it. If one already runs on the data directory, resolves with its status. */
+export async function runForeground(
+  directory: DataDirectory,
+  resolved: ResolvedConfig,
+): Promise<ClusterReport | undefined> {
+  const { options } = resolved.config;
   if (options.dualStack && ownNamespace() !== undefined) throw new UserError('--dual-stack needs root');
   const lock = await lockDirectory(directory);
-  if (lock === undefined) return reportHolder(directory);
+  if (lock === undefined) return askHolder(directory);
   const stopping = new AbortController();
   const onSignal = (): void => stopping.abort();
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
@@ -33,7 +37,7 @@ export async function runForeground(directory: DataDirectory, options: UpOptions
     onError: (error) => console.error(`nestor: cannot write ${directory.logFile}: ${error.message}`),
   });
   const logger = createLogger('nestor', { level: options.logLevel, destination: log });
-  const run = new ClusterRun(directory, options, logger, stopping.signal);
+  const run = new ClusterRun(directory, resolved, logger, stopping.signal);
   process.on('unhandledRejection', (error) => run.noteInternalError(error, 'unhandled rejection'));
   process.on('uncaughtException', (error) => run.noteInternalError(error, 'uncaught exception'));
   let control: ControlSocket | undefined;
@@ -46,7 +50,7 @@ export async function runForeground(directory: DataDirectory, options: UpOptions
     );
     await run.start();
     console.log(
-      `\n${describe(run.report(), Date.now())}\n${nextSteps(directory.kubeconfig, options)}\n\nCtrl-C stops the control plane; containers keep running.`,
+      `${describeStart(run.report(), Date.now())}\n\nCtrl-C stops the control plane; containers keep running.`,
     );
     releaseStartupMemory(stopping.signal).catch((error: unknown) => {
       logger.warn({ err: error }, 'cannot return unused memory to the system');
@@ -65,15 +69,14 @@ export async function runForeground(directory: DataDirectory, options: UpOptions
   console.log('Stopped. Containers keep running; nestor up manages them again.');
   // A component that did not stop in time must not keep the process alive.
   setTimeout(() => process.exit(), EXIT_GRACE_MS).unref();
+  return undefined;
 }
 
-async function reportHolder(directory: DataDirectory): Promise<void> {
+async function askHolder(directory: DataDirectory): Promise<ClusterReport> {
   // A process that has just taken the lock may not listen on its socket yet.
   for (const deadline = Date.now() + ANSWER_MS; Date.now() < deadline; await sleep(POLL_MS)) {
     const report = await ask(directory.socket, 'report');
-    if (report === undefined) continue;
-    console.log(`A cluster is already running here.\n\n${describe(report, Date.now())}`);
-    return;
+    if (report !== undefined) return report;
   }
   const holder = await holderOf(directory);
   throw new UserError(

@@ -1,3 +1,4 @@
+import { dirname, join } from 'node:path';
 import { type ClusterReport } from '../data-directory/control-socket';
 import { terminalText } from '../terminal/terminal-text';
 
@@ -39,10 +40,18 @@ function describeDashboard({ dashboard }: ClusterReport): readonly string[] {
   return [`Dashboard   ${url === undefined ? (error ?? 'starting') : `${url} (nestor dashboard opens it)`}`];
 }
 
-/** The commands to try after a start. */
-export function nextSteps(kubeconfig: string, { federation }: { readonly federation: boolean }): string {
-  const steps = federation
-    ? ['nestor federation join NAME --cluster-kubeconfig FILE', 'kubectl get clusters']
-    : ['kubectl get nodes', 'kubectl apply -f examples/hello', 'kubectl rollout status deployment/hello'];
-  return ['', 'Try it:', `  export KUBECONFIG=${kubeconfig}`, ...steps.map((step) => `  ${step}`)].join('\n');
+/** What `up` prints when the cluster is ready: its changes, the status, and the commands to try. */
+export function describeStart(report: ClusterReport, now: number): string {
+  const steps =
+    report.settings?.['federation'] === undefined
+      ? ['kubectl get nodes', 'kubectl apply -f examples/hello', 'kubectl rollout status deployment/hello']
+      : ['nestor federation join NAME --cluster-kubeconfig FILE', 'kubectl get clusters'];
+  const changes = describeChanges(`\nChanged in ${join(dirname(report.kubeconfig), 'cluster.yaml')}:`, report.changes);
+  const commands = [`export KUBECONFIG=${report.kubeconfig}`, ...steps].map((step) => `  ${step}`);
+  return [changes, describe(report, now), '', 'Try it:', ...commands].join('\n');
+}
+
+/** Empty if there are none. */
+export function describeChanges(title: string, changes: readonly string[] = []): string {
+  return changes.length === 0 ? '' : `${title}\n${changes.map((change) => `  ${terminalText(change)}\n`).join('')}`;
 }

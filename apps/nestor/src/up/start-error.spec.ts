@@ -2,8 +2,8 @@ import { StoreError } from '#store';
 import { explainStartError } from './start-error';
 
 const systemError = (fields: Partial<NodeJS.ErrnoException> & { readonly address?: string }): Error =>
-  Object.assign(new Error(`${fields.code}: as the system says`), fields);
-const explain = (error: unknown): unknown => explainStartError(error, { root: '/data', port: 443 });
+  Object.assign(new Error(`${fields.code}: as the system says`), { port: 443 }, fields);
+const explain = (error: unknown): unknown => explainStartError(error, { root: '/data' });
 const noSpace = 'etcdserver: mvcc: database space exceeded';
 
 it.each([

@@ -19,7 +19,7 @@ const NO_SPACE = 'etcdserver: mvcc: database space exceeded';
 const WRITE_CALLS: ReadonlySet<string> = new Set(['write', 'writev', 'fsync', 'fdatasync', 'ftruncate', 'close']);
 
 /** Converts start errors that the user can fix to a `UserError`. Returns other errors unchanged. */
-export function explainStartError(error: unknown, { root, port }: { root: string; port: number }): unknown {
+export function explainStartError(error: unknown, { root }: { readonly root: string }): unknown {
   if (error instanceof StoreError && error.code === 'corrupt') {
     const way = 'Restore the directory from a backup, or delete the cluster with nestor down --purge.';
     return new UserError(`the data is damaged, and nothing was changed: ${error.message}\n${way}`, { cause: error });
@@ -32,7 +32,13 @@ export function explainStartError(error: unknown, { root, port }: { root: string
     const problem = error.message === NO_SPACE ? 'its disk is full, or the store is at its quota' : 'the disk is full';
     return new UserError(`cannot write to the data directory ${root}: ${problem}`, { cause: error });
   }
-  const { code = '', path, address, syscall } = error as NodeJS.ErrnoException & { address?: string };
+  const {
+    code = '',
+    path,
+    address,
+    port,
+    syscall,
+  } = error as NodeJS.ErrnoException & { address?: string; port?: number };
   if (code === 'EADDRINUSE' && address !== undefined && path === undefined) {
     const text = `port ${port} is in use by another program; choose one with --port, or any free port with --port 0`;
     return new UserError(text, { cause: error });

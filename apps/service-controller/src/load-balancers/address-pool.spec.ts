@@ -100,6 +100,6 @@ test.each([
 
 test('a pool is refused if other controllers assign the addresses', async () => {
   const settings = { LOAD_BALANCER_POOL: ['192.0.2.200'], LOAD_BALANCER_ADDRESSES: 'none' };
-  const created = component.create(settingsWith(component.settings, settings), undefined as never);
+  const created = component.create(settingsWith(component.settings, settings), undefined as never, undefined as never);
   await expect(created).rejects.toThrow('LOAD_BALANCER_POOL has no effect with LOAD_BALANCER_ADDRESSES=none');
 });

@@ -1,6 +1,6 @@
 // The ClusterRoles of controllers in kube-apiserver's bootstrap policy. Each role is bound to the ServiceAccount with the same
 // name in kube-system.
-import { type RoleRules, read, recordEvents, rule, urls } from './rules';
+import { type RoleRules, read, recordEvents, rule } from './rules';
 
 /** Rules by name of the controller. Its ClusterRole is `system:controller:<name>`. */
 export const controllerRoles: RoleRules = {
@@ -47,15 +47,6 @@ export const controllerRoles: RoleRules = {
     rule('create', 'core', 'pods/binding'),
     rule('create delete get list patch update watch', 'apps', 'controllerrevisions'),
     recordEvents,
-  ],
-  // Not upstream's. The history of Nestor's dashboard.
-  dashboard: [
-    rule(read, 'core', 'events'),
-    rule(read, 'metrics.k8s.io', 'nodes pods'),
-    rule('get', 'core', 'nodes/metrics'),
-    rule('create', 'coordination.k8s.io', 'leases'),
-    rule('get update', 'coordination.k8s.io', 'leases', 'nestor-history'),
-    urls('post', '/nestor/v1/changes'),
   ],
   'deployment-controller': [
     rule('get list update watch', 'apps extensions', 'deployments'),

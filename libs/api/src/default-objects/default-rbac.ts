@@ -22,6 +22,16 @@ import {
 } from './rules';
 import { aggregatedRoles } from './user-roles';
 
+/** A role of one of Nestor's components. Its binding has the same name. */
+export interface DeclaredRole {
+  readonly name: string;
+  /** Absent: a ClusterRole. */
+  readonly namespace?: 'kube-system';
+  /** A user, or a ServiceAccount of `kube-system` by its user name. Undefined: all authenticated users. */
+  readonly user: string | undefined;
+  readonly rules: readonly PolicyRule[];
+}
+
 const apiVersion = 'rbac.authorization.k8s.io/v1';
 const aggregateTo = (role: string) => ({ [`rbac.authorization.k8s.io/aggregate-to-${role}`]: 'true' });
 
@@ -57,7 +67,7 @@ function clusterRole(name: string, rules: readonly PolicyRule[], labels?: Record
 }
 
 /** Sorted by name. */
-export function defaultClusterRoles(): ClusterRole[] {
+export function defaultClusterRoles(declared: readonly DeclaredRole[] = []): ClusterRole[] {
   return [
     ...userRoles(),
     ...Object.entries(aggregatedRoles).map(([name, rules]) =>
@@ -71,18 +81,13 @@ export function defaultClusterRoles(): ClusterRole[] {
     }),
     ...Object.entries(componentRoles).map(([name, rules]) => clusterRole(name, rules)),
     ...Object.entries(controllerRoles).map(([name, rules]) => clusterRole(`system:controller:${name}`, rules)),
+    ...declared.filter(isClusterWide).map(({ name, rules }) => clusterRole(name, rules)),
   ].sort(byName);
 }
 
 /** The subjects of each ClusterRole. `system:node` has none, because the Node authoriser decides about nodes. */
 const bindings: readonly (readonly [role: string, ...subjects: RbacSubject[]])[] = [
   ['cluster-admin', group('system:masters')],
-  ['nestor:dns', user('system:dns')],
-  ['nestor:federation', user('system:federation')],
-  ['nestor:ingress', user('system:ingress')],
-  ['nestor:log-searcher', group('system:authenticated')],
-  ['nestor:log-service', user('system:log-service')],
-  ['nestor:metrics-server', user('system:metrics-server')],
   ['system:basic-user', group('system:authenticated')],
   ['system:discovery', group('system:authenticated')],
   ['system:kube-controller-manager', user('system:kube-controller-manager')],
@@ -97,11 +102,12 @@ const bindings: readonly (readonly [role: string, ...subjects: RbacSubject[]])[]
 ];
 
 /** Sorted by name. */
-export function defaultClusterRoleBindings(): ClusterRoleBinding[] {
+export function defaultClusterRoleBindings(declared: readonly DeclaredRole[] = []): ClusterRoleBinding[] {
   const controllers = Object.keys(controllerRoles).map(
     (name) => [`system:controller:${name}`, serviceAccount(name)] as const,
   );
-  return [...bindings, ...controllers]
+  const own = declared.filter(isClusterWide).map((role) => [role.name, subjectOf(role)] as const);
+  return [...bindings, ...controllers, ...own]
     .map(([role, ...subjects]) => ({
       apiVersion,
       kind: 'ClusterRoleBinding',
@@ -133,26 +139,6 @@ interface NamespacedRole {
   readonly binding?: string;
   readonly subjects: readonly RbacSubject[];
 }
-
-/** The components that elect a leader: the name of the lease and the subject that writes it. */
-const elected: Readonly<Record<string, RbacSubject>> = {
-  autoscaler: serviceAccount('horizontal-pod-autoscaler'),
-  'cronjob-controller': serviceAccount('cronjob-controller'),
-  'daemonset-controller': serviceAccount('daemon-set-controller'),
-  dashboard: serviceAccount('dashboard'),
-  'deployment-controller': serviceAccount('deployment-controller'),
-  federation: user('system:federation'),
-  ingress: user('system:ingress'),
-  'job-controller': serviceAccount('job-controller'),
-  logs: user('system:log-service'),
-  'node-controller': serviceAccount('node-controller'),
-  'replicaset-controller': serviceAccount('replicaset-controller'),
-  'resource-controller': serviceAccount('resource-controller'),
-  scheduler: user('system:kube-scheduler'),
-  'service-controller': serviceAccount('service-controller'),
-  'statefulset-controller': serviceAccount('statefulset-controller'),
-  'volume-controller': serviceAccount('persistent-volume-binder'),
-};
 
 const namespacedRoles: readonly NamespacedRole[] = [
   {
@@ -192,67 +178,10 @@ const namespacedRoles: readonly NamespacedRole[] = [
     rules: [rule('delete get list watch', 'core', 'secrets'), recordEvents],
     subjects: [serviceAccount('token-cleaner')],
   },
-  {
-    namespace: 'kube-system',
-    name: 'nestor:dns',
-    rules: [
-      rule('create', 'core', 'services'),
-      rule('get update', 'core', 'services', 'kube-dns'),
-      rule('create get list update delete', 'discovery.k8s.io', 'endpointslices'),
-      rule('create get list patch delete', 'coordination.k8s.io', 'leases'),
-    ],
-    subjects: [user('system:dns')],
-  },
-  {
-    namespace: 'kube-system',
-    name: 'nestor:ingress',
-    rules: [
-      rule('create', 'core', 'services'),
-      rule('get update', 'core', 'services', 'nestor-ingress'),
-      rule('create get list update delete', 'discovery.k8s.io', 'endpointslices'),
-      rule('create get list patch delete', 'coordination.k8s.io', 'leases'),
-    ],
-    subjects: [user('system:ingress')],
-  },
-  {
-    namespace: 'kube-system',
-    name: 'nestor:log-service',
-    rules: [
-      rule('get', 'core', 'configmaps', 'extension-apiserver-authentication'),
-      rule('create', 'core', 'services'),
-      rule('get update', 'core', 'services', 'nestor-logs'),
-      rule('create get list update delete', 'discovery.k8s.io', 'endpointslices'),
-      rule('create get list patch delete', 'coordination.k8s.io', 'leases'),
-    ],
-    subjects: [user('system:log-service')],
-  },
-  {
-    namespace: 'kube-system',
-    name: 'nestor:metrics-server',
-    rules: [
-      rule('get', 'core', 'configmaps', 'extension-apiserver-authentication'),
-      rule('create', 'core', 'services'),
-      rule('get update', 'core', 'services', 'nestor-metrics'),
-      rule('create get list update delete', 'discovery.k8s.io', 'endpointslices'),
-      rule('create get list patch delete', 'coordination.k8s.io', 'leases'),
-    ],
-    subjects: [user('system:metrics-server')],
-  },
-  // In addition to upstream's roles, whose leases have other names.
-  ...Object.entries(elected).map(([component, subject]) => ({
-    namespace: 'kube-system' as const,
-    name: `nestor:leader-election:${component}`,
-    // A rule for create cannot have resource names.
-    rules: [
-      rule('create', 'coordination.k8s.io', 'leases'),
-      rule('get update', 'coordination.k8s.io', 'leases', component),
-    ],
-    subjects: [subject],
-  })),
 ];
 
-export function defaultRoles(): Role[] {
-  return namespacedRoles.map(({ namespace, name, rules }) => ({
+export function defaultRoles(declared: readonly DeclaredRole[] = []): Role[] {
+  return allNamespacedRoles(declared).map(({ namespace, name, rules }) => ({
     apiVersion,
     kind: 'Role',
     metadata: { ...bootstrapMetadata(name), namespace },
@@ -260,14 +189,31 @@ export function defaultRoles(): Role[] {
   }));
 }
 
-export function defaultRoleBindings(): RoleBinding[] {
-  return namespacedRoles.map(({ namespace, name, binding, subjects }) => ({
+export function defaultRoleBindings(declared: readonly DeclaredRole[] = []): RoleBinding[] {
+  return allNamespacedRoles(declared).map(({ namespace, name, binding, subjects }) => ({
     apiVersion,
     kind: 'RoleBinding',
     metadata: { ...bootstrapMetadata(binding ?? name), namespace },
     subjects: [...subjects],
     roleRef: roleRef(name),
   }));
+}
+
+function allNamespacedRoles(declared: readonly DeclaredRole[]): NamespacedRole[] {
+  const own = declared.flatMap(({ namespace, ...role }) =>
+    namespace === undefined ? [] : [{ ...role, namespace, subjects: [subjectOf(role)] }],
+  );
+  return [...namespacedRoles, ...own];
+}
+
+function isClusterWide({ namespace }: DeclaredRole): boolean {
+  return namespace === undefined;
+}
+
+function subjectOf({ user: name }: DeclaredRole): RbacSubject {
+  if (name === undefined) return group('system:authenticated');
+  const [, account] = /^system:serviceaccount:kube-system:(.+)$/.exec(name) ?? [];
+  return account === undefined ? user(name) : serviceAccount(account);
 }
 
 function byName(a: ClusterRole | ClusterRoleBinding, b: ClusterRole | ClusterRoleBinding): number {

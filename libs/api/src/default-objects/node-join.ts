@@ -1,13 +1,12 @@
 // The roles and bindings that nodes need to join, with kubeadm's names.
 import { type ClusterRole, type ClusterRoleBinding, type Role, type RoleBinding } from '../generated/types';
-import { clusterRoleRef, group, read, roleRef, rule, serviceAccount, user } from './rules';
+import { clusterRoleRef, group, roleRef, rule, user } from './rules';
 
 const apiVersion = 'rbac.authorization.k8s.io/v1';
 const bootstrappers = group('system:bootstrappers');
 const nodes = group('system:nodes');
 const signingRequests = 'system:certificates.k8s.io:certificatesigningrequests';
 const getNodes = 'kubeadm:get-nodes';
-const servingApprover = 'nestor:kubelet-serving-approver';
 const networkPolicies = 'nestor:network-policies';
 const readClusterInfo = 'kubeadm:bootstrap-signer-clusterinfo';
 
@@ -15,16 +14,6 @@ export function joinClusterRoles(): ClusterRole[] {
   return [
     // A joining node checks whether its name is taken.
     { apiVersion, kind: 'ClusterRole', metadata: { name: getNodes }, rules: [rule('get', 'core', 'nodes')] },
-    {
-      apiVersion,
-      kind: 'ClusterRole',
-      metadata: { name: servingApprover },
-      rules: [
-        rule(read, 'certificates.k8s.io', 'certificatesigningrequests'),
-        rule('update', 'certificates.k8s.io', 'certificatesigningrequests/approval'),
-        rule('approve', 'certificates.k8s.io', 'signers', 'kubernetes.io/kubelet-serving'),
-      ],
-    },
     {
       apiVersion,
       kind: 'ClusterRole',
@@ -49,7 +38,6 @@ export function joinClusterRoleBindings(): ClusterRoleBinding[] {
       ['kubeadm:node-autoapprove-bootstrap', `${signingRequests}:nodeclient`, bootstrappers],
       ['kubeadm:node-autoapprove-certificate-rotation', `${signingRequests}:selfnodeclient`, nodes],
       [getNodes, getNodes, bootstrappers],
-      [servingApprover, servingApprover, serviceAccount('kubelet-serving-approver')],
       // The service proxy is part of the node agent. Upstream's kube-proxy has a ServiceAccount.
       ['nestor:node-proxier', 'system:node-proxier', nodes],
       // So is what applies NetworkPolicies. In other clusters, a network plugin does this.

@@ -25,6 +25,19 @@ export function urls(verbs: string, paths: string): PolicyRule {
 /** The rule for components that record Events. */
 export const recordEvents = rule('create patch update', 'core events.k8s.io', 'events');
 
+/** The rules for a component whose replicas are the endpoints of a Service (`#serving/announcer`). */
+export function announce(service: string): PolicyRule[] {
+  return [
+    rule('create', 'core', 'services'),
+    rule('get update', 'core', 'services', service),
+    rule('create get list update delete', 'discovery.k8s.io', 'endpointslices'),
+    rule('create get list patch delete', 'coordination.k8s.io', 'leases'),
+  ];
+}
+
+/** The rule with which an extension API server learns how to recognise gateways. */
+export const readAuthentication = rule('get', 'core', 'configmaps', 'extension-apiserver-authentication');
+
 const rbacGroup = 'rbac.authorization.k8s.io';
 
 export const user = (name: string): RbacSubject => ({ kind: 'User', apiGroup: rbacGroup, name });

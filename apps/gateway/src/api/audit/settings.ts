@@ -9,7 +9,7 @@ export const auditSettings = {
     absent: 'no audit log',
     help: 'audit policy, a Policy of audit.k8s.io/v1',
   },
-  AUDIT_LOG_PATH: { kind: 'string', optional: true, help: 'file of the audit log; - for standard output' },
+  AUDIT_LOG_PATH: { kind: 'path', optional: true, help: 'file of the audit log; - for standard output' },
   AUDIT_LOG_MAXAGE: {
     kind: 'integer',
     default: '366',
@@ -29,7 +29,7 @@ export const auditSettings = {
     help: 'megabytes at which the audit log is rotated; 0 for no rotation',
   },
   AUDIT_WEBHOOK_CONFIG_FILE: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     absent: 'no webhook',
     help: 'path of a kubeconfig with the URL of a webhook that gets the audit events',

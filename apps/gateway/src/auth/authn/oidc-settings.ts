@@ -43,7 +43,7 @@ export const oidcUserSettings = {
     help: 'accepted algorithms of signatures',
   },
   AUTHENTICATION_CONFIG: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     absent: 'one issuer at most',
     help: 'path of an AuthenticationConfiguration of apiserver.config.k8s.io/v1, instead of OIDC_*',

@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   type ClusterRole,
   type ClusterRoleBinding,
+  type DeclaredRole,
   type RbacSubject,
   type ResourceDefinition,
   type Role,
@@ -18,8 +19,6 @@ import {
   joinClusterRoles,
   joinRoleBindings,
   joinRoles,
-  localPathClusterRole,
-  localPathClusterRoleBinding,
   resources,
 } from '#api';
 import { type DeepReadonly, type KubernetesObject, decodeValue, hasReason } from '#machinery';
@@ -46,22 +45,18 @@ export class Bootstrap {
    * Creates the namespaces first, since some default objects are in them. The rest is written concurrently, so that the
    * store can commit in groups.
    */
-  async run(): Promise<void> {
+  async run(roles: readonly DeclaredRole[] = []): Promise<void> {
     await this.ensureNamespaces();
     await Promise.all([
-      this.ensureAll(
-        resources.clusterRoles,
-        [...defaultClusterRoles(), ...joinClusterRoles(), localPathClusterRole()],
-        reconcileRole,
-      ),
+      this.ensureAll(resources.clusterRoles, [...defaultClusterRoles(roles), ...joinClusterRoles()], reconcileRole),
       this.ensureAll(
         resources.clusterRoleBindings,
-        [...defaultClusterRoleBindings(), ...joinClusterRoleBindings(), localPathClusterRoleBinding()],
+        [...defaultClusterRoleBindings(roles), ...joinClusterRoleBindings()],
         reconcileBinding,
       ),
       this.removeObsolete(),
-      this.ensureAll(resources.roles, [...defaultRoles(), ...joinRoles()], reconcileRole),
-      this.ensureAll(resources.roleBindings, [...defaultRoleBindings(), ...joinRoleBindings()], reconcileBinding),
+      this.ensureAll(resources.roles, [...defaultRoles(roles), ...joinRoles()], reconcileRole),
+      this.ensureAll(resources.roleBindings, [...defaultRoleBindings(roles), ...joinRoleBindings()], reconcileBinding),
       this.ensureAll(resources.priorityClasses, defaultPriorityClasses()),
       this.ensureAll(resources.priorityLevelConfigurations, defaultPriorityLevelConfigurations()),
       this.ensureAll(resources.flowSchemas, defaultFlowSchemas()),

@@ -9,8 +9,9 @@ import { resources } from '#api';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
+import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
-import { CLOCK, LOGGER, RANDOM, STORE } from '../../core/tokens';
+import { CLOCK, CONFIG, LOGGER, RANDOM, STORE } from '../../core/tokens';
 import { moveOldKeys } from '../../storage/move-old-keys';
 import { Bootstrap } from './bootstrap';
 import { ensureLocalApiServices, keepLocalApiServices } from './local-api-services';
@@ -25,6 +26,7 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
   private end: (() => void) | undefined;
 
   constructor(
+    @Inject(CONFIG) private readonly config: GatewayConfig,
     @Inject(STORE) private readonly store: KeyValueStore,
     private readonly table: ResourceTable,
     private readonly bootstrap: Bootstrap,
@@ -40,7 +42,7 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
     let isWritten = false;
     const write = async (): Promise<void> => {
       if (isWritten) return;
-      await Promise.all([bootstrap.run(), ensureLocalApiServices(bootstrap, table)]);
+      await Promise.all([bootstrap.run(this.config.roles), ensureLocalApiServices(bootstrap, table)]);
       isWritten = true;
     };
     // A new cluster is of no use without them.

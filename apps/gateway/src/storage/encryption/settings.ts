@@ -4,7 +4,7 @@ import { type EncryptionConfig } from '../../config';
 /** kube-apiserver's `--encryption-provider-config*`. */
 export const encryptionSettings = {
   ENCRYPTION_PROVIDER_CONFIG: {
-    kind: 'string',
+    kind: 'path',
     optional: true,
     absent: 'objects are stored as they are',
     help: 'path of an EncryptionConfiguration of apiserver.config.k8s.io/v1',

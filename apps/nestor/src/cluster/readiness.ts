@@ -1,0 +1,35 @@
+import { resources } from '#api';
+import { type BusInformerFactory } from '#controller';
+import { delay } from '#machinery';
+import { type ClientFactory, type ComponentContext } from '#process';
+
+const READY_TIMEOUT_MS = 30_000;
+const REFUSED_TIMEOUT_MS = 2_000;
+const POLL_MS = 10;
+
+/** @returns a function that tells what is missing for pods to be created and run */
+export function followReadiness(informers: BusInformerFactory, expectsNodes: boolean): () => readonly string[] {
+  const accounts = informers.informer(resources.serviceAccounts).lister;
+  const nodes = expectsNodes ? informers.informer(resources.nodes).lister : undefined;
+  return () => {
+    const missing =
+      accounts.get('default', 'default') === undefined ? ['the ServiceAccount default/default is missing'] : [];
+    const conditions = nodes?.list().map(({ status }) => status?.conditions?.find(({ type }) => type === 'Ready'));
+    if (conditions === undefined || conditions.some((ready) => ready?.status === 'True')) return missing;
+    return [...missing, `no node is ready: ${conditions[0]?.message ?? 'none has registered'}`];
+  };
+}
+
+/** Waits until nothing is missing. Gives up early if the API refuses the components' writes: the user then needs the API to remove the cause. */
+export async function waitUntilReady(
+  missing: () => readonly string[],
+  { refusedWrites }: ClientFactory,
+  { clock, signal }: ComponentContext,
+): Promise<void> {
+  const start = clock.monotonic();
+  while (missing().length > 0) {
+    const limitMs = refusedWrites.list().length > 0 ? REFUSED_TIMEOUT_MS : READY_TIMEOUT_MS;
+    if (clock.monotonic() - start > limitMs) return;
+    await delay(clock, POLL_MS, signal);
+  }
+}

@@ -1,0 +1,59 @@
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { nodeNameOf } from '#machinery';
+import { type Declaration, processUser, runProcess } from '#process';
+import { components, electedComponents } from '../../../components';
+import { nearest } from '../config/read-values';
+import { UserError } from '../user-error';
+
+/** Runs components in this process, each with its own identity and its own connection to NATS. Ends the process when they have stopped. */
+export async function runComponents(names: readonly string[], { pki }: { readonly pki?: string }): Promise<void> {
+  const known = ['controllers', ...components.map(({ name }) => name)];
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) {
+    const meant = nearest(unknown, known);
+    throw new UserError(
+      `there is no component ${unknown}; ${meant === undefined ? `there are ${known.join(', ')}` : `did you mean ${meant}?`}`,
+    );
+  }
+  const controllers = names.includes('controllers') ? electedComponents() : [];
+  const chosen = components.filter((component) => names.includes(component.name) || controllers.includes(component));
+  const apps = chosen.map((component) => {
+    const env = environmentOf(component, process.env);
+    return { component, env: pki === undefined ? env : { ...identityOf(component, pki, env), ...env } };
+  });
+  await runProcess(apps);
+}
+
+/** `NODE_AGENT__LISTEN_ADDRESS` is `LISTEN_ADDRESS` for the node agent alone. Empty variables count as absent. */
+function environmentOf({ name }: Declaration, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const prefix = `${name.toUpperCase().replaceAll('-', '_')}__`;
+  const entries = Object.entries(env).filter(([, text]) => text);
+  const own = entries.filter(([variable]) => variable.startsWith(prefix));
+  return Object.fromEntries([
+    ...entries,
+    ...own.map(([variable, text]) => [variable.slice(prefix.length), text] as const),
+  ]);
+}
+
+/** The settings for the component's folder of `nestor pki init`. */
+function identityOf({ name, keys }: Declaration, pki: string, env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const names: Readonly<Record<string, string | undefined>> = {
+    'node-agent': `node-${env['NODE_NAME'] ?? nodeNameOf(hostname())}`,
+    store: env['STORE_NAME'],
+  };
+  const folder = join(pki, names[name] ?? name);
+  if (!existsSync(folder)) {
+    // A node may join with a token instead.
+    if (name === 'node-agent' && env['BOOTSTRAP_TOKEN_FILE'] !== undefined) return {};
+    throw new UserError(`${folder} does not exist; nestor pki init --directory ${pki} creates the identity of ${name}`);
+  }
+  const files = { TLS_CA_FILE: 'ca.crt', TLS_CERT_FILE: 'tls.crt', TLS_KEY_FILE: 'tls.key', ...keys };
+  return {
+    ...Object.fromEntries(Object.entries(files).map(([setting, file]) => [setting, join(folder, file)])),
+    // All components have certificates of one CA, but only gateways may read Secrets from the store.
+    CLIENT_ALLOWED_NAMES: processUser('gateway'),
+    PEER_ALLOWED_NAMES: processUser('store'),
+  };
+}

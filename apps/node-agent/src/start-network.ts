@@ -1,0 +1,92 @@
+import { resources } from '#api';
+import { type ControllerDependencies } from '#controller';
+import {
+  createHostNetwork,
+  createNetworkPolicies,
+  createOverlay,
+  createOverlayHost,
+  createPolicyHost,
+  createServiceProxy,
+} from '#host-network';
+import { nthAddress } from '#network';
+import { podAddresses } from '#pods';
+import { type ComponentContext, SettingsError } from '#process';
+import { nodeAddress, RelayedPorts } from '#runtime';
+import { type NodeAgentDependencies } from './dependencies';
+import { type NodeHost } from './node-host';
+import { type AgentSettings } from './settings';
+
+/** What the agents call before pods get and lose their network. */
+export type NetworkHooks = Pick<NodeAgentDependencies, 'beforeNetworkRemoval' | 'beforeSandbox' | 'beforeSigterm'>;
+
+interface LocalNodes {
+  readonly host: NodeHost;
+  readonly nodeNames: readonly string[];
+  /** Whether the informers have all pods of the cluster anyway. A node may read only the addresses of other nodes' pods. */
+  readonly hasAllPods?: boolean;
+}
+
+/** Starts the service proxy, the overlay and network policies for all nodes of this machine, as far as this process may. */
+export async function startNetwork(
+  settings: AgentSettings,
+  { host, nodeNames, hasAllPods = false }: LocalNodes,
+  dependencies: ControllerDependencies,
+  { add, logger }: ComponentContext,
+): Promise<NetworkHooks> {
+  if (settings.SERVICE_CIDR.length !== settings.CLUSTER_CIDR.length) {
+    throw new SettingsError(['CLUSTER_CIDR and SERVICE_CIDR must have the same IP families.']);
+  }
+  const { nodeIp: localIp, networkError, overlay: backend, relay } = host;
+  const { CLUSTER_NAME: cluster } = settings;
+  const [clusterCidr, ipv6ClusterCidr] = settings.CLUSTER_CIDR;
+  const [serviceCidr, ipv6ServiceCidr = ''] = settings.SERVICE_CIDR;
+  const ipv6 =
+    ipv6ClusterCidr === undefined
+      ? undefined
+      : { clusterCidr: ipv6ClusterCidr, serviceCidr: ipv6ServiceCidr, gateway: nthAddress(ipv6ClusterCidr, 1) };
+  const ranges = { cluster, clusterCidr, ipv6ClusterCidr };
+  const localNodes = new Set(nodeNames);
+  const mayFilter = networkError === undefined;
+  const startOverlay = async (): Promise<void> => {
+    if (backend === undefined) return;
+    const overlayHost = createOverlayHost({ ...ranges, localIp, logger });
+    add(await createOverlay({ ...ranges, backend, localIp, localNodes }, { ...dependencies, host: overlayHost }));
+  };
+  if (!settings.SERVICE_PROXY) {
+    if (backend !== undefined) {
+      logger.warn('without the service proxy the container engine masquerades: pods of other machines see this one');
+    }
+    await startOverlay();
+    return {};
+  }
+
+  if (!mayFilter && relay === undefined)
+    logger.warn({ obstacle: networkError }, 'Services are reachable on 127.0.0.1 only');
+  const network = mayFilter
+    ? createHostNetwork({ ...ranges, serviceCidr, ipv6ServiceCidr: ipv6?.serviceCidr, logger })
+    : undefined;
+  // Without root and nftables, the node has the cluster IPs itself, and the proxy forwards connections to them.
+  const forwarding =
+    relay !== undefined && !mayFilter
+      ? { forwardsClusterIps: true, forwarderAddresses: ['127.0.0.1', nodeAddress] }
+      : {};
+  const proxy = add(
+    await createServiceProxy(
+      { cluster, clusterCidr, serviceCidr, gateway: nthAddress(clusterCidr, 1), ipv6, nodeNames, ...forwarding },
+      { ...dependencies, network, nodePorts: relay && new RelayedPorts(relay) },
+    ),
+  );
+  await startOverlay();
+  const hasIpv6 = ipv6 !== undefined;
+  const policies = add(
+    await createNetworkPolicies(
+      { cluster, localNodes, localIp, hasIpv6, pods: hasAllPods ? resources.pods : podAddresses },
+      { ...dependencies, host: mayFilter ? createPolicyHost({ cluster, hasIpv6 }) : undefined },
+    ),
+  );
+  return {
+    beforeSigterm: (pod) => proxy.beforeSigterm(pod),
+    beforeNetworkRemoval: (pod, ip) => proxy.beforeNetworkRemoval(pod, ip),
+    beforeSandbox: (pod, ip, ipv6Address) => policies.beforeSandbox(pod, ip, ipv6Address),
+  };
+}
