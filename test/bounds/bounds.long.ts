@@ -6,8 +6,6 @@ import { RawApi } from '../tools/raw-api';
 import { beyondLimits, configMaps, type CostlyRequest, widgetDefinition, withinLimits } from './costly-requests';
 
 const longestWaitMs = 250;
-/** Merging and validating a pod with 20,000 variables are steps that cannot be divided. docs/limits.md names this exception. */
-const longListsWaitMs = 600;
 const memoryCapBytes = 1.5e9;
 
 // Under a memory cap of 1.5 GB, Node.js takes half for its heap.
@@ -35,7 +33,7 @@ afterAll(async () => {
 });
 
 /** Checks that another client is served during the work, and that the process stays below the cap. */
-async function expectNoDisturbance<T>(work: () => Promise<T>, limitMs = longestWaitMs): Promise<T> {
+async function expectNoDisturbance<T>(work: () => Promise<T>): Promise<T> {
   let isDone = false;
   const result = work().finally(() => (isDone = true));
   let slowestMs = 0;
@@ -47,15 +45,14 @@ async function expectNoDisturbance<T>(work: () => Promise<T>, limitMs = longestW
   }
   const peakKiB = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${cluster.pid}/status`, 'utf8'))?.[1];
   expect(Number(peakKiB) * 1024).toBeLessThan(memoryCapBytes);
-  expect(slowestMs).toBeLessThan(limitMs);
+  expect(slowestMs).toBeLessThan(longestWaitMs);
   return result;
 }
 
-async function send({ name, method, path, request, outcome }: CostlyRequest, count = 1): Promise<void> {
+async function send({ method, path, request, outcome }: CostlyRequest, count = 1): Promise<void> {
   const content = request?.();
-  const outcomes = await expectNoDisturbance(
-    () => Promise.all(Array.from({ length: count }, () => api.outcome(method, path, content))),
-    name.endsWith('of long lists') ? longListsWaitMs : longestWaitMs,
+  const outcomes = await expectNoDisturbance(() =>
+    Promise.all(Array.from({ length: count }, () => api.outcome(method, path, content))),
   );
   for (const one of outcomes) expect(one.slice(0, 300)).toMatch(outcome);
 }

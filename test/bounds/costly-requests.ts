@@ -126,6 +126,17 @@ export const withinLimits: readonly CostlyRequest[] = [
   ),
   patch('an apply of long lists', `${pods}/wide`, 'apply-patch+yaml', () => pod(20_000, 'b'), /^4(09|22)/),
   patch(
+    'an apply that adds many finalizers',
+    `${pods}/wide`,
+    'apply-patch+yaml',
+    () => ({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'wide', finalizers: times(20_000, (id) => `a.io/${id}`) },
+    }),
+    /^200/,
+  ),
+  patch(
     'an apply of a wide map',
     `${configMaps}/b`,
     'apply-patch+yaml',

@@ -32,6 +32,7 @@ import {
   type ParsedText,
   parseJson,
   requireBoundedGrowth,
+  type Steps,
   strictErrorsOf,
   strictText,
   type StructSchema,
@@ -42,7 +43,7 @@ import { type Expected, decodeObject } from '../core/codec/decode-body';
 import { parseYamlBody } from '../core/codec/parse-text';
 import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
 import { type ApiRequest } from '../core/request/api-request';
-import { nextStep } from '../core/request/pacing';
+import { nextStep, runPaced } from '../core/request/pacing';
 import { type WriteContext } from '../core/request/write-context';
 import { ConvertedObjects } from '../core/resources/converted-objects';
 import { type ServedResource } from '../core/resources/served-resource';
@@ -75,16 +76,17 @@ const forms: ReadonlyMap<string, Apply> = new Map(
  * Applies a patch of any form but server-side apply, and decodes the result. Throws an `ApiError`: 415 for an unknown media type, 422
  * if the result cannot be decoded, and those of the patch itself.
  */
-export function applyPatch(
+export function* applyPatch(
   mediaType: string,
   document: JsonObject,
   patch: ParsedText,
   expected: Expected,
   context: WriteContext,
-): KubernetesObject {
+): Steps<KubernetesObject> {
   const apply = forms.get(mediaType);
   if (apply === undefined) throw unsupportedPatch();
   const result = apply(document, patch, expected.schema);
+  yield;
   requireBoundedGrowth(result.value, document);
   return decodePatched(result, patch, mediaType, expected, context);
 }
@@ -126,7 +128,9 @@ export class Patcher {
         // Parsed only now, since a missing object is reported before a malformed patch.
         const patch = await readPatch(request);
         if (request.body.isLarge === true) await nextStep();
-        const patched = applyPatch(mediaType, old as unknown as JsonObject, patch, expectedOf(resource), context);
+        const patched = await runPaced(
+          applyPatch(mediaType, old as unknown as JsonObject, patch, expectedOf(resource), context),
+        );
         if (request.body.isLarge === true) await nextStep();
         return this.finish(resource, patched, old, context);
       },
@@ -168,6 +172,7 @@ export class Patcher {
             },
           }),
         );
+        if (request.body.isLarge === true) await nextStep();
         // The result shares parts with the live object, which must not change.
         const object = copyJson(applied) as KubernetesObject;
         object.metadata ??= {};

@@ -27,4 +27,11 @@ describe('unifiedDiff', () => {
       '@@ -1,3 +1,6 @@\n {\n- "a": null\n+ "a": [\n+  "x",\n+  "y"\n+ ]\n }\n',
     );
   });
+
+  it('shows a change in a very long text with its context', () => {
+    const before = Array.from({ length: 30_000 }, (_, index) => index);
+    expect(unifiedDiff(before, before.with(20_000, -1))).toBe(
+      '@@ -19999,7 +19999,7 @@\n  19997,\n  19998,\n  19999,\n- 20000,\n+ -1,\n  20001,\n  20002,\n  20003,\n',
+    );
+  });
 });

@@ -16,6 +16,8 @@ export function unifiedDiff(before: unknown, after: unknown): string {
 const CONTEXT = 3;
 /** The search takes up to cubic time. After so many steps, the remaining lines are shown as replaced. */
 const MAX_STEPS = 300_000;
+/** In longer texts only the common start and end are found. Error messages have no room for more lines of a change. */
+const MAX_LINES = 10_000;
 
 /** Replaces the lines `a[aFrom, aTo)` with `b[bFrom, bTo)`. */
 interface Operation {
@@ -36,13 +38,27 @@ function operations(a: readonly string[], b: readonly string[]): Operation[] {
   const result: Operation[] = [];
   let i = 0;
   let j = 0;
-  for (const block of [...matchingBlocks(a, b), { a: a.length, b: b.length, size: 0 }]) {
+  for (const block of [
+    ...(a.length + b.length > 2 * MAX_LINES ? commonEnds(a, b) : matchingBlocks(a, b)),
+    { a: a.length, b: b.length, size: 0 },
+  ]) {
     if (i < block.a || j < block.b) result.push({ equal: false, aFrom: i, aTo: block.a, bFrom: j, bTo: block.b });
     i = block.a + block.size;
     j = block.b + block.size;
     if (block.size > 0) result.push({ equal: true, aFrom: block.a, aTo: i, bFrom: block.b, bTo: j });
   }
   return result;
+}
+
+function commonEnds(a: readonly string[], b: readonly string[]): Block[] {
+  const shorter = Math.min(a.length, b.length);
+  let [start, end] = [0, 0];
+  while (start < shorter && a[start] === b[start]) start++;
+  while (start + end < shorter && a.at(-1 - end) === b.at(-1 - end)) end++;
+  return [
+    { a: 0, b: 0, size: start },
+    { a: a.length - end, b: b.length - end, size: end },
+  ];
 }
 
 function matchingBlocks(a: readonly string[], b: readonly string[]): Block[] {
@@ -142,11 +158,13 @@ function printGroup(group: readonly Operation[], a: readonly string[], b: readon
   const last = group.at(-1);
   if (first === undefined || last === undefined) return '';
   const lines = group.flatMap(({ equal, aFrom, aTo, bFrom, bTo }) =>
-    equal
-      ? a.slice(aFrom, aTo).map((line) => ` ${line}`)
-      : [...a.slice(aFrom, aTo).map((line) => `-${line}`), ...b.slice(bFrom, bTo).map((line) => `+${line}`)],
+    equal ? marked(' ', a, aFrom, aTo) : [...marked('-', a, aFrom, aTo), ...marked('+', b, bFrom, bTo)],
   );
   return `@@ -${span(first.aFrom, last.aTo)} +${span(first.bFrom, last.bTo)} @@\n${lines.join('\n')}\n`;
+}
+
+function marked(mark: string, lines: readonly string[], from: number, to: number): string[] {
+  return lines.slice(from, Math.min(to, from + MAX_LINES)).map((line) => mark + line);
 }
 
 function span(from: number, to: number): string {

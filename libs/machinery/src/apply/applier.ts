@@ -1,3 +1,4 @@
+import { type Steps } from '../steps';
 import { aggregateConflicts, type Conflict } from './conflicts';
 import { unknownError, badRequest } from '../errors';
 import { zeroStruct } from '../decode';
@@ -58,11 +59,11 @@ const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
  * not exist. Returns the object to store, with its managed fields. Throws an `ApiError`: 409 with a cause for each conflicting
  * field, 500 for a configuration that does not match the schema.
  */
-export function applyConfiguration(
+export function* applyConfiguration(
   live: DeepReadonly<KubernetesObject> | undefined,
   config: DeepReadonly<JsonObject>,
   options: ApplyOptions,
-): DeepReadonly<KubernetesObject> {
+): Steps<DeepReadonly<KubernetesObject>> {
   const object = config as DeepReadonly<Managed>;
   if (object.metadata?.managedFields !== undefined && object.metadata.managedFields !== null) {
     throw badRequest('metadata.managedFields must be nil');
@@ -78,9 +79,11 @@ export function applyConfiguration(
   let managers = readManagers(live?.metadata?.managedFields) ?? new Map<string, FieldManager>();
   if (managers.size === 0 && live !== undefined) {
     const empty = zeroStruct(options.schema) as DeepReadonly<Managed>;
-    managers = trackUpdate(empty, before, managers, 'before-first-apply', { ...options, subresource: '' });
+    managers = yield* trackUpdate(empty, before, managers, 'before-first-apply', { ...options, subresource: '' });
   }
-  const result = mergeAndTrack(before, object, managers, options);
+  yield;
+  const result = yield* mergeAndTrack(before, object, managers, options);
+  yield;
   const applied = withManagers(result.object, writeManagers(result.managers));
   return options.manager === 'kubectl' ? syncLastApplied(applied, object) : applied;
 }
@@ -90,12 +93,12 @@ interface Applied {
   readonly managers: FieldManagers;
 }
 
-function mergeAndTrack(
+function* mergeAndTrack(
   live: DeepReadonly<Managed>,
   config: DeepReadonly<Managed>,
   managers: FieldManagers,
   options: ApplyOptions,
-): Applied {
+): Steps<Applied> {
   const { schema, apiVersion, subresource, resetFields } = options;
   const applier = { manager: options.manager, operation: 'Apply', apiVersion, subresource } as const;
   const id = managerId(applier);
@@ -105,23 +108,29 @@ function mergeAndTrack(
   const fields = strip(configured);
   const claimed = new Map(managers).set(id, { ...applier, time: last?.time, fields });
 
+  yield;
   const merged = mergeTyped(withManagers(live, undefined) as JsonValue, config as JsonValue, schema) as JsonObject;
   // For pruning, the manager also owns the fields whose ownership is not recorded, such as `metadata.name`.
   const holding = new Map(claimed).set(id, { ...applier, time: last?.time, fields: configured });
-  const pruned = last === undefined ? merged : prune(merged, last.fields, holding, schema);
+  const pruned = last === undefined ? merged : yield* prune(merged, last.fields, holding, schema);
+  yield;
   const object = options.normalize(pruned);
 
   // Compare the values as sent: applying `500m` to a field with the equal value `0.5` is a change, and so is null.
   const compare = comparer(live, { own: pruned, other: object }, options);
-  const conflicts = [...managers].flatMap(([otherId, manager]): Conflict[] =>
-    otherId === id ? [] : [{ manager, fields: conflictsWith(manager, compare) }],
-  );
+  const conflicts: Conflict[] = [];
+  for (const [otherId, manager] of managers) {
+    yield;
+    if (otherId !== id) conflicts.push({ manager, fields: conflictsWith(manager, compare) });
+  }
+  yield;
   const serious = options.force ? [] : withoutLastApplied(conflicts, live, options);
   if (serious.some(({ fields: contested }) => !isEmptySet(contested))) throw aggregateConflicts(serious);
 
   const released = new Map(releaseFields(claimed, compare, id));
   if (isEmptySet(fields)) released.delete(id);
   const bare = withManagers(live, undefined);
+  yield;
   const unchanged = last !== undefined && setEquals(last.fields, fields) && managersEqual(managers, released);
   // The time of the entry changes only if the object changes, and not if only ownership does.
   const same = jsonEquals(pruned, bare) || (unchanged && jsonEquals(withManagers(object, undefined), bare));
@@ -137,15 +146,21 @@ function managersEqual(a: FieldManagers, b: FieldManagers): boolean {
  * Removes the fields that the manager applied last time but not this time, unless another manager owns them. Parents count as
  * owned together with their fields, so that an object without remaining fields is removed too.
  */
-function prune(merged: JsonObject, last: FieldSet, managers: FieldManagers, schema: StructSchema): JsonObject {
+function* prune(merged: JsonObject, last: FieldSet, managers: FieldManagers, schema: StructSchema): Steps<JsonObject> {
   const lastSet = withNamedFields(last, schema);
   const owned = [...managers.values()].reduce<FieldSet>((all, { fields }) => union(all, fields), emptySet);
+  yield;
   const mergedSet = withNamedFields(toFieldSet(merged, schema), schema);
+  yield;
   const candidate = removeItems(merged, lastSet, schema) ?? {};
   const candidateSet = withNamedFields(toFieldSet(candidate, schema), schema);
+  yield;
   const kept = union(candidateSet, withNamedFields(owned, schema));
+  yield;
   const withOwned = removeItems(merged, difference(mergedSet, kept), schema) ?? {};
+  yield;
   const withOwnedSet = withNamedFields(toFieldSet(withOwned, schema), schema);
+  yield;
   const gone = intersection(difference(mergedSet, withOwnedSet), lastSet);
   return (removeItems(merged, gone, schema) ?? {}) as JsonObject;
 }

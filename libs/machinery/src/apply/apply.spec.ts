@@ -4,6 +4,7 @@ import { type JsonObject } from '../json-tree';
 import { type DeepReadonly, type KubernetesObject, type ManagedFieldsEntry } from '../objects';
 import { configMap, deployment, pod } from '../schema.fixture';
 import { type StructSchema } from '../schema';
+import { runSteps } from '../steps';
 import { applyConfiguration } from './applier';
 import { fieldSetOf } from './field-set';
 import { updateManagedFields, type WriteContext } from './updater';
@@ -27,12 +28,12 @@ function apply(
 ): Stored {
   const normalize = (merged: JsonObject) => decodeValue(merged, schema).value as KubernetesObject;
   const whole = { apiVersion: 'v1', kind: schema.name.split('.').at(-1) ?? '', ...config };
-  return applyConfiguration(live, whole, { ...context(schema), manager, force, normalize });
+  return runSteps(applyConfiguration(live, whole, { ...context(schema), manager, force, normalize }));
 }
 
 function update(live: Stored | undefined, object: JsonObject, manager: string, schema = configMap): Stored {
   const decoded = decodeValue(object, schema).value as KubernetesObject;
-  return updateManagedFields(live, decoded, manager, context(schema));
+  return runSteps(updateManagedFields(live, decoded, manager, context(schema)));
 }
 
 function owners(object: Stored): Record<string, unknown> {
@@ -131,11 +132,13 @@ describe('updates', () => {
 
   it('respect reset fields and subresources', () => {
     const live = update(undefined, { metadata: { name: 'p' }, spec: { containers: [] } }, 'one', pod);
-    const status = updateManagedFields(live, { ...live, status: { phase: 'Running' } } as Stored, 'kubelet', {
-      ...context(pod),
-      subresource: 'status',
-      resetFields: fieldSetOf('spec'),
-    });
+    const status = runSteps(
+      updateManagedFields(live, { ...live, status: { phase: 'Running' } } as Stored, 'kubelet', {
+        ...context(pod),
+        subresource: 'status',
+        resetFields: fieldSetOf('spec'),
+      }),
+    );
     expect(status.metadata?.managedFields?.find(({ manager }) => manager === 'kubelet')).toMatchObject({
       subresource: 'status',
       fieldsV1: { 'f:status': { 'f:phase': {} } },

@@ -3,6 +3,7 @@ import { type DeepReadonly, type KubernetesObject, type ManagedFieldsEntry } fro
 import { type StructSchema } from '../schema';
 import { zeroStruct } from '../decode';
 import { requestEntityTooLarge } from '../errors';
+import { type Steps } from '../steps';
 import { type Comparison, compareObjects, withoutFields } from './compare';
 import { createdFields } from './created-fields';
 import { difference, emptySet, type FieldSet, intersection, isEmptySet, union } from './field-set';
@@ -50,18 +51,19 @@ export interface WriteContext {
  * that it changes, and other managers lose them. `live` is undefined for a create. `object` must be decoded and defaulted, but
  * not yet changed by admission or the kind's strategy, because their changes have no owner.
  */
-export function updateManagedFields<T extends DeepReadonly<KubernetesObject>>(
+export function* updateManagedFields<T extends DeepReadonly<KubernetesObject>>(
   live: DeepReadonly<KubernetesObject> | undefined,
   object: T,
   manager: string,
   context: WriteContext,
-): T {
+): Steps<T> {
   const managers = managersToUpdate(live, object, context.subresource !== '');
   if (live === undefined && managers.size === 0) return withCreator(object, manager, context);
   const before = live ?? zeroStruct(context.schema);
   // If a client has cleared the list of an existing object, ownership is not tracked.
   const tracked = managers.size > 0 || live === undefined;
-  const updated = tracked ? trackUpdate(before, object, managers, manager, context) : managers;
+  const updated = tracked ? yield* trackUpdate(before, object, managers, manager, context) : managers;
+  yield;
   return withManagers(object, updated === managers ? entriesOf(live, object, managers) : writeManagers(updated));
 }
 
@@ -119,17 +121,20 @@ function managersToUpdate(
 }
 
 /** The managers after an update. Returns `managers` itself if nothing has changed. */
-export function trackUpdate(
+export function* trackUpdate(
   before: DeepReadonly<Managed>,
   after: DeepReadonly<Managed>,
   managers: FieldManagers,
   manager: string,
   context: WriteContext,
-): FieldManagers {
+): Steps<FieldManagers> {
   const compare = comparer(before, { own: after, other: after }, context);
+  yield;
   const own = compare(context.apiVersion);
+  yield;
   const changes = own === undefined ? emptySet : strip(union(own.added, own.modified));
   const released = releaseFields(managers, compare);
+  yield;
   if (isEmptySet(changes)) return released;
 
   const updater = updaterOf(manager, context);

@@ -16,6 +16,7 @@ import {
   labelSelectorMatcher,
   labelsMatcher,
   type ObjectMeta,
+  runSteps,
 } from '#machinery';
 import { decodeBody, decodeObject, mediaTypeOf } from '../../core/codec/decode-body';
 import { checkName, checkNamespace } from '../../core/codec/request-checks';
@@ -93,7 +94,7 @@ export class ScaleHandler implements SubresourceHandler {
       return this.write(resource, context, warnings, source, true);
     }
     return this.write(resource, context, warnings, async (current) =>
-      applyPatch(mediaType, current as unknown as JsonObject, await readPatch(request), expected, context),
+      runSteps(applyPatch(mediaType, current as unknown as JsonObject, await readPatch(request), expected, context)),
     );
   }
 
@@ -151,7 +152,7 @@ export class ScaleHandler implements SubresourceHandler {
     const managedFields = ownersOfScale(live.metadata?.managedFields);
     // The status is computed and has no managers.
     const { status: _status, ...configured } = config;
-    const applied = applyConfiguration({ ...current, metadata: { ...current.metadata, managedFields } }, configured, {
+    const steps = applyConfiguration({ ...current, metadata: { ...current.metadata, managedFields } }, configured, {
       schema: expected.schema,
       apiVersion: 'autoscaling/v1',
       subresource: 'scale',
@@ -160,7 +161,7 @@ export class ScaleHandler implements SubresourceHandler {
       force: context.options.force === true,
       normalize: (merged) => decodeObject(merged, expected, 'Ignore', () => undefined),
     });
-    return copyJson(applied as unknown as JsonObject);
+    return copyJson(runSteps(steps) as unknown as JsonObject);
   }
 }
 

@@ -1,9 +1,11 @@
 import { setImmediate, setTimeout } from 'node:timers/promises';
+import { type Steps } from '#machinery';
 
 /** Work on a body or an object of this size can take tens of milliseconds, if it consists of small values. */
 export const largeBytes = 32 * 1024;
 /** After shorter steps one iteration of the event loop is enough for other requests. */
 const shortStepMs = 5;
+const longStepMs = 20;
 const longestPauseMs = 50;
 
 let last: Promise<void> = Promise.resolve();
@@ -25,4 +27,16 @@ export function nextStep(): Promise<void> {
   });
   // A reaction that is added later runs later, so the step begins after the clock was read.
   return turn.then(() => undefined);
+}
+
+/** Runs a computation, and lets other requests go first whenever it has taken long. Short ones are not interrupted. */
+export async function runPaced<T>(steps: Steps<T>): Promise<T> {
+  let start = performance.now();
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+    if (performance.now() - start < longStepMs) continue;
+    await nextStep();
+    start = performance.now();
+  }
 }

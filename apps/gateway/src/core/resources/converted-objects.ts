@@ -1,4 +1,5 @@
-import { type DeepReadonly, encodeJson, type KubernetesObject } from '#machinery';
+import { type DeepReadonly, encodeJson, type KubernetesObject, type Steps } from '#machinery';
+import { runPaced } from '../request/pacing';
 
 /** Interrupts a computation that needs an object in another version, which only a webhook can convert. */
 class ConversionNeeded extends Error {
@@ -15,15 +16,15 @@ export class ConvertedObjects {
   private readonly known = new Map<string, KubernetesObject>();
 
   /**
-   * Runs a synchronous computation without side effects that compares versions of an object, such as the update of
+   * Runs a computation without side effects that compares versions of an object, such as the update of
    * field managers. It is repeated after each conversion that it turns out to need.
    * @throws ApiError if a webhook fails
    */
-  static async compute<T>(run: (objects: ConvertedObjects) => T): Promise<T> {
+  static async compute<T>(run: (objects: ConvertedObjects) => Steps<T>): Promise<T> {
     const objects = new ConvertedObjects();
     for (;;) {
       try {
-        return run(objects);
+        return await runPaced(run(objects));
       } catch (error) {
         if (!(error instanceof ConversionNeeded)) throw error;
         objects.known.set(error.key, await error.convert());

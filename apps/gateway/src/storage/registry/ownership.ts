@@ -1,16 +1,18 @@
 import {
   type DeepReadonly,
   type FieldSet,
-  type KubernetesObject,
-  type StructSchema,
   fieldSetOf,
   formatTime,
-  updateManagedFields,
+  type KubernetesObject,
   type WriteContext as OwnershipContext,
+  runSteps,
+  type Steps,
+  type StructSchema,
+  updateManagedFields,
 } from '#machinery';
+import { type WriteContext } from '../../core/request/write-context';
 import { ConvertedObjects } from '../../core/resources/converted-objects';
 import { type ServedResource } from '../../core/resources/served-resource';
-import { type WriteContext } from '../../core/request/write-context';
 
 const resetSets = new WeakMap<ServedResource, Map<string, FieldSet>>();
 
@@ -42,20 +44,25 @@ export function recordUpdate(
   return ConvertedObjects.compute((converted) => recordUpdateWith(resource, object, live, context, nowMs, converted));
 }
 
-function recordUpdateWith(
+function* recordUpdateWith(
   resource: ServedResource,
   object: KubernetesObject,
   live: DeepReadonly<KubernetesObject> | undefined,
   context: WriteContext,
   nowMs: number,
   converted: ConvertedObjects,
-): void {
+): Steps<void> {
   if (resource.strategy.tracksOwnership === false) {
     delete object.metadata?.managedFields;
     return;
   }
   const { manager } = context;
-  const owned = updateManagedFields(live, object, manager, ownershipContext(resource, context, nowMs, converted));
+  const owned = yield* updateManagedFields(
+    live,
+    object,
+    manager,
+    ownershipContext(resource, context, nowMs, converted),
+  );
   const entries = owned.metadata?.managedFields;
   const meta = (object.metadata ??= {});
   if (entries === undefined) delete meta.managedFields;
@@ -71,7 +78,7 @@ export function recordCreation(
   nowMs: number,
 ): void {
   const context = { schema, apiVersion: object.apiVersion ?? '', subresource, now: formatTime(nowMs) };
-  const entries = updateManagedFields(undefined, object, manager, context).metadata?.managedFields;
+  const entries = runSteps(updateManagedFields(undefined, object, manager, context)).metadata?.managedFields;
   if (entries !== undefined) (object.metadata ??= {}).managedFields = entries;
 }
 
