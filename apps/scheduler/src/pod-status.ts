@@ -1,7 +1,14 @@
 import { type Pod, type PodCondition, type PodStatus, resources } from '#api';
 import { type ControllerDependencies } from '#controller';
-import { type Clock, type DeepReadonly, formatTime, hasReason, keyOf, parseKey } from '#machinery';
-import { podCondition } from '#pods';
+import {
+  type Clock,
+  type DeepReadonly,
+  findCondition,
+  hasReason,
+  keyOf,
+  parseKey,
+  withTransitionTime,
+} from '#machinery';
 
 type Dependencies = Pick<ControllerDependencies, 'client' | 'clock' | 'logger'>;
 
@@ -28,12 +35,8 @@ export function changedCondition(
   wanted: Pick<PodCondition, 'type' | 'status' | 'reason' | 'message'>,
   clock: Clock,
 ): PodCondition | undefined {
-  const current = podCondition(pod, wanted.type);
-  const hasSameStatus = current?.status === wanted.status;
-  if (hasSameStatus && current.reason === wanted.reason && current.message === wanted.message) return undefined;
-  return {
-    ...wanted,
-    observedGeneration: pod.metadata?.generation,
-    lastTransitionTime: hasSameStatus ? current.lastTransitionTime : formatTime(clock.now()),
-  };
+  const current = findCondition(pod.status, wanted.type);
+  if (current?.status === wanted.status && current.reason === wanted.reason && current.message === wanted.message)
+    return undefined;
+  return withTransitionTime(pod.status, { ...wanted, observedGeneration: pod.metadata?.generation }, clock.now());
 }

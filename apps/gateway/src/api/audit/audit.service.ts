@@ -21,13 +21,16 @@ export class AuditService implements OnModuleInit, OnApplicationShutdown {
 
   async onModuleInit(): Promise<void> {
     if (this.config.audit === undefined) return;
-    // eslint-disable-next-line @typescript-eslint/no-require-imports
-    const { createAuditor } = require('./index') as typeof audit;
-    this.auditor = await createAuditor(this.config.audit, this.clock, this.logger);
+    this.auditor = await loadAudit().createAuditor(this.config.audit, this.clock, this.logger);
     this.auditor.metrics.addTo(this.metrics.registry);
   }
 
   async onApplicationShutdown(): Promise<void> {
     await this.auditor?.stop();
   }
+}
+
+function loadAudit(): typeof audit {
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  return require('./index') as typeof audit;
 }

@@ -11,6 +11,7 @@ import {
   type KubernetesObject,
   notFound,
   unknownError,
+  withoutCondition,
 } from '#machinery';
 import { AdmissionChain } from '../../admission/admission';
 import { decodeBody } from '../../core/codec/decode-body';
@@ -92,7 +93,7 @@ function bind(pods: ServedResource, old: DeepReadonly<Pod>, binding: Binding, no
   };
   // The pod has a node now. A nomination would mislead cluster autoscalers (ClearingNominatedNodeNameAfterBinding).
   const { nominatedNodeName: _nominated, ...status } = pod.status ?? {};
-  const others = (status.conditions ?? []).filter(({ type }) => type !== 'PodScheduled');
+  const others = withoutCondition(status, 'PodScheduled');
   return {
     ...pod,
     metadata: {

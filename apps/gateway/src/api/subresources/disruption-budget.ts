@@ -2,15 +2,17 @@ import { type Condition, type Pod, type PodDisruptionBudget } from '#api';
 import {
   ApiError,
   type DeepReadonly,
-  type KubernetesObject,
   forbidden,
   formatTime,
+  isConditionTrue,
+  type KubernetesObject,
   labelSelectorMatcher,
   tooManyRequests,
+  withCondition,
 } from '#machinery';
+import { type WriteContext } from '../../core/request/write-context';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { recordUpdate } from '../../storage/registry/ownership';
-import { type WriteContext } from '../../core/request/write-context';
 import { type Writer } from '../../storage/registry/writer';
 
 type Budget = DeepReadonly<PodDisruptionBudget>;
@@ -36,7 +38,7 @@ export function budgetOf(budgets: ServedResource, pod: DeepReadonly<Pod>): Budge
  * enough other pods to be healthy; with the policy `AlwaysAllow` it does not.
  */
 export function isExempt(pod: DeepReadonly<Pod>, { spec, status }: Budget): boolean {
-  if (pod.status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True')) return false;
+  if (isConditionTrue(pod.status, 'Ready')) return false;
   if (spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true;
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {};
   return desiredHealthy > 0 && currentHealthy >= desiredHealthy;
@@ -78,20 +80,15 @@ export async function takeFromBudget(
 
 /** The conditions after the last allowed disruption, until the disruption controller has counted the pods again. */
 function exhausted({ status }: Budget, nowMs: number): readonly DeepReadonly<Condition>[] {
-  const type = 'DisruptionAllowed';
-  const conditions = status?.conditions ?? [];
-  const old = conditions.find((condition) => condition.type === type);
-  const next: Condition = {
-    type,
+  const { observedGeneration } = status ?? {};
+  const condition = {
+    type: 'DisruptionAllowed',
     status: 'False',
-    observedGeneration: status?.observedGeneration,
-    lastTransitionTime: old?.status === 'False' ? old.lastTransitionTime : formatTime(nowMs),
+    observedGeneration,
     reason: 'InsufficientPods',
     message: '',
   };
-  return old === undefined
-    ? [...conditions, next]
-    : conditions.map((condition) => (condition === old ? next : condition));
+  return withCondition(status, condition, nowMs);
 }
 
 /** Upstream's answer if the budget allows no disruption. */

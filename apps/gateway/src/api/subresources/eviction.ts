@@ -1,6 +1,14 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Eviction, type Pod, resources, schemaFor } from '#api';
-import { badRequest, type Clock, type DeepReadonly, formatTime, type KubernetesObject, unknownError } from '#machinery';
+import {
+  badRequest,
+  type Clock,
+  type DeepReadonly,
+  formatTime,
+  type KubernetesObject,
+  unknownError,
+  withoutCondition,
+} from '#machinery';
 import { AdmissionChain } from '../../admission/admission';
 import { decodeBody } from '../../core/codec/decode-body';
 import { type ApiRequest } from '../../core/request/api-request';
@@ -86,7 +94,7 @@ function withDisruption(old: DeepReadonly<Pod>, now: string): KubernetesObject {
     reason: 'EvictionByEvictionAPI',
     message: 'Eviction API: evicting',
   };
-  const others = (pod.status?.conditions ?? []).filter(({ type }) => type !== condition.type);
+  const others = withoutCondition(pod.status, condition.type);
   return { ...pod, status: { ...pod.status, conditions: [...others, condition] } } as KubernetesObject;
 }
 

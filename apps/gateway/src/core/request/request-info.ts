@@ -1,5 +1,3 @@
-import { type ApiRequest } from './api-request';
-
 /** Attributes of a request derived from its method, path and query, as by upstream's `RequestInfoFactory`. */
 export interface RequestInfo {
   /** True for `/api/…` and `/apis/…` paths that name a resource. */
@@ -33,7 +31,12 @@ const methodVerbs: Readonly<Record<string, string>> = {
 };
 
 /** The attributes of a request. They are derived once, since flow control, the API server and the metrics need them. */
-export function infoOf(request: Pick<ApiRequest, 'method' | 'path' | 'query' | 'info'>): RequestInfo {
+export function infoOf(request: {
+  readonly method: string;
+  readonly path: string;
+  readonly query: URLSearchParams;
+  info?: RequestInfo;
+}): RequestInfo {
   return (request.info ??= resolveRequestInfo(request.method, request.path, request.query));
 }
 

@@ -2,7 +2,6 @@ import { formatGroupVersion, resources, schemaFor } from '#api';
 import { type Conversion } from '#kinds';
 import { type KubernetesObject } from '#machinery';
 import { podAddresses, podAddressOf } from '#pods';
-import { type ResourceDescription } from './resource-table';
 
 const { group, version, kind } = podAddresses;
 const apiVersion = formatGroupVersion(group, version);
@@ -16,7 +15,7 @@ const conversion: Conversion<KubernetesObject> = {
 };
 
 /** `podAddresses` from the stored pods. */
-export const podAddressesView: ResourceDescription = {
+export const podAddressesView = {
   definition: podAddresses,
   strategy: { resource: podAddresses, conversion },
   // There is no Protobuf message for it.

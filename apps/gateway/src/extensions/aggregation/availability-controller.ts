@@ -2,7 +2,14 @@ import { type BeforeApplicationShutdown, Inject, Injectable, type OnApplicationB
 import { type APIService, type EndpointSlice, type ResourceDefinition, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
 import { WorkQueue } from '#controller';
-import { type Clock, type DeepReadonly, formatTime, hasReason, type KubernetesObject } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  findCondition,
+  hasReason,
+  type KubernetesObject,
+  withCondition,
+} from '#machinery';
 import { serviceNameLabel } from '#network';
 import { type Logger } from '#telemetry';
 import { type CacheEvent } from '../../core/cache/resource-cache';
@@ -126,14 +133,11 @@ export class AvailabilityController implements OnApplicationBootstrap, BeforeApp
   /** Writes the condition if it has changed. */
   private async report(definition: DeepReadonly<APIService>, availability: Availability): Promise<void> {
     const { client, clock, metrics } = this;
-    const conditions = definition.status?.conditions ?? [];
-    const old = conditions.find(({ type }) => type === 'Available');
+    const old = findCondition(definition.status, 'Available');
     const { status, reason, message } = availability;
     if (old?.status === status && old.reason === reason && old.message === message) return;
-    const lastTransitionTime = old?.status === status ? old.lastTransitionTime : formatTime(clock.now());
-    const next = { type: 'Available', ...availability, ...(lastTransitionTime && { lastTransitionTime }) };
-    const others = conditions.filter(({ type }) => type !== 'Available');
-    const written = { ...definition, status: { ...definition.status, conditions: [...others, next] } };
+    const conditions = withCondition(definition.status, { type: 'Available', ...availability }, clock.now());
+    const written = { ...definition, status: { ...definition.status, conditions } };
     await client.update(resources.apiServices, written, { subresource: 'status' });
     if (isAvailable(definition) && status !== 'True') metrics.lost(definition.metadata?.name ?? '', reason);
   }

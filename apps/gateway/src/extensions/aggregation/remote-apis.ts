@@ -1,6 +1,6 @@
 import { type BeforeApplicationShutdown, Inject, Injectable } from '@nestjs/common';
 import { type APIService, type RemoteVersion, resources } from '#api';
-import { type DeepReadonly, jsonEquals } from '#machinery';
+import { type DeepReadonly, isConditionTrue, jsonEquals } from '#machinery';
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CONFIG } from '../../core/tokens';
@@ -116,7 +116,5 @@ export class RemoteApis implements BeforeApplicationShutdown {
 }
 
 export function isAvailable({ status }: DeepReadonly<APIService>): boolean {
-  return (
-    status?.conditions?.some((condition) => condition.type === 'Available' && condition.status === 'True') === true
-  );
+  return isConditionTrue(status, 'Available');
 }

@@ -1,8 +1,8 @@
 import { type CustomResourceDefinition, customResources, resources, storedVersion } from '#api';
 import { cleanupFinalizer } from '#kinds';
-import { type DeepReadonly, formatTime, hasReason } from '#machinery';
+import { type DeepReadonly, hasFinalizer, hasReason, withoutFinalizer } from '#machinery';
 import { ResourceController } from '../../core/resources/resource-controller';
-import { acceptNames, hasItsNames, withCondition } from './definition-status';
+import { acceptNames, hasItsNames, withVerdict } from './definition-status';
 
 type Definition = DeepReadonly<CustomResourceDefinition>;
 
@@ -22,17 +22,15 @@ export class DefinitionController extends ResourceController<CustomResourceDefin
 
   protected async reconcile(definition: Definition): Promise<boolean> {
     if (definition.metadata?.deletionTimestamp !== undefined) return this.finalize(definition);
-    const next = acceptNames(definition, this.all(), formatTime(this.clock.now()));
+    const next = acceptNames(definition, this.all(), this.clock.now());
     if (next !== definition) await this.client.update(this.resource, next, { subresource: 'status' });
     return true;
   }
 
   private async finalize(definition: Definition): Promise<boolean> {
     const { table, client, clock } = this;
-    const { finalizers = [] } = definition.metadata ?? {};
-    if (!finalizers.includes(cleanupFinalizer)) return true;
-    const now = formatTime(clock.now());
-    const progress = withCondition(
+    if (!hasFinalizer(definition, cleanupFinalizer)) return true;
+    const progress = withVerdict(
       definition,
       {
         type: 'Terminating',
@@ -40,7 +38,7 @@ export class DefinitionController extends ResourceController<CustomResourceDefin
         reason: 'InstanceDeletionInProgress',
         message: 'CustomResource deletion is in progress',
       },
-      now,
+      clock.now(),
     );
     if (progress !== definition) {
       await client.update(resources.customResourceDefinitions, progress, { subresource: 'status' });
@@ -67,8 +65,7 @@ export class DefinitionController extends ResourceController<CustomResourceDefin
       }
       return false;
     }
-    const metadata = { ...definition.metadata, finalizers: finalizers.filter((one) => one !== cleanupFinalizer) };
-    await client.update(resources.customResourceDefinitions, { ...definition, metadata });
+    await client.update(resources.customResourceDefinitions, withoutFinalizer(definition, cleanupFinalizer));
     return true;
   }
 }

@@ -1,5 +1,5 @@
 import { type CustomResourceDefinition, type CustomResourceDefinitionCondition } from '#api';
-import { type DeepReadonly, goQuote, jsonEquals } from '#machinery';
+import { type DeepReadonly, goQuote, isConditionTrue, jsonEquals, withCondition } from '#machinery';
 
 type Definition = DeepReadonly<CustomResourceDefinition>;
 type Condition = DeepReadonly<CustomResourceDefinitionCondition>;
@@ -12,7 +12,7 @@ const APPROVAL = 'api-approved.kubernetes.io';
  * naming, approval and establishing controllers compute it together.
  * @param now the time for conditions that change
  */
-export function acceptNames(definition: Definition, others: readonly Definition[], now: string): Definition {
+export function acceptNames(definition: Definition, others: readonly Definition[], now: number): Definition {
   const { spec, status } = definition;
   const accepted = status?.acceptedNames ?? { plural: '', kind: '' };
   const taken = others
@@ -37,7 +37,7 @@ export function acceptNames(definition: Definition, others: readonly Definition[
     listKind: isFree(listKind, accepted.listKind, kinds, 'ListKindConflict') ? listKind : accepted.listKind,
     categories,
   };
-  const wasEstablished = status?.conditions?.some(({ type, status: is }) => type === 'Established' && is === 'True');
+  const wasEstablished = isConditionTrue(status, 'Established');
   const verdicts: Verdict[] = [
     ...approvalOf(definition),
     {
@@ -45,7 +45,7 @@ export function acceptNames(definition: Definition, others: readonly Definition[
       status: conflict === undefined ? 'True' : 'False',
       ...(conflict ?? { reason: 'NoConflicts', message: 'no conflicts found' }),
     },
-    wasEstablished === true || conflict === undefined
+    wasEstablished || conflict === undefined
       ? {
           type: 'Established',
           status: 'True',
@@ -58,30 +58,21 @@ export function acceptNames(definition: Definition, others: readonly Definition[
   return withStatus(definition, {
     acceptedNames: acceptedNames as unknown as NonNullable<Definition['status']>['acceptedNames'],
     conditions: verdicts.reduce(
-      (conditions, verdict) => setCondition(conditions, verdict, now),
+      (conditions, verdict) => withCondition({ conditions }, verdict, now),
       status?.conditions ?? [],
     ),
   });
 }
 
 /** The definition with a condition. */
-export function withCondition(definition: Definition, verdict: Verdict, now: string): Definition {
-  return withStatus(definition, { conditions: setCondition(definition.status?.conditions ?? [], verdict, now) });
+export function withVerdict(definition: Definition, verdict: Verdict, now: number): Definition {
+  return withStatus(definition, { conditions: withCondition(definition.status, verdict, now) });
 }
 
 function withStatus(definition: Definition, status: Partial<NonNullable<Definition['status']>>): Definition {
   const { acceptedNames = { plural: '', kind: '' }, storedVersions = [], conditions = [] } = definition.status ?? {};
   const next = { ...definition.status, acceptedNames, storedVersions, conditions, ...status };
   return jsonEquals(next, definition.status) ? definition : { ...definition, status: next };
-}
-
-/** The time of a condition changes only with its status. */
-function setCondition(conditions: readonly Condition[], verdict: Verdict, now: string): readonly Condition[] {
-  const index = conditions.findIndex(({ type }) => type === verdict.type);
-  const old = conditions[index];
-  if (old === undefined) return [...conditions, { ...verdict, lastTransitionTime: now }];
-  const lastTransitionTime = old.status === verdict.status ? old.lastTransitionTime : now;
-  return conditions.with(index, { ...verdict, ...(lastTransitionTime === undefined ? {} : { lastTransitionTime }) });
 }
 
 /** Groups of the Kubernetes project name the review of their API in an annotation, which validation requires. */
@@ -97,10 +88,10 @@ function approvalOf({ metadata, spec }: Definition): readonly Verdict[] {
 
 /** Whether no other definition uses the names of this one. */
 export function hasItsNames({ status }: Definition): boolean {
-  return status?.conditions?.some(({ type, status: is }) => type === 'NamesAccepted' && is === 'True') === true;
+  return isConditionTrue(status, 'NamesAccepted');
 }
 
 /** Whether a definition is being deleted. Its custom resources go first, and no new ones can be created. */
 export function isTerminating({ status }: Definition): boolean {
-  return status?.conditions?.some(({ type, status: is }) => type === 'Terminating' && is === 'True') === true;
+  return isConditionTrue(status, 'Terminating');
 }

@@ -1,5 +1,12 @@
 import { type Condition, type IPAddress, resources, type ServiceCIDR } from '#api';
-import { type DeepReadonly, formatTime } from '#machinery';
+import {
+  type DeepReadonly,
+  findCondition,
+  formatTime,
+  hasFinalizer,
+  withFinalizer,
+  withoutFinalizer,
+} from '#machinery';
 import { type Address, parseAddress } from '#network';
 import { ResourceController } from '../../core/resources/resource-controller';
 import { isAllocated } from './ip-addresses';
@@ -19,11 +26,11 @@ export class ServiceCidrController extends ResourceController<ServiceCIDR> {
 
   protected async reconcile(object: DeepReadonly<ServiceCIDR>): Promise<boolean | number> {
     const { metadata, status } = object;
-    const { finalizers = [], deletionTimestamp } = metadata ?? {};
-    const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+    const { deletionTimestamp } = metadata ?? {};
+    const ready = findCondition(status, 'Ready');
     if (deletionTimestamp === undefined) {
-      if (!finalizers.includes(serviceCidrFinalizer)) {
-        await this.setFinalizers(object, [...finalizers, serviceCidrFinalizer]);
+      if (!hasFinalizer(object, serviceCidrFinalizer)) {
+        await this.client.update(this.resource, withFinalizer(object, serviceCidrFinalizer));
         // The change brings the object back into the queue.
         return true;
       }
@@ -31,7 +38,7 @@ export class ServiceCidrController extends ResourceController<ServiceCIDR> {
       if (ready?.status !== 'True') await this.report(object, { status: 'True', reason: '', message });
       return true;
     }
-    if (!finalizers.includes(serviceCidrFinalizer)) return true;
+    if (!hasFinalizer(object, serviceCidrFinalizer)) return true;
     if (isInUse(object, this.all(), this.addresses())) {
       const message =
         'There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR';
@@ -41,8 +48,7 @@ export class ServiceCidrController extends ResourceController<ServiceCIDR> {
     }
     const wait = Date.parse(deletionTimestamp) + GRACE_MS - this.clock.now();
     if (wait > 0) return wait;
-    const rest = finalizers.filter((one) => one !== serviceCidrFinalizer);
-    await this.setFinalizers(object, rest);
+    await this.client.update(this.resource, withoutFinalizer(object, serviceCidrFinalizer));
     return true;
   }
 
@@ -52,10 +58,6 @@ export class ServiceCidrController extends ResourceController<ServiceCIDR> {
       const address = isAllocated(object as IPAddress) ? parseAddress(object.metadata?.name ?? '') : undefined;
       if (address !== undefined) yield address;
     }
-  }
-
-  private async setFinalizers(object: DeepReadonly<ServiceCIDR>, finalizers: string[]): Promise<void> {
-    await this.client.update(this.resource, { ...object, metadata: { ...object.metadata, finalizers } });
   }
 
   private async report(

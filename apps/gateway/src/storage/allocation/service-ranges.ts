@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { resources, type ServiceCIDR } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, findCondition } from '#machinery';
 import { type Address, type AddressBlock, type IpFamily } from '#network';
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
@@ -54,6 +54,6 @@ export function rangesOf({ spec }: DeepReadonly<ServiceCIDR>): AddressBlock[] {
 
 function isAvailable({ metadata, status }: DeepReadonly<ServiceCIDR>): boolean {
   if (metadata?.deletionTimestamp !== undefined) return false;
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.status;
+  const ready = findCondition(status, 'Ready')?.status;
   return ready === 'True' || (metadata?.name === defaultServiceCidr && ready !== 'False');
 }
