@@ -1,9 +1,8 @@
 import { Controller, Module } from '@nestjs/common';
 import { EventPattern, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
 import { NestFactory } from '@nestjs/core';
-import { firstValueFrom } from 'rxjs';
 import { type Bus } from '#bus';
-import { BusClientProxy, BusServer } from '#bus/nest';
+import { BusServer } from '#bus/nest';
 
 const events: unknown[] = [];
 
@@ -42,16 +41,16 @@ export function nestAdaptersContract(open: () => Promise<Bus>): void {
     });
     await service.listen();
     await bus.flush();
-    const client = new BusClientProxy(bus, 2000);
+    const send = (subject: string, data: object) => bus.request(subject, data, { deadlineMs: 2000 });
     try {
-      expect(await firstValueFrom(client.send('arithmetic.add', [1, 2]))).toBe(3);
-      expect(await firstValueFrom(client.send('arithmetic.nothing', {}))).toBeNull();
-      await expect(firstValueFrom(client.send('arithmetic.fail', {}))).rejects.toMatchObject({ code: 'remote' });
-      await expect(firstValueFrom(client.send('arithmetic.unknown', {}))).rejects.toMatchObject({
+      expect(await send('arithmetic.add', [1, 2])).toBe(3);
+      expect(await send('arithmetic.nothing', {})).toBeNull();
+      await expect(send('arithmetic.fail', {})).rejects.toMatchObject({ code: 'remote' });
+      await expect(send('arithmetic.unknown', {})).rejects.toMatchObject({
         code: 'no-responders',
       });
       events.length = 0;
-      await firstValueFrom(client.emit('arithmetic.note', { text: 'hello' }), { defaultValue: undefined });
+      bus.publish('arithmetic.note', { text: 'hello' });
       for (let turn = 0; events.length === 0 && turn < 1000; turn++) await new Promise((done) => setTimeout(done, 1));
       expect(events).toEqual([{ text: 'hello' }]);
     } finally {

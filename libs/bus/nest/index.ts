@@ -4,8 +4,6 @@
  *
  * ```ts
  * const app = await NestFactory.createMicroservice(AppModule, { strategy: new BusServer(bus, 'my-queue') });
- * const answer = await lastValueFrom(new BusClientProxy(bus, 2000).send('subject', data));
  * ```
  */
-export { BusClientProxy } from './src/bus-client-proxy';
 export { BusServer, RethrowFilter } from './src/bus-server';
