@@ -51,7 +51,7 @@ export { type CustomDefinitions, openApiV2Document } from './src/openapi/openapi
 export { mergeOpenApiV2 } from './src/openapi/merge-openapi-v2';
 export { type OpenApiObject } from './src/openapi/schema-objects';
 export { type OpenApiV3Index, openApiV3Document, openApiV3Index } from './src/openapi/openapi-v3';
-export { deleteAnswersObject, openApiDefinitionName } from './src/openapi/operations';
+export { deleteReturnsObject, openApiDefinitionName } from './src/openapi/operations';
 export { type Table } from './src/table';
 export { decodeProtobufMessage } from './src/protobuf/decode-protobuf';
 export { encodeOpenApiV2 } from './src/protobuf/encode-openapi-v2';

@@ -1,5 +1,5 @@
 /**
- * The cluster's certificate authority, certificates, ServiceAccount tokens and kubeconfigs. All keys are EC P-256. Files are
+ * The cluster's CA, certificates, ServiceAccount tokens and kubeconfigs. All keys are EC P-256. Files are
  * written atomically, and only their owner can read them.
  *
  * ```ts

@@ -1,6 +1,6 @@
 /** HTTP and streaming protocols that the gateway and the node agent share. */
 export { channel } from './src/channel';
-export { answerMalformedRequest, rememberDeletion } from './src/malformed-request';
+export { rejectMalformedRequest, rememberDeletion } from './src/malformed-request';
 export { bufferPausedConnections } from './src/paused-connections';
 export { framesSent, spdyServer } from './src/spdy-server';
 export { type SpdyConnection, type SpdyStream } from 'spdy-transport';

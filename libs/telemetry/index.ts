@@ -1,5 +1,5 @@
 /** Logs, metrics, health checks, and the interface of running components. */
-export { type HealthCheck, answerHealth } from './src/health';
+export { type HealthCheck, healthResponse } from './src/health';
 export { type Logger, createLogger, silentLogger } from './src/logger';
 export { addHandleGauges, processMetrics, renderMetrics } from './src/process-metrics';
 export { type RunningComponent } from './src/running-component';

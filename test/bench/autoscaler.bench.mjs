@@ -15,7 +15,7 @@ function autoscaler(name) {
   return { metadata: { name }, spec: { scaleTargetRef, minReplicas: 2, maxReplicas: 2, metrics } };
 }
 
-/** Waits until all objects meet a condition. Asks seldom, since the answer is large. */
+/** Waits until all objects meet a condition. Asks seldom, since the response is large. */
 function untilAll(cluster, path, condition) {
   return cluster.until(async () => {
     await sleep(1000);

@@ -91,7 +91,7 @@ export class Cluster {
       try {
         if (await probe()) return;
       } catch {
-        // The server does not answer yet.
+        // The server does not respond yet.
       }
     }
     throw new Error('timed out waiting for the cluster');

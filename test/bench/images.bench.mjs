@@ -85,12 +85,12 @@ async function push(host, rootfs, round) {
     const { headers } = await fetch(`http://${host}/v2/bench/blobs/uploads/`, { method: 'POST' });
     const url = new URL(headers.get('location'), `http://${host}`);
     url.searchParams.set('digest', digestOf(blob));
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       method: 'PUT',
       body: blob,
       headers: { 'content-type': 'application/octet-stream' },
     });
-    if (!answer.ok) throw new Error(await answer.text());
+    if (!response.ok) throw new Error(await response.text());
   }
   const type = 'application/vnd.docker.distribution.manifest.v2+json';
   const manifest = JSON.stringify({
@@ -100,8 +100,8 @@ async function push(host, rootfs, round) {
     layers: layers.map((layer) => descriptor('application/vnd.docker.image.rootfs.diff.tar.gzip', layer)),
   });
   const url = `http://${host}/v2/bench/manifests/${round}`;
-  const answer = await fetch(url, { method: 'PUT', body: manifest, headers: { 'content-type': type } });
-  if (!answer.ok) throw new Error(await answer.text());
+  const response = await fetch(url, { method: 'PUT', body: manifest, headers: { 'content-type': type } });
+  if (!response.ok) throw new Error(await response.text());
   const bytes = (list) => (list.reduce((sum, one) => sum + one.length, 0) / 1e6).toFixed(0);
   return `${bytes(tars)} MB, ${bytes(layers)} MB packed`;
 }

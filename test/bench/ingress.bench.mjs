@@ -1,4 +1,4 @@
-// Compares both data planes of the ingress with nginx as a reverse proxy, in front of the same backend: another nginx with a short answer.
+// Compares both data planes of the ingress with nginx as a reverse proxy, in front of the same backend: another nginx with a short response.
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -30,7 +30,7 @@ function usageOf({ pid }) {
   return { cpu: (Number(fields[11]) + Number(fields[12])) / 100, memory: Number(memory) / 1024 };
 }
 
-/** Seconds until all of the answer has arrived, as Prometheus asks for it. */
+/** Seconds until all of the response has arrived, as Prometheus asks for it. */
 async function scrape({ server, agent }) {
   const start = performance.now();
   const path = '/apis/monitoring.nestor.dev/v1/metrics/kube-state-metrics';

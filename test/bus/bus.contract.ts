@@ -79,7 +79,7 @@ export function busContract(open: () => Promise<BusUnderTest>): void {
     expect(seen).toEqual([0, 1, 2, 3, 4]);
   });
 
-  it('delivers further messages after a handler has thrown', async () => {
+  it('delivers more messages after a handler has thrown', async () => {
     const seen: number[] = [];
     await new Promise<void>((resolve) => {
       b.subscribe('bad', ({ payload }) => {
@@ -135,7 +135,7 @@ export function busContract(open: () => Promise<BusUnderTest>): void {
     expect(count).toBe(0);
   });
 
-  it('answers requests concurrently', async () => {
+  it('responds to requests concurrently', async () => {
     let waiting = 0;
     let release: () => void = () => undefined;
     const both = new Promise<void>((resolve) => (release = resolve));
@@ -145,8 +145,8 @@ export function busContract(open: () => Promise<BusUnderTest>): void {
       return { subject, n: (payload as { n: number }).n * 2 };
     });
     await b.flush();
-    const answers = await Promise.all([1, 2].map((n) => a.request('double', { n }, { deadlineMs: 5000 })));
-    expect(answers).toEqual([
+    const responses = await Promise.all([1, 2].map((n) => a.request('double', { n }, { deadlineMs: 5000 })));
+    expect(responses).toEqual([
       { subject: 'double', n: 2 },
       { subject: 'double', n: 4 },
     ]);
@@ -174,9 +174,9 @@ export function busContract(open: () => Promise<BusUnderTest>): void {
     b.serve('hangs', 'q', () => new Promise(() => undefined));
     await b.flush();
     const controller = new AbortController();
-    const answer = a.request('hangs', {}, { deadlineMs: 5000, signal: controller.signal });
+    const response = a.request('hangs', {}, { deadlineMs: 5000, signal: controller.signal });
     controller.abort();
-    await expect(answer).rejects.toMatchObject({ code: 'closed' });
+    await expect(response).rejects.toMatchObject({ code: 'closed' });
   });
 
   it('rejects requests and ignores published messages after close', async () => {

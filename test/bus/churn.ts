@@ -15,7 +15,7 @@ export interface ChurnCounts {
   done: number;
   /** Requests with an error that a repeated or lost request can cause: AlreadyExists, NotFound, Conflict. */
   conflicts: number;
-  /** Requests without an answer, or with any other error. */
+  /** Requests without a response, or with any other error. */
   failed: number;
 }
 

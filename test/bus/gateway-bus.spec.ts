@@ -65,7 +65,7 @@ suite('a gateway on a bus with identities', () => {
     for (const stop of stops.reverse()) await stop();
   });
 
-  it('answers components with a certificate, and sends them events', async () => {
+  it('responds to components with a certificate, and sends them events', async () => {
     const { bus } = await join(scheduler);
     const client = createBusClient({ ...common, bus, user: scheduler, userAgent: 'test/1' });
     const informers = createInformerFactory({ ...common, bus, client });

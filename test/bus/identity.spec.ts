@@ -8,11 +8,11 @@ import { eventually } from '../tools/eventually';
 import { hasNatsServer } from './nats-server';
 import { SecureNats } from './secure-nats';
 
-const everything = { publish: ['>'], subscribe: ['>'], answersWithinMs: 60_000 };
+const everything = { publish: ['>'], subscribe: ['>'], respondsWithinMs: 60_000 };
 const gateway = {
   publish: ['nestor.event.>'],
   subscribe: ['nestor.api.> gateway', `${inboxPrefix('gateway')}.>`],
-  answersWithinMs: 60_000,
+  respondsWithinMs: 60_000,
 };
 const pods = eventSubject('', 'pods');
 const component = (user: string) => ({
@@ -152,7 +152,7 @@ suite('identities on the bus', () => {
     // With TLS 1.3 the client's first write may meet a closed connection before it has read the alert.
     const tlsAlert = /bad certificate|certificate required|unknown ca|EPIPE|ECONNRESET/;
     it('without a client certificate', () => refused({ tls: { ca: nats.ca.certificatePem } }, tlsAlert));
-    it('with a certificate of another authority', async () => {
+    it('with a certificate of another CA', async () => {
       const other = await createCa('other', Date.now());
       const { certificatePem: cert, keyPem: key } = await issueCertificate(
         other,

@@ -167,7 +167,7 @@ describeWith(['nats'], 'informers on a bus that loses messages', () => {
     const write = (client: ObjectClient, index: number): ReturnType<typeof churn> =>
       churn({ api: client, random: seededRandom(seed + 1 + index), prefix: `writer-${index}`, nodes, stop });
     const bus = clientOf(await openBus('writer'));
-    // Writes over HTTPS are reliable. A write over the bus may get no answer although it succeeded.
+    // Writes over HTTPS are reliable. A write over the bus may get no response although it succeeded.
     const overBus = Promise.all(Array.from({ length: WRITERS }, (_, index) => write(bus, 1 + index)));
     const overHttps = await write(api, 0);
     const writes = { overHttps, overBus: await overBus };

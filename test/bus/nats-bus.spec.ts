@@ -43,7 +43,7 @@ suite('NATS bus', () => {
     await bus.close();
   });
 
-  it('takes answers to repeatable requests in parts when they are larger than a message', async () => {
+  it('takes responses to repeatable requests in parts when they are larger than a message', async () => {
     const [a, b] = [await open('a'), await open('b')];
     const payload = { text: 'ä'.repeat(2 * 1024 * 1024) };
     b.serve('parts', 'q', async () => payload);
@@ -73,11 +73,11 @@ suite('NATS bus', () => {
       if (attempt > 1000) throw new Error('no gap reported');
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
-    let answer: unknown;
-    for (let attempt = 0; answer === undefined && attempt < 200; attempt++) {
-      answer = await a.request('ask', {}, { deadlineMs: 100 }).catch(() => new Promise((go) => setTimeout(go, 10)));
+    let response: unknown;
+    for (let attempt = 0; response === undefined && attempt < 200; attempt++) {
+      response = await a.request('ask', {}, { deadlineMs: 100 }).catch(() => new Promise((go) => setTimeout(go, 10)));
     }
-    expect(answer).toEqual({ ok: true });
+    expect(response).toEqual({ ok: true });
     a.publish('x', { i: -1 });
     for (let attempt = 0; !seen.includes(-1) && attempt < 200; attempt++) await new Promise((go) => setTimeout(go, 5));
     expect(seen).toContain(-1);

@@ -32,7 +32,7 @@ class Arithmetics {}
 
 /** Tests of Nest's decorators on a bus. The spec of each implementation runs them. */
 export function nestAdaptersContract(open: () => Promise<Bus>): void {
-  it('answers @MessagePattern, delivers @EventPattern, and reports errors to the caller', async () => {
+  it('responds to @MessagePattern, delivers @EventPattern, and reports errors to the caller', async () => {
     const bus = await open();
     const service = await NestFactory.createMicroservice<MicroserviceOptions>(Arithmetics, {
       strategy: new BusServer(bus, 'arithmetic'),

@@ -34,7 +34,7 @@ export async function differencesAt(revision: number, members: readonly ChaosMem
     if (other === undefined) hashes.set(compactRevision, { hash, name });
     else if (other.hash !== hash)
       violations.push(
-        `at revision ${revision}, compacted at ${compactRevision}, the hash of ${other.name} is ${other.hash}, and that of ${name} ${hash}`,
+        `at revision ${revision}, compacted at ${compactRevision}, the hash of ${other.name} is ${other.hash}, and the hash of ${name} ${hash}`,
       );
   }
   return violations;

@@ -89,7 +89,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
     log('checking the recorded history');
     const history = historyOf(observers.all);
     const ledgerBatches = history.batches.filter(({ changes }) => changes[0]!.key.startsWith(LEDGER));
-    const { violations: ledgerViolations, answers } = checkLedger(ledger.operations, ledgerBatches);
+    const { violations: ledgerViolations, responses } = checkLedger(ledger.operations, ledgerBatches);
     return {
       violations: [
         ...cluster.violations,
@@ -103,7 +103,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
         ...leaseCheckers.flatMap(({ violations }) => violations),
         ...ledger.violations,
         ...ledgerViolations,
-        ...revisionOrderViolations([...workload.answers, ...answers]),
+        ...revisionOrderViolations([...workload.responses, ...responses]),
         ...linearizabilityViolations(workload.operations),
       ],
       operations: workload.counts,

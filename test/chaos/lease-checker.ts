@@ -71,10 +71,10 @@ export class LeaseChecker {
       const asked = this.now();
       try {
         const { kvs } = await this.any().range({ key });
-        const answered = this.now();
+        const responded = this.now();
         if (kvs.length === 0) {
-          if (answered < safeUntil)
-            this.violations.push(`${key} was deleted ${Math.round(safeUntil - answered)} ms early`);
+          if (responded < safeUntil)
+            this.violations.push(`${key} was deleted ${Math.round(safeUntil - responded)} ms early`);
           this.ended++;
           return;
         }

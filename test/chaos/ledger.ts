@@ -145,14 +145,14 @@ async function perform(store: KeyValueStore, input: LedgerInput, random: Random)
     const { revision, isSerializable = false } = input;
     const request = { ...everything, ...(revision && { revision }), serializable: isSerializable };
     if (random.chance(0.7)) {
-      const answer = await store.range(request);
-      return { revision: answer.revision, succeeded: true, entries: entriesOf(answer) };
+      const response = await store.range(request);
+      return { revision: response.revision, succeeded: true, entries: entriesOf(response) };
     }
-    const answer = await store.txn({ compare: [], success: [{ type: 'range', request }] });
-    return { revision: answer.revision, succeeded: true, entries: entriesIn(answer) };
+    const response = await store.txn({ compare: [], success: [{ type: 'range', request }] });
+    return { revision: response.revision, succeeded: true, entries: entriesIn(response) };
   }
   const listAll: RequestOp = { type: 'range', request: everything };
-  const answer = await store.txn({
+  const response = await store.txn({
     compare: input.expected.map(([key, operand]) => ({ key, target: 'mod', result: 'equal', operand })),
     success: [
       ...input.writes.map(([key, value]): RequestOp => {
@@ -163,7 +163,7 @@ async function perform(store: KeyValueStore, input: LedgerInput, random: Random)
     ],
     failure: [listAll],
   });
-  return { revision: answer.revision, succeeded: answer.succeeded, entries: entriesIn(answer) };
+  return { revision: response.revision, succeeded: response.succeeded, entries: entriesIn(response) };
 }
 
 function entriesIn({ responses }: TxnResponse): Entry[] {

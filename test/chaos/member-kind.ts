@@ -37,7 +37,7 @@ export interface MemberKind {
   launch(place: MemberPlace, membership: Membership): { command: SpawnCommand; env: Record<string, string> };
 }
 
-/** Log size that triggers a snapshot: one or two seconds of writes, so that members that were away for longer need a snapshot. */
+/** Log size that triggers a snapshot: one or two seconds of writes, so that members that were down for longer need a snapshot. */
 const SNAPSHOT_BYTES = 64 * 1024;
 const SNAPSHOT_ENTRIES = 100;
 

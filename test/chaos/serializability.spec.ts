@@ -131,7 +131,7 @@ describe('the ledger check', () => {
 });
 
 describe('the check of revision order', () => {
-  const answer = (
+  const respond = (
     revision: number,
     call: number,
     end: number,
@@ -145,15 +145,15 @@ describe('the check of revision order', () => {
   });
 
   it.each([
-    ['sequential operations', [answer(2, 0, 1, true), answer(2, 2, 3), answer(3, 4, 5, true)]],
-    ['concurrent operations', [answer(3, 0, 9, true), answer(2, 1, 2, true), answer(2, 1, 8)]],
-    ['a lost response', [answer(5, 0, Infinity, true), answer(2, 1, 2)]],
-  ])('accepts %s', (_, answers) => expect(revisionOrderViolations(answers)).toEqual([]));
+    ['sequential operations', [respond(2, 0, 1, true), respond(2, 2, 3), respond(3, 4, 5, true)]],
+    ['concurrent operations', [respond(3, 0, 9, true), respond(2, 1, 2, true), respond(2, 1, 8)]],
+    ['a lost response', [respond(5, 0, Infinity, true), respond(2, 1, 2)]],
+  ])('accepts %s', (_, responses) => expect(revisionOrderViolations(responses)).toEqual([]));
 
   it.each([
-    ['a stale read', [answer(3, 0, 1, true), answer(2, 2, 3)]],
-    ['reads that go back', [answer(3, 0, 1), answer(2, 2, 3)]],
-    ['a change in the past', [answer(3, 0, 1), answer(3, 2, 3, true)]],
-    ['a change in the past whose response was lost', [answer(3, 0, 1), answer(2, 2, Infinity, true)]],
-  ])('detects %s', (_, answers) => expect(revisionOrderViolations(answers)).toHaveLength(1));
+    ['a stale read', [respond(3, 0, 1, true), respond(2, 2, 3)]],
+    ['reads that go back', [respond(3, 0, 1), respond(2, 2, 3)]],
+    ['a change in the past', [respond(3, 0, 1), respond(3, 2, 3, true)]],
+    ['a change in the past whose response was lost', [respond(3, 0, 1), respond(2, 2, Infinity, true)]],
+  ])('detects %s', (_, responses) => expect(revisionOrderViolations(responses)).toHaveLength(1));
 });

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Entry, type LedgerInput, type LedgerOperation } from './ledger';
 import { type Batch, type Change } from './observer';
-import { type Answer } from './timeline';
+import { type TimedResponse } from './timeline';
 
 type Move = LedgerInput & { readonly type: 'move' };
 
@@ -11,7 +11,7 @@ type StateCheck = (before: ReadonlyMap<string, Entry>, after: ReadonlyMap<string
 export interface LedgerVerdict {
   readonly violations: readonly string[];
   /** Input for `revisionOrderViolations`. */
-  readonly answers: readonly Answer[];
+  readonly responses: readonly TimedResponse[];
 }
 
 /**
@@ -21,7 +21,7 @@ export interface LedgerVerdict {
  */
 export function checkLedger(operations: readonly LedgerOperation[], history: readonly Batch[]): LedgerVerdict {
   const violations: string[] = [];
-  const answers: Answer[] = [];
+  const responses: TimedResponse[] = [];
   const checks = new Map<number, StateCheck[]>();
   const addCheck = (revision: number, check: StateCheck): void => {
     const before = checks.get(revision);
@@ -37,7 +37,7 @@ export function checkLedger(operations: readonly LedgerOperation[], history: rea
     if (output === undefined) continue;
     const isChange = input.type === 'move' && output.succeeded;
     if (input.type === 'move' || input.isSerializable !== true)
-      answers.push({ what: JSON.stringify(input), call, return: end, revision: output.revision, isChange });
+      responses.push({ what: JSON.stringify(input), call, return: end, revision: output.revision, isChange });
     const at = (input.type === 'list' ? input.revision : undefined) ?? output.revision;
     addCheck(at, (_before, after) => {
       const entries = [...after.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -62,7 +62,7 @@ export function checkLedger(operations: readonly LedgerOperation[], history: rea
     if (first !== undefined) violations.push(`happened in ${first} and again in ${revision}: ${JSON.stringify(input)}`);
     happened.set(writer, revision);
     if (output === undefined)
-      answers.push({ what: JSON.stringify(input), call, return: Infinity, revision, isChange: true });
+      responses.push({ what: JSON.stringify(input), call, return: Infinity, revision, isChange: true });
     addCheck(revision, (before) => {
       if (!isConditionMet(input, before))
         violations.push(`happened in ${revision} although its condition failed: ${JSON.stringify(input)}`);
@@ -82,7 +82,7 @@ export function checkLedger(operations: readonly LedgerOperation[], history: rea
       violations.push(`happened in ${revision ?? 'no revision'}: ${JSON.stringify(operation)}`);
   }
   violations.push(...replay(history, checks));
-  return { violations, answers };
+  return { violations, responses };
 }
 
 /** Replays the history and runs each check at its revision. @returns violations in the history itself */

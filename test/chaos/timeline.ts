@@ -1,5 +1,5 @@
 /** The revision of a response, or of a change whose response was lost. */
-export interface Answer {
+export interface TimedResponse {
   readonly what: string;
   /** Times as in `Operation`. */
   readonly call: number;
@@ -14,20 +14,20 @@ export interface Answer {
  * same or a later revision, and a change must create a later one. Together with the check that each response is correct at its
  * revision (`serializability.ts`) this shows strict serializability, without searching for an order.
  */
-export function revisionOrderViolations(answers: readonly Answer[]): string[] {
-  const byReturn = answers.filter((answer) => answer.return !== Infinity).sort((a, b) => a.return - b.return);
-  const byCall = [...answers].sort((a, b) => a.call - b.call);
+export function revisionOrderViolations(responses: readonly TimedResponse[]): string[] {
+  const byReturn = responses.filter((response) => response.return !== Infinity).sort((a, b) => a.return - b.return);
+  const byCall = [...responses].sort((a, b) => a.call - b.call);
   const violations: string[] = [];
-  let newest: Answer | undefined;
+  let newest: TimedResponse | undefined;
   let done = 0;
-  for (const answer of byCall) {
-    for (; done < byReturn.length && byReturn[done]!.return < answer.call; done++) {
+  for (const response of byCall) {
+    for (; done < byReturn.length && byReturn[done]!.return < response.call; done++) {
       if (byReturn[done]!.revision > (newest?.revision ?? 0)) newest = byReturn[done];
     }
-    if (newest === undefined || answer.revision > newest.revision) continue;
-    if (answer.revision === newest.revision && !answer.isChange) continue;
+    if (newest === undefined || response.revision > newest.revision) continue;
+    if (response.revision === newest.revision && !response.isChange) continue;
     violations.push(
-      `started after ${JSON.stringify(newest)} had returned, but has an earlier revision: ${JSON.stringify(answer)}`,
+      `started after ${JSON.stringify(newest)} had returned, but has an earlier revision: ${JSON.stringify(response)}`,
     );
   }
   return violations;

@@ -2,7 +2,7 @@ import { type KeyValueStore, type RangeResponse, StoreError } from '#store';
 import { type Operation } from './history';
 import { type Random } from '#testing';
 import { type RegisterInput, type RegisterOutput } from './register';
-import { type Answer } from './timeline';
+import { type TimedResponse } from './timeline';
 import { decodeValue, encodeValue, wasNeverSent } from './values';
 
 export type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
@@ -27,7 +27,7 @@ export class Workload {
   readonly operations: RegisterOperation[] = [];
   readonly acknowledged: Acknowledged[] = [];
   /** All responses with their revision. */
-  readonly answers: Answer[] = [];
+  readonly responses: TimedResponse[] = [];
   /** Number of operations by outcome. */
   readonly counts = { ok: 0, refused: 0, unknown: 0 };
   private isOver = false;
@@ -64,7 +64,7 @@ export class Workload {
         const { output, revision, isChange } = await perform(random.one(stores()), input);
         const end = this.now();
         this.operations.push({ client, input, call, return: end, output });
-        this.answers.push({ what: JSON.stringify({ ...input, ...output }), call, return: end, revision, isChange });
+        this.responses.push({ what: JSON.stringify({ ...input, ...output }), call, return: end, revision, isChange });
         this.counts.ok++;
         if (isChange) this.acknowledged.push({ revision, key: input.key, value: valueOf(input) });
       } catch (error) {
@@ -119,8 +119,8 @@ async function perform(store: KeyValueStore, input: RegisterInput): Promise<Perf
   const { key } = input;
   switch (input.type) {
     case 'read': {
-      const answer = await store.range({ key });
-      return { output: { value: valueIn(answer) }, revision: answer.revision, isChange: false };
+      const response = await store.range({ key });
+      return { output: { value: valueIn(response) }, revision: response.revision, isChange: false };
     }
     case 'write': {
       const { revision } = await store.put({ key, value: encodeValue(input.value) });

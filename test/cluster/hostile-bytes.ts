@@ -59,20 +59,20 @@ export function hostileBytes(): [string, Buffer][] {
 }
 
 /**
- * Sends bytes to a port. Resolves with the answer when the server closes the connection or has been silent for `silenceMs`: after most of these
+ * Sends bytes to a port. Resolves with the response when the server closes the connection or has been silent for `silenceMs`: after most of these
  * bytes a server waits for more.
  */
 export function throwAt(socket: net.Socket, bytes: Buffer, silenceMs = 200): Promise<string> {
   return new Promise((resolve) => {
-    let answer = '';
+    let response = '';
     const end = (): void => {
       socket.destroy();
-      resolve(answer);
+      resolve(response);
     };
     socket.setTimeout(silenceMs, end);
     socket.on('error', end).on('close', end);
     socket.on('data', (data: Buffer) => {
-      if (answer.length < 10_000) answer += data.toString('latin1');
+      if (response.length < 10_000) response += data.toString('latin1');
     });
     socket.write(bytes);
   });

@@ -157,9 +157,9 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
         );
         if (!first.includes('200 OK')) continue;
         for (const [name, bytes] of Object.entries(smuggled)) {
-          const answer = await throwAt(net.connect(port, '127.0.0.1'), Buffer.from(bytes), 100);
+          const response = await throwAt(net.connect(port, '127.0.0.1'), Buffer.from(bytes), 100);
           // Rejected, or treated as a single request.
-          expect(`${name}: ${answer.split('HTTP/1.1 ').length - 1}`).toMatch(/: [01]$/);
+          expect(`${name}: ${response.split('HTTP/1.1 ').length - 1}`).toMatch(/: [01]$/);
         }
       }
     });
@@ -196,7 +196,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       const foreign = await createCa('nestor', now);
       identities = [
         ['no certificate', undefined],
-        ['a certificate of another authority', await issueCertificate(foreign, admin, now)],
+        ['a certificate of another CA', await issueCertificate(foreign, admin, now)],
         ['a certificate that has expired', await issueCertificate(ca(), { ...admin, days: 1 }, now - 10 * DAY)],
         ['a certificate for servers', await issueCertificate(ca(), { ...admin, usages: ['server'] }, now)],
       ];
@@ -226,7 +226,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       }
     });
 
-    it('answers invalid tokens with 401', async () => {
+    it('responds to invalid tokens with 401', async () => {
       const forged = `${Buffer.from('{"alg":"none"}').toString('base64url')}.${Buffer.from('{"sub":"system:admin"}').toString('base64url')}.`;
       for (const token of ['x', forged, 'a'.repeat(8000), 'abcdef.0123456789abcdef']) {
         const headers = { authorization: `Bearer ${token}` };
@@ -238,16 +238,17 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       const identity = { cert: pem('scheduler/tls.crt'), key: pem('scheduler/tls.key'), rejectUnauthorized: false };
       const ports = ['gateway-0', 'node-agent-0', 'store'].map(portOf);
       for (const [name, bytes] of hostileBytes()) {
-        const answers = await Promise.all(
+        const responses = await Promise.all(
           ports.map((port) => throwAt(tls.connect({ host: '127.0.0.1', port, ...identity }), bytes)),
         );
-        for (const answer of answers) expect(`${name}: ${answer.split('HTTP/1.1 ').length - 1}`).toMatch(/: [01]$/);
+        for (const response of responses)
+          expect(`${name}: ${response.split('HTTP/1.1 ').length - 1}`).toMatch(/: [01]$/);
       }
       const large = Buffer.from(`GET / HTTP/1.1\r\nHost: a\r\nX: ${'a'.repeat(5 * MEGABYTE)}\r\n\r\n`);
       for (const port of ports.slice(0, 2)) {
         // Reading so many bytes takes a while on a busy machine.
-        const answer = await throwAt(tls.connect({ host: '127.0.0.1', port, ...identity }), large, 10_000);
-        expect(answer).toMatch(/^HTTP\/1.1 431/);
+        const response = await throwAt(tls.connect({ host: '127.0.0.1', port, ...identity }), large, 10_000);
+        expect(response).toMatch(/^HTTP\/1.1 431/);
       }
     });
   });
@@ -293,14 +294,14 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       JSON.stringify({ method: 'POST', path: '/api/v1/namespaces/default/configmaps', ...more });
     const withBody = (body: string): string => `${request({}).slice(0, -1)},"body":${body}}`;
 
-    it('answers invalid requests with suitable errors', async () => {
+    it('responds to invalid requests with suitable errors', async () => {
       const nats = await asScheduler();
       const subject = apiSubject(actor, scheduler);
       const outcome = async (payload: string | Buffer): Promise<string> => {
-        const answer = await nats.request(subject, Buffer.from(payload), { timeout: 20_000 });
-        const failure = answer.headers?.get('Nestor-Error') ?? '';
+        const response = await nats.request(subject, Buffer.from(payload), { timeout: 20_000 });
+        const failure = response.headers?.get('Nestor-Error') ?? '';
         if (failure !== '') return `error: ${decodeURIComponent(failure)}`;
-        const { status, body } = answer.json<{ status: number; body: { message?: string } }>();
+        const { status, body } = response.json<{ status: number; body: { message?: string } }>();
         return `${status} ${body.message ?? ''}`;
       };
       const expected: [string | Buffer, RegExp][] = [
@@ -340,9 +341,9 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
           /^[45]\d\d /,
         ],
       ];
-      for (const [payload, answer] of expected) {
+      for (const [payload, response] of expected) {
         expect(`${payload.toString('latin1').slice(0, 80)} → ${await outcome(payload)}`).toMatch(
-          new RegExp(answer.source.replace('^', '→ '), 's'),
+          new RegExp(response.source.replace('^', '→ '), 's'),
         );
       }
       // Without a reply subject.
@@ -352,13 +353,13 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       expect(() => nats.publish(subject, Buffer.alloc(largest + 1))).toThrow('MAX_PAYLOAD_EXCEEDED');
     });
 
-    it('answers too many concurrent requests with 429', async () => {
+    it('responds to too many concurrent requests with 429', async () => {
       const nats = await asScheduler();
       const payload = JSON.stringify({ method: 'GET', path: '/api/v1/pods' });
-      const answers = await Promise.all(
+      const responses = await Promise.all(
         Array.from({ length: 5000 }, () => nats.request(apiSubject(actor, scheduler), payload, { timeout: 30_000 })),
       );
-      const codes = new Set(answers.map((answer) => answer.json<{ status: number }>().status));
+      const codes = new Set(responses.map((response) => response.json<{ status: number }>().status));
       for (const code of codes) expect([200, 429]).toContain(code);
     });
 
@@ -374,11 +375,15 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
         key: keyPem,
         servername: 'localhost',
       });
-      const answer = await throwAt(socket, Buffer.from('CONNECT {}\r\nPUB nestor.event.core.pods 99999999\r\n'), 2_000);
-      expect(answer).toMatch(/-ERR '(Maximum Payload|Authorization) Violation'/);
+      const response = await throwAt(
+        socket,
+        Buffer.from('CONNECT {}\r\nPUB nestor.event.core.pods 99999999\r\n'),
+        2_000,
+      );
+      expect(response).toMatch(/-ERR '(Maximum Payload|Authorization) Violation'/);
     });
 
-    it('refuses forged and expired credentials, and those of another account', async () => {
+    it('refuses forged and expired credentials, and the credentials of another account', async () => {
       const { publicKey, seed } = await createBusKey();
       const permissions = { publish: ['>'], subscribe: ['>'] };
       const issue = async (accountSeed: string, expiresAt: number): Promise<string> =>
@@ -448,7 +453,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       return found;
     };
 
-    it('answers queries during a flood', async () => {
+    it('responds to queries during a flood', async () => {
       await new DnsFlood(port()).run(async (ask) => {
         for (let i = 0; i < 20; i++) expect(await ask()).toBe(cluster.network.apiService);
       });
@@ -456,7 +461,7 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
   });
 
   describe('with a full disk', () => {
-    it('refuses writes with a clear error, answers reads, loses nothing, and recovers when there is space', async () => {
+    it('refuses writes with a clear error, serves reads, loses nothing, and recovers when there is space', async () => {
       const filler = join(disk, 'filler');
       const key = { namespace: 'default', name: 'full' };
       const write = async (n: number): Promise<void> => {

@@ -9,7 +9,7 @@ const LARGEST = 6;
 
 export interface LoadReport {
   /** Number of successful requests. */
-  answered: number;
+  succeeded: number;
   /** Number of these that needed more than one attempt. */
   retried: number;
   /** Requests that failed despite retries. */
@@ -28,7 +28,7 @@ export function deploymentOf(name: string, replicas: number): Deployment {
 
 /** Scales Deployments, deletes pods, and writes and reads ConfigMaps, one request at a time, until it is stopped. */
 export class ClusterLoad {
-  readonly report: LoadReport = { answered: 0, retried: 0, failures: [], written: [] };
+  readonly report: LoadReport = { succeeded: 0, retried: 0, failures: [], written: [] };
   private readonly stopping = new AbortController();
   private readonly running: Promise<void>;
 
@@ -72,7 +72,7 @@ export class ClusterLoad {
     const name = pod.metadata?.name ?? '';
     await this.ask(`delete pod ${name}`, () =>
       this.api.delete(resources.pods, { namespace, name }).catch((error: unknown) => {
-        // Already deleted, possibly by an earlier attempt without an answer.
+        // Already deleted, possibly by an earlier attempt without a response.
         if (!hasReason(error, 'NotFound')) throw error;
       }),
     );
@@ -94,13 +94,13 @@ export class ClusterLoad {
   private async ask<T>(what: string, attempt: (tries: number) => Promise<T>): Promise<T | undefined> {
     let attempts = 0;
     try {
-      const answer = await patiently(what, (tries) => {
+      const response = await patiently(what, (tries) => {
         attempts++;
         return attempt(tries);
       });
-      this.report.answered++;
+      this.report.succeeded++;
       if (attempts > 1) this.report.retried++;
-      return answer;
+      return response;
     } catch (error) {
       if (!(error instanceof ImpatientError)) throw error;
       this.report.failures.push(error.message);

@@ -101,8 +101,8 @@ export class ManagedProcess {
 
   /** Sends a request to its health server. */
   async get(path: string): Promise<{ readonly status: number; readonly text: string }> {
-    const answer = await fetch(`${this.options.health ?? ''}${path}`, { signal: AbortSignal.timeout(10_000) });
-    return { status: answer.status, text: await answer.text() };
+    const response = await fetch(`${this.options.health ?? ''}${path}`, { signal: AbortSignal.timeout(10_000) });
+    return { status: response.status, text: await response.text() };
   }
 
   private async end(signal: NodeJS.Signals): Promise<number | null> {

@@ -9,17 +9,17 @@ const PASSING: readonly number[] = [429, 500, 502, 503, 504];
 export class ImpatientError extends Error {}
 
 /**
- * Retries a request for up to ten seconds if there is no answer or a temporary error. The caller handles `AlreadyExists` and `NotFound`, which an
+ * Retries a request for up to ten seconds if there is no response or a temporary error. The caller handles `AlreadyExists` and `NotFound`, which an
  * earlier attempt may have caused.
  */
 export async function patiently<T>(what: string, attempt: (tries: number) => Promise<T>): Promise<T> {
   const started = performance.now();
   for (let tries = 0; ; tries++) {
     try {
-      const answer = await attempt(tries);
+      const response = await attempt(tries);
       const took = performance.now() - started;
       if (took > PATIENCE_MS) throw new ImpatientError(`${what}: took ${Math.round(took)} ms`);
-      return answer;
+      return response;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       const isOver = performance.now() - started > PATIENCE_MS;

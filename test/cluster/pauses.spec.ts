@@ -49,12 +49,12 @@ describeWith(['nats'], 'a cluster of which processes stand still for a while', (
     written.push(...report.written);
     return report;
   };
-  const settles = async (what: string, { answered, retried, failures }: LoadReport): Promise<void> => {
+  const settles = async (what: string, { succeeded, retried, failures }: LoadReport): Promise<void> => {
     const started = Date.now();
     await isWhole(cluster, api);
     const seconds = ((Date.now() - started) / 1000).toFixed(1);
     process.stdout.write(
-      `${what}: ${answered} requests answered, ${retried} after retries, ${failures.length} failed; whole after ${seconds} s\n`,
+      `${what}: ${succeeded} requests succeeded, ${retried} after retries, ${failures.length} failed; whole after ${seconds} s\n`,
     );
   };
 
@@ -70,16 +70,16 @@ describeWith(['nats'], 'a cluster of which processes stand still for a while', (
   });
 
   it.each((isLong ? groups : groups.slice(0, 1)).map((group) => [group.join(', '), group] as const))(
-    'answers clients that retry, and converges afterwards, while these are paused: %s',
+    'responds to clients that retry, and converges afterwards, while these are paused: %s',
     async (what, group) => {
       const report = await pause(await Promise.all(group.map(nameOf)));
       expect(report.failures).toEqual([]);
-      expect(report.answered).toBeGreaterThan(20);
+      expect(report.succeeded).toBeGreaterThan(20);
       await settles(what, report);
     },
   );
 
-  it('answers 503 while the store is paused, and loses no acknowledged write', async () => {
+  it('returns 503 while the store is paused, and loses no acknowledged write', async () => {
     const gateway = cluster.client(cluster.servers[0], { deadlineMs: 15_000 });
     const paused = pause(['store']);
     const key = { namespace: 'default', name: 'a' };
@@ -88,7 +88,7 @@ describeWith(['nats'], 'a cluster of which processes stand still for a while', (
       code: 503,
       reason: 'ServiceUnavailable',
       // The second message: the gateway has noticed the silent connection first.
-      message: expect.stringMatching(/^the store did not answer in time|^no connection to the store/),
+      message: expect.stringMatching(/^the store did not respond in time|^no connection to the store/),
     });
     await gateway.close();
     const report = await paused;

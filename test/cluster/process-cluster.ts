@@ -122,7 +122,7 @@ export class ProcessCluster {
     await this.get(name).ready();
   }
 
-  /** The time limit is shorter than that of a test, so that an error includes the log of the process. */
+  /** The time limit is shorter than the limit of a test, so that an error includes the log of the process. */
   async ready(timeoutMs = 60_000): Promise<void> {
     await Promise.all([...this.processes.values()].map((one) => one.ready(timeoutMs)));
   }

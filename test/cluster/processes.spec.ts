@@ -151,7 +151,7 @@ describeWith(['nats'], 'a cluster of processes', () => {
             break;
           } catch (error) {
             if (attempt > 0 && hasReason(error, 'AlreadyExists')) break;
-            // Without an answer: the connection was refused or closed.
+            // Without a response: the connection was refused or closed.
             if (!(error instanceof ApiError) || ![503, 504].includes(error.code) || attempt > 20) throw error;
           }
         }

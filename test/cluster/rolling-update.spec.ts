@@ -60,12 +60,12 @@ describeWith([...podRuntimeNeeds, 'nats'], 'a rolling update by many processes',
   const ends = async (what: string): Promise<void> => {
     const started = Date.now();
     await isWhole(cluster, api);
-    const { answers = [], failures = [] } = traffic?.take() ?? {};
+    const { responses = [], failures = [] } = traffic?.take() ?? {};
     process.stdout.write(
-      `${what}: ${answers.length} answers, ${failures.length} failures; whole ${Date.now() - started} ms later\n`,
+      `${what}: ${responses.length} responses, ${failures.length} failures; whole ${Date.now() - started} ms later\n`,
     );
     expect(failures).toEqual([]);
-    expect(answers.at(-1)).toContain(`Version ${version}`);
+    expect(responses.at(-1)).toContain(`Version ${version}`);
   };
 
   beforeAll(async () => {

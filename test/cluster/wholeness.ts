@@ -66,13 +66,13 @@ async function runningOn(cluster: ProcessCluster, node: DeepReadonly<Node>): Pro
         ...{ host: address, port, path: '/stats/summary', agent: false, timeout: 5_000 },
         ...{ ca: pem('ca.crt'), cert: pem('kubelet-client.crt'), key: pem('kubelet-client.key') },
       },
-      (answer) => {
+      (response) => {
         let text = '';
-        answer.setEncoding('utf8').on('data', (part: string) => (text += part));
-        answer.on('error', reject).on('end', () => resolve(text));
+        response.setEncoding('utf8').on('data', (part: string) => (text += part));
+        response.on('error', reject).on('end', () => resolve(text));
       },
     );
-    question.on('timeout', () => question.destroy(new Error('the node agent does not answer')));
+    question.on('timeout', () => question.destroy(new Error('the node agent does not respond')));
     question.on('error', reject).end();
   });
   const { pods } = JSON.parse(summary) as { pods: { podRef: { uid: string } }[] };

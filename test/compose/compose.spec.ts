@@ -12,18 +12,18 @@ const PATIENCE_MS = 10_000;
 const example = join(__dirname, '../../examples/hello/hello.yaml');
 const url = `http://127.0.0.1:${NODE_PORT}`;
 
-/** Repeats a request until `stop` is called. Records all failures, and the longest time without a successful answer. */
+/** Repeats a request until `stop` is called. Records all failures, and the longest time without a successful response. */
 function poll(ask: () => Promise<unknown>): {
-  stop: () => Promise<{ failures: string[]; answers: number; gapMs: number }>;
+  stop: () => Promise<{ failures: string[]; responses: number; gapMs: number }>;
 } {
   const failures: string[] = [];
-  let [answers, gapMs, last, isStopping] = [0, 0, Date.now(), false];
+  let [responses, gapMs, last, isStopping] = [0, 0, Date.now(), false];
   const loop = async (): Promise<void> => {
     while (!isStopping) {
       const asked = Date.now();
       try {
         await ask();
-        answers += 1;
+        responses += 1;
         gapMs = Math.max(gapMs, Date.now() - last);
         last = Date.now();
       } catch (error) {
@@ -40,15 +40,15 @@ function poll(ask: () => Promise<unknown>): {
     stop: async () => {
       isStopping = true;
       await running;
-      return { failures, answers, gapMs };
+      return { failures, responses, gapMs };
     },
   };
 }
 
 async function hello(): Promise<string> {
-  const answer = await fetch(url, { headers: { connection: 'close' }, signal: AbortSignal.timeout(PATIENCE_MS) });
-  if (!answer.ok) throw new Error(`status ${answer.status}`);
-  return answer.text();
+  const response = await fetch(url, { headers: { connection: 'close' }, signal: AbortSignal.timeout(PATIENCE_MS) });
+  if (!response.ok) throw new Error(`status ${response.status}`);
+  return response.text();
 }
 
 describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compose.yml', () => {
@@ -124,10 +124,10 @@ describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compos
     await kubectl('rollout', 'status', 'deployment/hello', '--timeout=90s');
     const pods = await names();
     expect(pods).toHaveLength(3);
-    const answered = new Set<string>();
+    const responded = new Set<string>();
     await eventually(async () => {
-      answered.add(/this is (.*)/.exec(await hello())?.[1] ?? '');
-      expect([...answered].sort()).toEqual(pods);
+      responded.add(/this is (.*)/.exec(await hello())?.[1] ?? '');
+      expect([...responded].sort()).toEqual(pods);
     });
     const nodes = await kubectl('get', 'pods', '-l', 'app=hello', '-o', 'jsonpath={.items[*].spec.nodeName}');
     expect(new Set(nodes.split(' '))).toEqual(new Set(['node-0', 'node-1']));
@@ -138,8 +138,8 @@ describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compos
     const port = await project.startOnRequest(...services);
     await kubectl('create', 'ingress', 'hello', '--rule=/*=hello:80');
     await eventually(async () => {
-      const answer = await fetch(`http://127.0.0.1:${port}`, { signal: AbortSignal.timeout(PATIENCE_MS) });
-      expect(await answer.text()).toContain('Hello from Nestor');
+      const response = await fetch(`http://127.0.0.1:${port}`, { signal: AbortSignal.timeout(PATIENCE_MS) });
+      expect(await response.text()).toContain('Hello from Nestor');
     }, 90_000);
     await eventually(() => kubectl('get', 'clusters.cluster.karmada.io'), 90_000);
     await eventually(async () => {
@@ -198,7 +198,7 @@ describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compos
           const seen = await requests.stop();
           const data = await pods.stop();
           process.stdout.write(
-            `bench: compose, ${service} killed: ${seen.failures.length} of ${seen.answers + seen.failures.length} API requests failed, longest gap ${seen.gapMs} ms\n`,
+            `bench: compose, ${service} killed: ${seen.failures.length} of ${seen.responses + seen.failures.length} API requests failed, longest gap ${seen.gapMs} ms\n`,
           );
           expect({ service, failures: data.failures }).toEqual({ service, failures: [] });
           expect(seen.gapMs).toBeLessThan(30_000);
@@ -243,7 +243,7 @@ describeWith(['docker', 'compose', 'debootstrap', 'root', 'nft'], 'docker-compos
       const data = await pods.stop();
       api.close();
       process.stdout.write(
-        `bench: compose, leader of the store killed 3 times: ${seen.failures.length} of ${seen.answers + seen.failures.length} writes failed, longest gap ${seen.gapMs} ms\n`,
+        `bench: compose, leader of the store killed 3 times: ${seen.failures.length} of ${seen.responses + seen.failures.length} writes failed, longest gap ${seen.gapMs} ms\n`,
       );
       expect(data.failures).toEqual([]);
       expect(seen.gapMs).toBeLessThan(15_000);

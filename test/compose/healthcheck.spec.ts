@@ -27,7 +27,7 @@ describe('the health check of the image', () => {
   it.each([
     [200, 0],
     [503, 1],
-  ])('prints an answer with status %d, and exits with %d', async (status, exitCode) => {
+  ])('prints a response with status %d, and exits with %d', async (status, exitCode) => {
     const result = await check((request, response) => response.writeHead(status).end(`${request.url}\n 200 \n`));
     expect(result).toEqual({ exitCode, output: '/readyz\n 200 \n' });
   });
@@ -36,7 +36,7 @@ describe('the health check of the image', () => {
     expect(await check()).toEqual({ exitCode: 1, output: expect.stringContaining('Connection refused') });
   });
 
-  it('fails if the service does not answer', async () => {
-    expect(await check(() => undefined)).toEqual({ exitCode: 1, output: 'no answer within 4 s\n' });
+  it('fails if the service does not respond', async () => {
+    expect(await check(() => undefined)).toEqual({ exitCode: 1, output: 'no response within 4 s\n' });
   });
 });

@@ -111,7 +111,7 @@ describeWith(['root', 'ip', 'nft', 'postgres', 'chromium'], 'logs, terminal, usa
       .waitFor();
   });
 
-  it('brings the change together with that of somebody else', async () => {
+  it('brings the change together with the change of somebody else', async () => {
     await lab.cluster.kubectl('label', 'deployment/web', 'team=a');
     await button('Apply').click();
     await page.getByText(/kubectl-label changed it/).waitFor();

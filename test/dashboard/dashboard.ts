@@ -35,7 +35,7 @@ export class DashboardLab {
     await this.cluster.purge();
   }
 
-  /** A page of a new browser profile, signed in as administrator. `path` is that of a route, such as `/resources/pods`. */
+  /** A page of a new browser profile, signed in as administrator. `path` is the path of a route, such as `/resources/pods`. */
   async open(path = '/', options: BrowserContextOptions = {}): Promise<Page> {
     const page = await this.newPage(options);
     await page.goto(await this.link());
@@ -61,9 +61,9 @@ export class DashboardLab {
     const page = await context.newPage();
     page.on('pageerror', (error) => this.problems.push(String(error)));
     page.on('console', (message) => {
-      // Chromium reports answers with errors, too, and tests cause these on purpose.
-      const isAnswer = message.text().startsWith('Failed to load resource');
-      if (message.type() === 'error' && !isAnswer) this.problems.push(message.text());
+      // Chromium reports responses with errors, too, and tests cause these on purpose.
+      const isResponse = message.text().startsWith('Failed to load resource');
+      if (message.type() === 'error' && !isResponse) this.problems.push(message.text());
     });
     return page;
   }

@@ -27,7 +27,7 @@ export class TestOidcIssuer {
     private readonly caFile: string,
   ) {}
 
-  /** @param caFile gets the authority of its certificate */
+  /** @param caFile gets the CA of its certificate */
   static async start(caFile: string): Promise<TestOidcIssuer> {
     const ca = await createCa('test', Date.now());
     writeFileSync(caFile, ca.certificatePem);
@@ -36,7 +36,7 @@ export class TestOidcIssuer {
     const { publicKey, privateKey } = await generateKeyPair('RS256');
     const server = createServer({ cert: pair.certificatePem, key: pair.keyPem });
     const issuer = new TestOidcIssuer(server, privateKey, await exportJWK(publicKey), caFile);
-    server.on('request', (incoming, response) => void issuer.answer(incoming, response));
+    server.on('request', (incoming, response) => void issuer.handle(incoming, response));
     await new Promise<void>((resolve) => server.listen(0, 'localhost', resolve));
     return issuer;
   }
@@ -60,7 +60,7 @@ export class TestOidcIssuer {
     return `https://localhost:${(this.server.address() as AddressInfo).port}`;
   }
 
-  private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? '', this.url);
     const send = (body: object): unknown =>
       response.setHeader('content-type', 'application/json').end(JSON.stringify(body));

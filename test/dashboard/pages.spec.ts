@@ -45,7 +45,7 @@ metadata: { name: speaker, namespace: shop }
 spec: { restartPolicy: Never, containers: [{ name: main, image: busybox, command: [echo, "ERROR timeout <b>bold</b>"] }] }
 `;
 
-const definition = `
+const crd = `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: { name: widgets.example.com }
@@ -116,7 +116,7 @@ describeWith(['postgres', 'chromium'], 'the pages of the dashboard', () => {
   });
 
   it('links a custom resource with the objects that it owns', async () => {
-    await lab.cluster.kubectlWith(definition, 'apply', '-f', '-');
+    await lab.cluster.kubectlWith(crd, 'apply', '-f', '-');
     await lab.cluster.kubectl('wait', '--for=condition=Established', 'crd/widgets.example.com', '--timeout=60s');
     await lab.cluster.kubectlWith(JSON.stringify(widget), 'apply', '-f', '-');
     const uid = await lab.cluster.kubectl(

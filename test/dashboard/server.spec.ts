@@ -84,7 +84,7 @@ describeWith(['postgres', 'chromium'], "the dashboard's server", () => {
     issuer.refusal = 'access_denied';
     await page.getByRole('link', { name: 'Sign in' }).click();
     await alert.getByText('Your organization does not let you sign in here').waitFor();
-    await alert.getByText('Answer of the issuer: access_denied').waitFor();
+    await alert.getByText('Response of the issuer: access_denied').waitFor();
     issuer.refusal = undefined;
   });
 

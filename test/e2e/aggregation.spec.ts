@@ -89,7 +89,7 @@ describeWith(['root', 'ip', 'nft'], 'an extension API server in a pod', () => {
     expect(await kubectl('get apiservice v1.widgets.example.com')).toMatch(/ kube-system\/widgets +True /);
   });
 
-  it('is part of discovery, and answers to the user of the request', async () => {
+  it('is part of discovery, and responds to the user of the request', async () => {
     expect(await kubectl('api-resources --api-group=widgets.example.com')).toMatch(
       /widgets +wi +widgets\.example\.com\/v1 +true +Widget/,
     );

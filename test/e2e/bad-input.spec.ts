@@ -203,9 +203,9 @@ describe('bad input', () => {
       for (let i = 0; i < 200; i++) {
         const bytes = randomBytes(1 + i * 7);
         const body = i % 2 === 0 ? bytes : Buffer.concat([Buffer.from('k8s\0'), bytes]);
-        const answer =
+        const response =
           i % 3 === 0 ? outcome('DELETE', `${configMaps}/none`, { body, type }) : outcome('POST', pods, { body, type });
-        expect(await answer).toMatch(/^(400|404|415|422) /);
+        expect(await response).toMatch(/^(400|404|415|422) /);
       }
     });
 
@@ -325,9 +325,9 @@ describe('bad input', () => {
         /must not (contain|start with) '\.\.'/,
       ],
     ])('rejects a path outside the volume: %s', async (_what, request, expected) => {
-      const answer = await outcome('POST', pods, request);
-      expect(answer).toMatch(/^422 Invalid/);
-      expect(answer).toMatch(expected);
+      const response = await outcome('POST', pods, request);
+      expect(response).toMatch(/^422 Invalid/);
+      expect(response).toMatch(expected);
     });
 
     it('rejects paths as keys of a ConfigMap', async () => {
@@ -376,7 +376,7 @@ describe('bad input', () => {
       expect(await outcome('GET', `${configMaps}?labelSelector=${'a'.repeat(300_000)}`)).toMatch(/^400 /);
     });
 
-    it('answers a request for a future resourceVersion with a timeout error', async () => {
+    it('responds to a request for a future resourceVersion with a timeout error', async () => {
       expect(await outcome('GET', `${configMaps}?resourceVersion=999999999`)).toMatch(
         /^504 Timeout: Timeout: Too large resource version: 999999999, current: \d+$/,
       );
@@ -416,11 +416,11 @@ describe('bad input', () => {
       ['CONNECT', 'CONNECT 127.0.0.1:22 HTTP/1.1\r\nHost: a\r\n\r\n'],
     ])('rejects an invalid HTTP request: %s', async (_name, text) => {
       const socket = await api.connect();
-      let answer = '';
-      socket.setEncoding('utf8').on('data', (part: string) => (answer += part));
+      let response = '';
+      socket.setEncoding('utf8').on('data', (part: string) => (response += part));
       socket.write(text);
       await closed(socket);
-      expect(answer).toMatch(/^(HTTP\/1\.1 4\d\d |$)/);
+      expect(response).toMatch(/^(HTTP\/1\.1 4\d\d |$)/);
     });
 
     it('survives clients that disconnect while sending a body', async () => {

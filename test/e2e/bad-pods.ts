@@ -6,7 +6,7 @@ import { type NestorCluster } from '../tools/nestor';
 import { container, PodLab } from '../tools/pod-lab';
 
 interface BadPod {
-  /** Creates the pod. `host` is a registry whose answer depends on the name of the repository. */
+  /** Creates the pod. `host` is a registry whose response depends on the name of the repository. */
   readonly pod: (lab: PodLab, name: string, host: string) => Pod;
   /** Allowed reasons of the container's waiting state. Default: not checked. */
   readonly reasons?: readonly string[];
@@ -16,8 +16,8 @@ interface BadPod {
   readonly events: readonly RegExp[];
 }
 
-function pulling(answer: string): BadPod['pod'] {
-  return (lab, name, host) => lab.pod(name, [container('main', 'true', { image: `${host}/${answer}:v1` })]);
+function pulling(response: string): BadPod['pod'] {
+  return (lab, name, host) => lab.pod(name, [container('main', 'true', { image: `${host}/${response}:v1` })]);
 }
 
 function notPulled(cause: RegExp, reason = 'ErrImagePull'): Omit<BadPod, 'pod'> {

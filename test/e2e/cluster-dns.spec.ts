@@ -34,7 +34,8 @@ describeWith(podRuntimeNeeds, 'cluster DNS', () => {
 
   const create = async (name: string, spec: ServiceSpec): Promise<string> =>
     (await pods.service(name, spec)).spec?.clusterIP ?? '';
-  const sorted = (answer: unknown): unknown => (Array.isArray(answer) ? [...(answer as string[])].sort() : answer);
+  const sorted = (response: unknown): unknown =>
+    Array.isArray(response) ? [...(response as string[])].sort() : response;
 
   beforeAll(async () => {
     writeFileSync(resolvConf, `nameserver ${resolver.address}\n`);
@@ -128,11 +129,11 @@ describeWith(podRuntimeNeeds, 'cluster DNS', () => {
   it("forwards other names to the host's resolver, over UDP and TCP", async () => {
     expect(await client.lookup('www.outside.test')).toBe('203.0.113.7');
     expect(await client.resolve('resolve4', 'nobody.outside.test')).toBe(NXDOMAIN);
-    // The answer is too long for UDP, so both the client and the DNS server retry over TCP.
+    // The response is too long for UDP, so both the client and the DNS server retry over TCP.
     expect(sorted(await client.resolve('resolve4', 'many.outside.test'))).toEqual([...many].sort());
   });
 
-  it('answers all queries over TCP, too', async () => {
+  it('responds to all queries over TCP, too', async () => {
     expect(await client.dnsOverTcp(`web.${DOMAIN}`, dnsIp)).toEqual({ rcode: 0, count: 1, last: webIp });
     expect(await client.dnsOverTcp(`nobody.${DOMAIN}`, dnsIp)).toMatchObject({ rcode: 3, count: 0 });
     expect(await client.dnsOverTcp('www.outside.test', dnsIp)).toEqual({ rcode: 0, count: 1, last: '203.0.113.7' });
@@ -155,7 +156,7 @@ describeWith(podRuntimeNeeds, 'cluster DNS', () => {
     const policy = { metadata: { name: 'closed' }, spec: { podSelector: { matchLabels: selector }, ingress: [{}] } };
     const ingress = (cidr: string) => [{ from: [{ ipBlock: { cidr } }] }];
     await api.must('POST', policies, { ...policy, spec: { ...policy.spec, ingress: ingress('fd99::/64') } });
-    await eventually(async () => expect(await client.get(toPod)).toEqual(['no answer']));
+    await eventually(async () => expect(await client.get(toPod)).toEqual(['no response']));
     await api.must('PATCH', `${policies}/closed`, { spec: { ingress: ingress('fd00:10::/32') } });
     await eventually(async () => expect((await client.get(toPod))[0]).toMatch(/^one /));
     await api.must('DELETE', `${policies}/closed`);

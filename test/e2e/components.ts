@@ -25,7 +25,7 @@ spec:
       - name: main
         image: nestor.local/node
         imagePullPolicy: IfNotPresent
-        command: [node, -e, "require('http').createServer((_, answer) => answer.end('web')).listen(8080, () => console.log('serving'))"]
+        command: [node, -e, "require('http').createServer((_, response) => response.end('web')).listen(8080, () => console.log('serving'))"]
 ---
 apiVersion: v1
 kind: Service
@@ -87,7 +87,7 @@ spec:
       - name: main
         image: nestor.local/node
         imagePullPolicy: IfNotPresent
-        command: [node, -e, "require('http').createServer((_, answer) => answer.end(os.hostname())).listen(8080)"]
+        command: [node, -e, "require('http').createServer((_, response) => response.end(os.hostname())).listen(8080)"]
 `;
 
 const disk = `
@@ -132,8 +132,8 @@ async function startComponent(name: string, directory: string, env: Record<strin
 /** Sends a GET request to a local port, with the given `Host` header. */
 function getFrom(port: number, host: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const sent = get({ host: '127.0.0.1', port, headers: { host } }, (answer) => {
-      answer
+    const sent = get({ host: '127.0.0.1', port, headers: { host } }, (response) => {
+      response
         .setEncoding('utf8')
         .toArray()
         .then((parts) => resolve(parts.join('')), reject);
@@ -235,7 +235,7 @@ export function describeComponents(cluster: NestorCluster): void {
       await kubectl('rollout status statefulset/db --timeout=60s');
       await eventually(async () => {
         const address = await lookup('db-0', 'db-1.db.default');
-        const script = `fetch('http://${address}:8080').then((answer) => answer.text()).then(console.log)`;
+        const script = `fetch('http://${address}:8080').then((response) => response.text()).then(console.log)`;
         expect(await kubectl('exec db-0 -- node -e', script)).toBe('db-1\n');
       });
       await cluster.kubectlWith(db, 'delete', '--wait=false', '-f', '-');

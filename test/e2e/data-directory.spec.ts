@@ -143,10 +143,10 @@ describe('a data directory', () => {
     writeFileSync(notADirectory, 'mine');
     for (const path of [notADirectory, join(notADirectory, 'below'), join(parent, 'x'.repeat(150))]) {
       for (const more of [[], ['--detach']]) {
-        const answer = await up('--port', '0', '--data-dir', path, ...more);
-        expect(answer.code).toBe(1);
-        expect(answer.stderr).toMatch(/^nestor: (cannot use the data directory|the path) .*\n$/);
-        expect(answer.stderr).toContain(path);
+        const response = await up('--port', '0', '--data-dir', path, ...more);
+        expect(response.code).toBe(1);
+        expect(response.stderr).toMatch(/^nestor: (cannot use the data directory|the path) .*\n$/);
+        expect(response.stderr).toContain(path);
       }
     }
     expect(readFileSync(notADirectory, 'utf8')).toBe('mine');
@@ -172,13 +172,13 @@ describe('a data directory', () => {
     const damaged = Buffer.from(intact);
     damaged.writeUInt8(damaged.readUInt8(used >> 1) ^ 0x10, used >> 1);
     writeFileSync(segment, damaged);
-    const answer = await up('--port', '0');
-    expect(answer.code).toBe(1);
-    expect(answer.stderr).toMatch(
+    const response = await up('--port', '0');
+    expect(response.code).toBe(1);
+    expect(response.stderr).toMatch(
       /^nestor: the data is damaged, and nothing was changed: .* is corrupt at offset \d+: /,
     );
-    expect(answer.stderr).toContain(segment);
-    expect(Number(/offset (\d+)/.exec(answer.stderr)?.[1])).toBeLessThanOrEqual(used >> 1);
+    expect(response.stderr).toContain(segment);
+    expect(Number(/offset (\d+)/.exec(response.stderr)?.[1])).toBeLessThanOrEqual(used >> 1);
     expect(readFileSync(segment).equals(damaged)).toBe(true);
     isClean();
     writeFileSync(segment, intact);
@@ -239,9 +239,9 @@ describeWith(['root'], 'a data directory on a separate file system', () => {
 
   it('is rejected if the file system is read-only', async () => {
     execFileSync('mount', ['-o', 'remount,ro', home]);
-    const answer = await ended(cluster.nestor('up', '--runtime', 'fake', '--port', '0', '--detach'));
+    const response = await ended(cluster.nestor('up', '--runtime', 'fake', '--port', '0', '--detach'));
     execFileSync('mount', ['-o', 'remount,rw', home]);
-    expect(answer).toMatchObject({
+    expect(response).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('the file system is read-only') as string,
     });
@@ -254,11 +254,11 @@ describeWith(['root'], 'a data directory on a separate file system', () => {
       const directory = join(home, `full-${kibibytes}`);
       const { bavail, bsize } = statfsSync(home);
       execFileSync('fallocate', ['--length', String(bavail * bsize - kibibytes * 1024), filler]);
-      const answer = await up(directory);
+      const response = await up(directory);
       rmSync(filler);
-      expect(answer.code).toBe(1);
+      expect(response.code).toBe(1);
       // The log may be the first file that cannot be written.
-      expect(answer.stderr.replace(/^nestor: cannot write .*nestor\.log: .*\n/, '')).toBe(
+      expect(response.stderr.replace(/^nestor: cannot write .*nestor\.log: .*\n/, '')).toBe(
         `nestor: cannot write to the data directory ${directory}: the disk is full\n`,
       );
       expect(await up(directory, '--detach')).toMatchObject({ code: 0 });
@@ -284,9 +284,9 @@ describeWith(['root'], 'a data directory on a separate file system', () => {
     for (let i = 0; i < 200 && refusal === ''; i++) {
       // Let the first writes succeed.
       if (i >= 5) fill();
-      const answer = await api.outcome('POST', configMaps, configMap(`full${i}`, 900_000));
-      if (answer === '201') acknowledged.push(`full${i}`);
-      else refusal = answer;
+      const response = await api.outcome('POST', configMaps, configMap(`full${i}`, 900_000));
+      if (response === '201') acknowledged.push(`full${i}`);
+      else refusal = response;
     }
     expect(refusal).toMatch(/^500 .*etcdserver: mvcc: database space exceeded/);
     expect(acknowledged.length).toBeGreaterThanOrEqual(5);

@@ -69,7 +69,7 @@ export function describeExamples(cluster: NestorCluster): void {
     }, 30_000);
   });
 
-  it('gives log shippers the logs of pods among those of the machine', async () => {
+  it('gives log shippers the logs of pods among the logs of the machine', async () => {
     const read = `
       const { readdirSync, readFileSync } = require('node:fs');
       const folder = '/var/log/containers';

@@ -308,7 +308,7 @@ describe('a cluster of simulated nodes', () => {
   it('runs an operator written with @kubernetes/client-node', async () => {
     const schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
     const version = { name: 'v1', served: true, storage: true, subresources: { status: {} } };
-    const definition = {
+    const crd = {
       apiVersion: 'apiextensions.k8s.io/v1',
       kind: 'CustomResourceDefinition',
       metadata: { name: 'sites.example.com' },
@@ -319,7 +319,7 @@ describe('a cluster of simulated nodes', () => {
         versions: [{ ...version, schema: { openAPIV3Schema: schema } }],
       },
     };
-    await kubectlWith(definition, 'apply -f -');
+    await kubectlWith(crd, 'apply -f -');
     await kubectl('wait --for=condition=Established crd/sites.example.com');
     const env = { ...process.env, KUBECONFIG: cluster.kubeconfig };
     const operator = spawn(process.execPath, [join(__dirname, 'site-operator.mjs')], { env, stdio: 'inherit' });

@@ -61,8 +61,8 @@ describe('an API served by two processes', () => {
       await eventually(connect);
       await bothServe();
       expect(children()).not.toContain(worker);
-      const answers = await Promise.all(apis.map((api) => api.request('GET', '/version')));
-      expect(answers.map(({ headers }) => headers['connection'])).toContain('close');
+      const responses = await Promise.all(apis.map((api) => api.request('GET', '/version')));
+      expect(responses.map(({ headers }) => headers['connection'])).toContain('close');
     });
   });
 });

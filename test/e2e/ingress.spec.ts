@@ -23,7 +23,7 @@ ports: [{port: ${port}}]
 endpoints: [{addresses: [${address}], conditions: {ready: true}}]
 `;
 
-const definition = (kind: string, plural: string, scope = 'Namespaced'): string => `
+const crd = (kind: string, plural: string, scope = 'Namespaced'): string => `
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -56,7 +56,7 @@ spec:
   rules: [{backendRefs: [{name: web, port: 80}]}]
 `;
 
-interface Answer {
+interface ReceivedResponse {
   readonly body: string;
   /** Common name of the certificate. */
   readonly certificate: string;
@@ -82,7 +82,7 @@ describe('nestor up --ingress', () => {
     server.close();
   });
 
-  async function ask(host: string): Promise<Answer> {
+  async function ask(host: string): Promise<ReceivedResponse> {
     const sent = request({
       host: '127.0.0.1',
       port: httpsPort,
@@ -128,22 +128,23 @@ describe('nestor up --ingress', () => {
     );
   });
 
-  it('serves the Gateway API once its definitions are installed', async () => {
-    const definitions = [
-      definition('GatewayClass', 'gatewayclasses', 'Cluster'),
-      definition('Gateway', 'gateways'),
-      definition('HTTPRoute', 'httproutes'),
+  it('serves the Gateway API once its CRDs are installed', async () => {
+    const crds = [
+      crd('GatewayClass', 'gatewayclasses', 'Cluster'),
+      crd('Gateway', 'gateways'),
+      crd('HTTPRoute', 'httproutes'),
     ];
-    await cluster.kubectlWith(definitions.join('---'), 'apply', '-f', '-');
+    await cluster.kubectlWith(crds.join('---'), 'apply', '-f', '-');
     await cluster.kubectl('wait', 'crd', '--all', '--for=condition=Established');
     await eventually(async () => void (await cluster.kubectlWith(gateway, 'apply', '-f', '-')));
     await cluster.kubectl('wait', 'gateway/main', '--for=condition=Programmed', '--timeout=30s');
     await eventually(async () => {
-      const [answer] = (await once(get({ port: httpPort, headers: { host: 'gateway.example.com' } }), 'response')) as [
-        IncomingMessage,
-      ];
-      answer.resume();
-      expect(answer.statusCode).toBe(200);
+      const [response] = (await once(
+        get({ port: httpPort, headers: { host: 'gateway.example.com' } }),
+        'response',
+      )) as [IncomingMessage];
+      response.resume();
+      expect(response.statusCode).toBe(200);
     });
     const accepted = '{.status.parents[0].conditions[?(@.type=="Accepted")].status}';
     await eventually(async () =>

@@ -51,12 +51,12 @@ export function describeMainJob({ cluster, running, kill, leftovers }: Machine):
     );
     expect(ours()).toHaveLength(3);
     const pods = await names();
-    const answered = new Set<string>();
+    const responded = new Set<string>();
     await eventually(async () => {
-      answered.add(
+      responded.add(
         /this is (.*)/.exec(await (await fetch(url, { headers: { connection: 'close' } })).text())?.[1] ?? '',
       );
-      expect([...answered].sort()).toEqual(pods);
+      expect([...responded].sort()).toEqual(pods);
     });
   });
 
@@ -72,9 +72,9 @@ export function describeMainJob({ cluster, running, kill, leftovers }: Machine):
     await cluster.kubectl('set', 'env', 'deployment/hello', 'GREETING=Good day');
     await cluster.kubectl('rollout', 'status', 'deployment/hello', '--timeout=60s');
     await eventually(async () => expect(await names()).toHaveLength(3), 60_000);
-    const { answers, failures } = await load.stop();
+    const { responses, failures } = await load.stop();
     expect(failures).toEqual([]);
-    expect(answers.at(-1)).toContain('Good day');
+    expect(responses.at(-1)).toContain('Good day');
     await cluster.kubectl('rollout', 'undo', 'deployment/hello');
     await cluster.kubectl('rollout', 'status', 'deployment/hello', '--timeout=60s');
     await eventually(async () => expect(await (await fetch(url)).text()).toContain('Hello from Nestor'));

@@ -19,8 +19,8 @@ interface Target {
 }
 
 async function ask<T>(path: string): Promise<T> {
-  const answer = await fetch(`http://127.0.0.1:30090/api/v1/${path}`, { headers: { connection: 'close' } });
-  return ((await answer.json()) as { data: T }).data;
+  const response = await fetch(`http://127.0.0.1:30090/api/v1/${path}`, { headers: { connection: 'close' } });
+  return ((await response.json()) as { data: T }).data;
 }
 
 const query = async (expression: string): Promise<readonly { readonly metric: Readonly<Record<string, string>> }[]> =>

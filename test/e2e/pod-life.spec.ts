@@ -307,7 +307,7 @@ describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
 const keep = { volumeMounts: [{ name: 'keep', mountPath: '/keep' }] };
 const small = { resources: { limits: { memory: '64Mi' } } };
 
-/** A gRPC server that answers every call with SERVING, like `grpc.health.v1.Health/Check`. */
+/** A gRPC server that responds to every call with SERVING, like `grpc.health.v1.Health/Check`. */
 const grpcServer = `
 const server = require('node:http2').createServer();
 server.on('stream', (stream) => {

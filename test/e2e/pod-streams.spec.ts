@@ -82,8 +82,8 @@ describeWith(podRuntimeNeeds, 'exec, attach, port-forward and logs', () => {
         (await fetch(`http://127.0.0.1:${port}`, { method: 'POST', body, headers: { connection: 'close' } })).text();
       expect(await echo('first')).toBe('first');
       const large = 'x'.repeat(4 << 20);
-      const answers = await Promise.all(['a', 'b', large].map(echo));
-      expect(answers.map(({ length }) => length)).toEqual([1, 1, large.length]);
+      const responses = await Promise.all(['a', 'b', large].map(echo));
+      expect(responses.map(({ length }) => length)).toEqual([1, 1, large.length]);
       child.kill();
     });
 

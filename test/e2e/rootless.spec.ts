@@ -10,8 +10,8 @@ import { StubResolver } from '../tools/stub-resolver';
 
 /** A loopback address that pods cannot reach directly, and that no other suite uses. */
 const resolverAddress = '127.0.77.53';
-const get = `const get = (url) => new Promise((resolve) => require('http').get(url, (answer) => {
-  let text = ''; answer.on('data', (part) => (text += part)).on('end', () => resolve(text.trim()));
+const get = `const get = (url) => new Promise((resolve) => require('http').get(url, (response) => {
+  let text = ''; response.on('data', (part) => (text += part)).on('end', () => resolve(text.trim()));
 }).on('error', (error) => resolve(error.code)));`;
 
 describeWith(['root'], 'a cluster without root, on the native runtime', () => {
@@ -29,16 +29,16 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
   let outside: Server;
 
   const ask = (address: string): Promise<string> =>
-    fetch(`http://${address}:${nodePort}/`, { signal: AbortSignal.timeout(5000) }).then((answer) => answer.text());
+    fetch(`http://${address}:${nodePort}/`, { signal: AbortSignal.timeout(5000) }).then((response) => response.text());
   const inPod = (script: string): Promise<string> =>
     cluster.kubectl('exec', 'deployment/hello', '--', 'node', '-e', `${get} (async () => { ${script} })()`);
   const containers = async (): Promise<string> =>
     cluster.kubectl('get', 'pods', '-o', 'jsonpath={.items[*].status.containerStatuses[*].containerID}');
-  const answerOfAll = (address: string): Promise<void> => {
+  const allRespond = (address: string): Promise<void> => {
     const names = new Set<string>();
     return eventually(async () => {
       names.add(await ask(address));
-      expect([...names].filter((answer) => answer.startsWith('Hello from Nestor, this is hello-'))).toHaveLength(3);
+      expect([...names].filter((response) => response.startsWith('Hello from Nestor, this is hello-'))).toHaveLength(3);
     });
   };
 
@@ -69,8 +69,8 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
   });
 
   test("a node port reaches all three pods, on the loopback address and on the host's address", async () => {
-    await answerOfAll('127.0.0.1');
-    if (hostAddress !== undefined) await answerOfAll(hostAddress);
+    await allRespond('127.0.0.1');
+    if (hostAddress !== undefined) await allRespond(hostAddress);
   });
 
   test('a pod reaches Services by name and address, and external names and servers', async () => {
@@ -124,7 +124,7 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     const before = await containers();
     process.kill(cluster.pid, 'SIGKILL');
     await cluster.up();
-    await answerOfAll('127.0.0.1');
+    await allRespond('127.0.0.1');
     expect(await containers()).toBe(before);
   });
 

@@ -15,9 +15,9 @@ const UDP_NODE_PORT = 30_101;
 const REFUSED = ['ECONNREFUSED'];
 
 const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
-/** Names of the pods that answered, without duplicates. */
-const who = (answers: readonly string[]): string[] =>
-  [...new Set(answers.map((text) => text.split(' ')[0] ?? ''))].sort();
+/** Names of the pods that responded, without duplicates. */
+const who = (responses: readonly string[]): string[] =>
+  [...new Set(responses.map((text) => text.split(' ')[0] ?? ''))].sort();
 const addressesOf = ({ spec }: Service): (string | undefined)[] => [spec?.clusterIP];
 
 describeWith(podRuntimeNeeds, 'services', () => {
@@ -36,12 +36,12 @@ describeWith(podRuntimeNeeds, 'services', () => {
   const patch = (name: string, spec: unknown): Promise<unknown> => api.must('PATCH', `${SERVICES}/${name}`, { spec });
   const webNames = (): string[] => [...web.keys()].sort();
   const fetched = async (url: string, times = 1): Promise<string[]> => {
-    const answers: string[] = [];
+    const responses: string[] = [];
     for (const _ of range(times)) {
       const response = await fetch(url, { headers: { connection: 'close' }, signal: AbortSignal.timeout(3000) });
-      answers.push(await response.text());
+      responses.push(await response.text());
     }
-    return answers;
+    return responses;
   };
 
   beforeAll(async () => {
@@ -74,10 +74,10 @@ describeWith(podRuntimeNeeds, 'services', () => {
 
   it('the API server proxies requests to Services, pods and nodes', async () => {
     const raw = (path: string): Promise<string> => cluster.kubectl('get', '--raw', path);
-    const answers: string[] = [];
+    const responses: string[] = [];
     await eventually(async () => {
-      answers.push(await raw(`${SERVICES}/web:http/proxy/`));
-      expect(who(answers)).toEqual(webNames());
+      responses.push(await raw(`${SERVICES}/web:http/proxy/`));
+      expect(who(responses)).toEqual(webNames());
     });
     const pod = '/api/v1/namespaces/default/pods/client';
     expect(who([await raw(`${pod}/proxy/`)])).toEqual(['client']);
@@ -104,9 +104,9 @@ describeWith(podRuntimeNeeds, 'services', () => {
         metadata: { name: `same-${i}` },
         spec: { clusterIP, ports: [{ port: 80 }] },
       });
-      const answers = await Promise.all(range(20).map((i) => api.request('POST', SERVICES, body(i))));
-      expect(answers.map(({ code }) => code).sort()).toEqual([201, ...range(19).map(() => 422)]);
-      await Promise.all(answers.flatMap(({ code }, i) => (code === 201 ? [remove(`same-${i}`)] : [])));
+      const responses = await Promise.all(range(20).map((i) => api.request('POST', SERVICES, body(i))));
+      expect(responses.map(({ code }) => code).sort()).toEqual([201, ...range(19).map(() => 422)]);
+      await Promise.all(responses.flatMap(({ code }, i) => (code === 201 ? [remove(`same-${i}`)] : [])));
     });
 
     it.each<[string, () => ServiceSpec, () => string]>([
@@ -213,8 +213,8 @@ describeWith(podRuntimeNeeds, 'services', () => {
     });
 
     it('work over UDP', async () => {
-      const answers = await Promise.all(range(20).map(() => client.udp(webIp, 80)));
-      expect(who(answers)).toEqual(webNames());
+      const responses = await Promise.all(range(20).map(() => client.udp(webIp, 80)));
+      expect(who(responses)).toEqual(webNames());
       const onNodePort = await Promise.all(range(20).map(() => client.udp(outside.hostAddress, UDP_NODE_PORT)));
       expect(who(onNodePort)).toEqual(webNames());
     });
@@ -232,15 +232,15 @@ describeWith(podRuntimeNeeds, 'services', () => {
       expect(Date.now() - start).toBeLessThan(2000);
     });
 
-    it('to an unused cluster IP get no answer and do not leave the host', async () => {
+    it('to an unused cluster IP get no response and do not leave the host', async () => {
       const nobodys = webIp.replace(/\.\d+\.\d+$/, '.255.254');
-      expect(await client.get(`http://${nobodys}`)).toEqual(['no answer']);
+      expect(await client.get(`http://${nobodys}`)).toEqual(['no response']);
       expect(execFileSync('ip', ['route', 'get', nobodys], { encoding: 'utf8' })).toContain(' dev lo ');
     });
   });
 
   describe('endpoints', () => {
-    const isAnsweredBy = (ip: string, names: string[]): Promise<void> =>
+    const isServedBy = (ip: string, names: string[]): Promise<void> =>
       eventually(async () => expect(who(await client.get(`http://${ip}`, 10))).toEqual(names));
     beforeAll(async () => {
       await Promise.all([
@@ -253,16 +253,16 @@ describeWith(podRuntimeNeeds, 'services', () => {
 
     it('resolve a named port for each pod', async () => {
       const ip = await create('named', { selector: { any: 'yes' } });
-      await isAnsweredBy(ip, ['blue', 'red']);
+      await isServedBy(ip, ['blue', 'red']);
     });
 
     it('change with the selector', async () => {
       const ip = await create('painted', { selector: { colour: 'red' } });
-      await isAnsweredBy(ip, ['red']);
+      await isServedBy(ip, ['red']);
       await patch('painted', { selector: { colour: 'blue' } });
-      await isAnsweredBy(ip, ['blue']);
+      await isServedBy(ip, ['blue']);
       await patch('painted', { selector: { colour: 'none' } });
-      await isAnsweredBy(ip, REFUSED);
+      await isServedBy(ip, REFUSED);
     });
 
     it('include only ready pods, unless publishNotReadyAddresses is set', async () => {
@@ -271,12 +271,12 @@ describeWith(podRuntimeNeeds, 'services', () => {
         create('early', { selector: { colour: 'late' }, publishNotReadyAddresses: true }),
       ]);
       const late = new Probe(await pods.address('late'));
-      await isAnsweredBy(published, ['late']);
+      await isServedBy(published, ['late']);
       expect(await client.get(`http://${ip}`)).toEqual(REFUSED);
       await late.setReady(true);
-      await isAnsweredBy(ip, ['late']);
+      await isServedBy(ip, ['late']);
       await late.setReady(false);
-      await isAnsweredBy(ip, REFUSED);
+      await isServedBy(ip, REFUSED);
       expect(who(await client.get(`http://${published}`))).toEqual(['late']);
     });
 
@@ -289,7 +289,7 @@ describeWith(podRuntimeNeeds, 'services', () => {
         const { items } = await api.must<{ items: Pod[] }>('GET', WEB_PODS);
         expect(items).toEqual([]);
       });
-      await isAnsweredBy(webIp, REFUSED);
+      await isServedBy(webIp, REFUSED);
       expect(await outside.get(`http://${outside.hostAddress}:${NODE_PORT}`)).toEqual(REFUSED);
       await expect(fetched(`http://${webIp}`)).rejects.toThrow(/fetch failed|timeout/);
       await expect(fetched(`http://127.0.0.1:${NODE_PORT}`)).rejects.toThrow(/fetch failed|timeout/);
@@ -299,7 +299,7 @@ describeWith(podRuntimeNeeds, 'services', () => {
         web = await pods.ready('app=web');
         expect(web.size).toBe(2);
       });
-      await isAnsweredBy(webIp, webNames());
+      await isServedBy(webIp, webNames());
     });
   });
 
@@ -325,9 +325,9 @@ describeWith(podRuntimeNeeds, 'services', () => {
       await eventually(async () =>
         expect(Object.keys((await client.loadSoFar()).by).sort()).toEqual(expect.arrayContaining(webNames())),
       );
-      const { failures, answers } = await client.stopLoad();
+      const { failures, responses } = await client.stopLoad();
       expect(failures).toEqual([]);
-      expect(answers).toBeGreaterThan(100);
+      expect(responses).toBeGreaterThan(100);
     });
   });
 
@@ -400,8 +400,8 @@ describeWith(podRuntimeNeeds, 'services', () => {
     await cluster.up();
     api = await KubernetesApi.connect(cluster);
     await eventually(async () => expect(who(await fetched(`http://127.0.0.1:${NODE_PORT}`, 20))).toEqual(webNames()));
-    const { failures, answers } = await client.stopLoad();
+    const { failures, responses } = await client.stopLoad();
     expect(failures).toEqual([]);
-    expect(answers).toBeGreaterThan(100);
+    expect(responses).toBeGreaterThan(100);
   });
 });

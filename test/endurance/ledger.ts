@@ -33,7 +33,7 @@ export class Ledger {
     this.entries.set(keyOf(kind, namespace, name), { kind, namespace, name, content });
   }
 
-  /** Records a write without an answer, which may have happened or not. */
+  /** Records a write without a response, which may have happened or not. */
   unknown(kind: LedgerKind, namespace: string, name: string): void {
     this.entries.delete(keyOf(kind, namespace, name));
   }

@@ -6,7 +6,7 @@ const life = (minutes: number, heapAt: (minute: number) => number): Reading[] =>
 const MB = 1 << 20;
 
 describe('the growth of a process', () => {
-  it('is that of its lowest readings after the warm-up', () => {
+  it('is the growth of its lowest readings after the warm-up', () => {
     const readings = life(41, (minute) => (minute < 10 ? 0 : 50 + (minute % 5) + (minute >= 25 ? 7 : 0)));
     expect(growthOf(readings, 'heap')).toEqual({ from: 50, to: 57, minutes: 30 });
   });

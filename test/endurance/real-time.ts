@@ -51,12 +51,12 @@ export async function endureRealTime(options: EnduranceOptions): Promise<Enduran
   const api = cluster.client(cluster.balancer, { deadlineMs: 5_000 });
   const gauges = new Gauges(cluster, probes, options.record);
   const ledger = new Ledger();
-  const requests = { answered: 0, failures: [] as string[] };
+  const requests = { succeeded: 0, failures: [] as string[] };
   const ask: Ask = async (what, attempt) => {
     try {
-      const answer = await patiently(what, attempt);
-      requests.answered++;
-      return answer;
+      const response = await patiently(what, attempt);
+      requests.succeeded++;
+      return response;
     } catch (error) {
       if (!(error instanceof ImpatientError)) throw error;
       requests.failures.push(error.message);
@@ -72,8 +72,8 @@ export async function endureRealTime(options: EnduranceOptions): Promise<Enduran
     while (!over.aborted) {
       await pause(MEASURE_MS, over);
       await gauges.measure();
-      const { answered, failures } = requests;
-      say(JSON.stringify({ kills: operator.kills, answered, failures: failures.length, ...gauges.totals() }));
+      const { succeeded, failures } = requests;
+      say(JSON.stringify({ kills: operator.kills, succeeded, failures: failures.length, ...gauges.totals() }));
     }
   };
 
@@ -85,7 +85,7 @@ export async function endureRealTime(options: EnduranceOptions): Promise<Enduran
       operator.supervise(over),
       measure(),
     ]);
-    for (const failure of requests.failures) say(`no answer: ${failure}`);
+    for (const failure of requests.failures) say(`no response: ${failure}`);
     const growth = gauges.growth();
     for (const { line } of growth) say(line);
     say('the changes have ended; waiting until the cluster has converged');
@@ -103,7 +103,7 @@ export async function endureRealTime(options: EnduranceOptions): Promise<Enduran
     await gatewaysAgree(cluster);
     say(`${await informersAgree(cluster, api)} informers agree`);
     const trends = growth.filter(({ isLevel }) => !isLevel).map(({ line }) => line);
-    return { faults, trends, kills: operator.kills, requests: requests.answered };
+    return { faults, trends, kills: operator.kills, requests: requests.succeeded };
   } catch (error) {
     ending.abort();
     const logs = mkdtempSync(join(tmpdir(), 'nestor-endurance-logs-'));

@@ -4,7 +4,7 @@ import { type Clock, delay, type DeepReadonly, hasReason, type KubernetesObject 
 import { type Random } from '#testing';
 import { type Ledger, type LedgerKind } from './ledger';
 
-/** Calls the API until it answers, or gives up. */
+/** Calls the API until it responds, or gives up. */
 export type Ask = <T>(what: string, attempt: () => Promise<T>) => Promise<T | undefined>;
 
 export interface TeamOptions {
@@ -119,7 +119,7 @@ export class Team {
     if (exists === false) {
       const built = kind.build(name, value);
       const body = { ...built, metadata: { ...built.metadata, namespace } };
-      // Only this team uses the name, so an object that exists was created by an attempt without an answer.
+      // Only this team uses the name, so an object that exists was created by an attempt without a response.
       object = await ask(`create ${what}`, () =>
         api.create(resource, body).catch((error: unknown) => {
           if (!hasReason(error, 'AlreadyExists')) throw error;

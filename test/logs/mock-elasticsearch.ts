@@ -8,7 +8,7 @@ import { gunzipSync } from 'node:zlib';
 export class MockElasticsearch {
   private readonly documents = new Map<string, string>();
   private requests = 0;
-  private readonly server = createServer((request, answer) => {
+  private readonly server = createServer((request, response) => {
     void buffer(request).then((bytes) => {
       const lines = gunzipSync(bytes).toString('utf8').trimEnd().split('\n');
       const isBusy = ++this.requests % 5 === 0;
@@ -20,7 +20,7 @@ export class MockElasticsearch {
         if (status === 201) this.documents.set(create._id, message);
         items.push({ create: { status } });
       }
-      answer.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ errors: isBusy, items }));
+      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ errors: isBusy, items }));
     });
   });
 

@@ -103,12 +103,12 @@ describeReal('services on a Docker bridge', () => {
 
   const fromHost = (address: string): Promise<string> =>
     new Promise((resolve, reject) => {
-      const request = http.get(`http://${address}/`, { agent: false, timeout: 3000 }, (answer) => {
+      const request = http.get(`http://${address}/`, { agent: false, timeout: 3000 }, (response) => {
         let text = '';
-        answer.setEncoding('utf8').on('data', (part: string) => (text += part));
-        answer.on('end', () => resolve(text.trim()));
+        response.setEncoding('utf8').on('data', (part: string) => (text += part));
+        response.on('end', () => resolve(text.trim()));
       });
-      request.on('timeout', () => request.destroy(new Error('no answer')));
+      request.on('timeout', () => request.destroy(new Error('no response')));
       request.on('error', reject);
     });
 
@@ -119,9 +119,9 @@ describeReal('services on a Docker bridge', () => {
   };
 
   const collect = async (times: number, question: () => Promise<string>): Promise<Set<string>> => {
-    const answers = new Set<string>();
-    for (let i = 0; i < times; i++) answers.add(await question());
-    return answers;
+    const responses = new Set<string>();
+    for (let i = 0; i < times; i++) responses.add(await question());
+    return responses;
   };
 
   const both = new Set(['a', 'b']);

@@ -25,8 +25,8 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on t
     const questions = JSON.stringify(urls.map((url) => ({ url: `http://${url}/`, times })));
     return JSON.parse(await lab.kubectl('exec', `on-${host}`, '--', 'node', '/app/app.js', questions)) as string[];
   };
-  const namesIn = (answers: readonly string[]): string[] =>
-    [...new Set(answers.map((answer) => answer.split(' ')[0] ?? ''))].sort();
+  const namesIn = (responses: readonly string[]): string[] =>
+    [...new Set(responses.map((response) => response.split(' ')[0] ?? ''))].sort();
   const all = ['on-host1', 'on-host2', 'on-host3'];
   const clusterIps = async (): Promise<readonly string[]> =>
     (await lab.json<Service>('get', 'service', 'web')).spec?.clusterIPs ?? [];
@@ -130,7 +130,7 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on t
         spec: { podSelector: { matchLabels: { only: 'host1' } }, ingress: [{ from }] },
       },
     ]);
-    await eventually(async () => expect(await ask('host3', toHost1)).toEqual(['no answer', 'no answer']), 60_000);
+    await eventually(async () => expect(await ask('host3', toHost1)).toEqual(['no response', 'no response']), 60_000);
     await eventually(async () => expect(namesIn(await ask('host2', toHost1))).toEqual(['on-host1']), 60_000);
     await lab.kubectl('delete', 'networkpolicy', 'host1');
     await eventually(podsReachEachOther, 60_000);

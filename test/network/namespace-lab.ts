@@ -23,7 +23,7 @@ export function canMakeNamespaces(): boolean {
   }
 }
 
-/** A server over HTTP and UDP that answers with its name and the client's address. On `/stream` it echoes data with its name. */
+/** A server over HTTP and UDP that responds with its name and the client's address. On `/stream` it echoes data with its name. */
 const SERVER = `
 const name = process.argv[1], port = Number(process.argv[2]);
 const http = require('node:http').createServer((q, r) => {
@@ -40,10 +40,10 @@ http.listen(port, () => {
 const CLIENT = `
 const http = require('node:http');
 const ask = () => new Promise((done) => {
-  const request = http.get(process.argv[1], { agent: false, timeout: Number(process.argv[3]) }, (answer) => {
-    let text = ''; answer.on('data', (part) => (text += part)); answer.on('end', () => done(text));
+  const request = http.get(process.argv[1], { agent: false, timeout: Number(process.argv[3]) }, (response) => {
+    let text = ''; response.on('data', (part) => (text += part)); response.on('end', () => done(text));
   });
-  request.on('timeout', () => { done('no answer'); request.destroy(); });
+  request.on('timeout', () => { done('no response'); request.destroy(); });
   request.on('error', (error) => done(error.code));
 });
 (async () => { for (let i = 0; i < Number(process.argv[2]); i++) console.log(await ask()); })();`;
@@ -85,7 +85,7 @@ export class NamespaceLab {
     return stdout;
   }
 
-  /** Resolves to the name of the server and the client address that it saw (`a 10.250.0.12`), an error code, or `no answer`. */
+  /** Resolves to the name of the server and the client address that it saw (`a 10.250.0.12`), an error code, or `no response`. */
   async get(from: string, address: string): Promise<string> {
     return (await this.getMany(from, address, 1))[0] ?? '';
   }
@@ -108,7 +108,7 @@ export class NamespaceLab {
   async getUdp(from: string, ip: string, port: number): Promise<string> {
     const argv = [process.execPath, '-e', UDP_CLIENT, ip, String(port)];
     const { code, stdout, stderr } = await this.run(from)(argv);
-    return code === 2 ? 'no answer' : (stdout || stderr).trim();
+    return code === 2 ? 'no response' : (stdout || stderr).trim();
   }
 
   /** Starts a long-lived request from `from` to `address`. */
@@ -119,18 +119,18 @@ export class NamespaceLab {
     return this.keep(spawn('ip', argv, { stdio: ['pipe', 'pipe', 'inherit'] }));
   }
 
-  /** A UDP client that keeps its port. Each call sends a datagram and resolves to the answer, or to `no answer` after 300 ms. */
+  /** A UDP client that keeps its port. Each call sends a datagram and resolves to the response, or to `no response` after 300 ms. */
   udpClient(from: string, ip: string, port: number): () => Promise<string> {
     const script = `const udp = require('node:dgram').createSocket('udp4'); let timer;
       const say = (text) => { clearTimeout(timer); console.log(text); };
       udp.on('message', (m) => say(String(m)));
-      process.stdin.on('data', () => { timer = setTimeout(() => say('no answer'), 300); udp.send('?', ${port}, '${ip}'); });`;
+      process.stdin.on('data', () => { timer = setTimeout(() => say('no response'), 300); udp.send('?', ${port}, '${ip}'); });`;
     const argv = ['netns', 'exec', this.namespace(from), process.execPath, '-e', script];
     const client = this.keep(spawn('ip', argv, { stdio: ['pipe', 'pipe', 'inherit'] }));
     return async () => {
       client.stdin.write('?');
-      const [answer] = (await once(client.stdout, 'data')) as [Buffer];
-      return answer.toString().trim();
+      const [response] = (await once(client.stdout, 'data')) as [Buffer];
+      return response.toString().trim();
     };
   }
 
@@ -167,7 +167,7 @@ export class NamespaceLab {
     await this.must(name, 'ip link set eth0 up');
   }
 
-  /** Starts a server on port 8080 that answers with the machine's name. */
+  /** Starts a server on port 8080 that responds with the machine's name. */
   protected async serve(name: string): Promise<void> {
     const argv = ['netns', 'exec', this.namespace(name), process.execPath, '-e', SERVER, name, '8080'];
     const child = this.keep(spawn('ip', argv, { stdio: ['ignore', 'pipe', 'inherit'] }));

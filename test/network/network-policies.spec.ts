@@ -73,9 +73,9 @@ describeReal('network policies on a real kernel', () => {
 
     cluster.add(policy('deny', { podSelector: { matchLabels: { app: 'a' } }, policyTypes: ['Ingress', 'Egress'] }));
     await isolated();
-    expect(await ask('b', 'node', 'outside')).toEqual(['no answer', 'a 10.250.0.1', 'no answer']);
+    expect(await ask('b', 'node', 'outside')).toEqual(['no response', 'a 10.250.0.1', 'no response']);
     expect(await Promise.all([lab.get('a', `${ips.b}:8080`), lab.get('a', '10.250.0.1:8080')])).toEqual([
-      'no answer',
+      'no response',
       `node ${ips.a}`,
     ]);
 
@@ -87,7 +87,7 @@ describeReal('network policies on a real kernel', () => {
       }),
     );
     await isolated();
-    expect(await ask('b', 'outside')).toEqual([`a ${ips.b}`, 'no answer']);
+    expect(await ask('b', 'outside')).toEqual([`a ${ips.b}`, 'no response']);
 
     for (const name of ['deny', 'allow']) cluster.remove(resources.networkPolicies, `default/${name}`);
     await eventually(async () => expect(await tables()).not.toContain('policies'));
@@ -115,7 +115,7 @@ describeReal('network policies on a real kernel', () => {
     await isolated();
     expect(await Promise.all(['b', 'outside'].map((one) => lab.get(one, `${ips.a}:8080`)))).toEqual([
       `a ${ips.b}`,
-      'no answer',
+      'no response',
     ]);
   });
 });

@@ -111,7 +111,7 @@ suite.each<OverlayBackend>(['vxlan', 'host-gw'])('three hosts, with %s', (backen
   test('a disconnected host is reachable again after it reconnects', async () => {
     const [a, b, c] = lab.hosts;
     await lab.must('switch', `ip link set to-${b!.name} down`);
-    expect(await lab.get(a!.pod, `${b!.podIp}:8080`)).toMatch(/no answer|EHOSTUNREACH/);
+    expect(await lab.get(a!.pod, `${b!.podIp}:8080`)).toMatch(/no response|EHOSTUNREACH/);
     expect(await lab.get(a!.pod, `${c!.podIp}:8080`)).toBe(`${c!.pod} ${a!.podIp}`);
     await lab.must('switch', `ip link set to-${b!.name} up`);
     await eventually(async () => expect(await lab.get(a!.pod, `${b!.podIp}:8080`)).toBe(`${b!.pod} ${a!.podIp}`));

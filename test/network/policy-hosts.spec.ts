@@ -36,13 +36,13 @@ suite('network policies on three hosts', () => {
   };
   /** The pods that each pod reaches: `red>green`. */
   const reached = async (): Promise<string[]> => {
-    const answers = names.map(async (from) => {
+    const responses = names.map(async (from) => {
       const others = names.filter((to) => to !== from);
       const urls = others.map((to) => `${hostOf.get(to)?.podIp}:8080`);
       const seen = await lab.reaches(hostOf.get(from)!.pod, urls);
       return others.filter((_, i) => seen[i]).map((to) => `${from}>${to}`);
     });
-    return (await Promise.all(answers)).flat().sort();
+    return (await Promise.all(responses)).flat().sort();
   };
   const reachExactly = (...pairs: string[]): Promise<void> =>
     eventually(async () => expect(await reached()).toEqual(pairs.sort()), 60_000);

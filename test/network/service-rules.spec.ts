@@ -118,13 +118,13 @@ describeReal('Services on a real kernel', () => {
     }
   }
 
-  /** Repeats the question until the answer matches. */
+  /** Repeats the question until the response matches. */
   async function eventually(question: () => Promise<string>, wanted: RegExp): Promise<void> {
     const deadline = Date.now() + 60_000;
     for (;;) {
-      const answer = await question();
-      if (wanted.test(answer)) return;
-      if (Date.now() > deadline) throw new Error(`still ${JSON.stringify(answer)}`);
+      const response = await question();
+      if (wanted.test(response)) return;
+      if (Date.now() > deadline) throw new Error(`still ${JSON.stringify(response)}`);
     }
   }
 
@@ -155,7 +155,7 @@ describeReal('Services on a real kernel', () => {
     expect(await lab.getUdp('a', '10.96.0.50', 80)).toBe('a 10.250.0.1');
   });
 
-  test('pod to a Service without bridge-nf-call-iptables: answers return through the node', async () => {
+  test('pod to a Service without bridge-nf-call-iptables: responses return through the node', async () => {
     await filterBridges('0');
     try {
       const kernel = createHostNetwork({ ...host(), serviceCidr: '10.96.0.0/16', run: lab.run('node'), files });
@@ -203,7 +203,7 @@ describeReal('Services on a real kernel', () => {
 
   test('policy Local without endpoints on this node drops external traffic only', async () => {
     await start([service({ externalTrafficPolicy: 'Local' }), slice('b')]);
-    expect(await lab.get('outside', `${Lab.nodeIp}:30080`)).toBe('no answer');
+    expect(await lab.get('outside', `${Lab.nodeIp}:30080`)).toBe('no response');
     expect(await lab.get('a', `${Lab.nodeIp}:30080`)).toBe(`b ${ips.a}`);
   });
 
@@ -214,7 +214,7 @@ describeReal('Services on a real kernel', () => {
     expect(await lab.get('a', '198.51.100.7')).toMatch(/^b /);
   });
 
-  test('the address of the node as that of a load balancer, for its source ranges', async () => {
+  test('the address of the node as the address of a load balancer, for its source ranges', async () => {
     const balanced = (...loadBalancerSourceRanges: string[]): Service => ({
       ...service({ type: 'LoadBalancer', loadBalancerSourceRanges }),
       status: { loadBalancer: { ingress: [{ ip: Lab.nodeIp, ipMode: 'VIP' }] } },
@@ -222,7 +222,7 @@ describeReal('Services on a real kernel', () => {
     await start([balanced(`${Lab.outsideIp}/32`), slice('b')]);
     expect(await lab.get('outside', Lab.nodeIp)).toBe('b 10.250.0.1');
     expect(await lab.get('node', Lab.nodeIp)).toMatch(/^b /);
-    expect(await lab.get('a', Lab.nodeIp)).toBe('no answer');
+    expect(await lab.get('a', Lab.nodeIp)).toBe('no response');
     // Other ports of the node stay its own.
     expect(await lab.get('outside', `${Lab.nodeIp}:8080`)).toBe(`node ${Lab.outsideIp}`);
   });
@@ -266,11 +266,11 @@ describeReal('Services on a real kernel', () => {
     expect(await many(20, 'outside', address)).toEqual(new Set([first]));
   });
 
-  /** Resolves to the answer, or to an error code. */
+  /** Resolves to the response, or to an error code. */
   const say = async (stream: ChildProcess, text: string): Promise<string> => {
     stream.stdin?.write(text);
-    const [answer] = (await once(stream.stdout!, 'data')) as [Buffer];
-    return answer.toString().trim();
+    const [response] = (await once(stream.stdout!, 'data')) as [Buffer];
+    return response.toString().trim();
   };
 
   test('TCP connections stay open when their endpoint is removed', async () => {
@@ -327,7 +327,7 @@ describeReal('Services on a real kernel', () => {
     setEndpoints('b');
     await eventually(ask, /^b /);
     setEndpoints();
-    await eventually(ask, /no answer/);
+    await eventually(ask, /no response/);
     setEndpoints('a');
     await eventually(ask, /^a /);
   });
@@ -337,13 +337,13 @@ describeReal('Services on a real kernel', () => {
     const ask = lab.udpClient('outside', Lab.nodeIp, 30080);
     await eventually(ask, /^a /);
     clusterObjects.edit(resources.endpointSlices, 'default/web-1', ({ ports }) => (ports![1]!.port = 9090));
-    await eventually(ask, /no answer/);
+    await eventually(ask, /no response/);
   });
 
   test('a UDP client that came before the Service reaches it', async () => {
     await start([]);
     const ask = lab.udpClient('outside', Lab.nodeIp, 30080);
-    expect(await ask()).toBe('no answer');
+    expect(await ask()).toBe('no response');
     clusterObjects.add(service(), slice('b'));
     await eventually(ask, /^b /);
   });
@@ -356,10 +356,10 @@ describeReal('Services on a real kernel', () => {
         'iptables -w -N ufw-before-input; iptables -w -A INPUT -j ufw-before-input; iptables -w -P INPUT DROP';
       await lab.must('node', rules);
       try {
-        expect(await toNode()).toBe('no answer');
+        expect(await toNode()).toBe('no response');
         await start([]);
         expect(await toNode()).toBe(`node ${ips.a}`);
-        expect(await lab.get('outside', `${Lab.nodeIp}:8080`)).toBe('no answer');
+        expect(await lab.get('outside', `${Lab.nodeIp}:8080`)).toBe('no response');
       } finally {
         await lab.must('node', 'iptables -w -P INPUT ACCEPT; iptables -w -F INPUT; iptables -w -X ufw-before-input');
       }
@@ -377,7 +377,7 @@ describeReal('Services on a real kernel', () => {
         const firewall = createHostNetwork({ ...host(), logger, run: lab.run('node'), files });
         await firewall.prepare();
         await firewall.prepare();
-        expect(await toNode()).toBe('no answer');
+        expect(await toNode()).toBe('no response');
         expect(warnings).toHaveLength(1);
         for (const command of warnings[0]!.commands) await lab.must('node', command);
         expect(await toNode()).toBe(`node ${ips.a}`);
@@ -399,10 +399,10 @@ describeReal('Services on a real kernel', () => {
     await start(objects);
     expect(await lab.get('a', '10.96.7.231')).toMatch(/^[ab] /);
     for (let i = 0; i < 1000; i++) clusterObjects.remove(resources.services, `many/s${i}`);
-    await eventually(() => lab.get('node', '10.96.7.231'), /no answer|UNREACH/);
+    await eventually(() => lab.get('node', '10.96.7.231'), /no response|UNREACH/);
   });
 
-  test('answers for the addresses of load balancers that it announces', async () => {
+  test('responds for the addresses of load balancers that it announces', async () => {
     const address = '192.0.2.200';
     const ofNode = (name: string): Service => {
       const object = service({ type: 'LoadBalancer' });

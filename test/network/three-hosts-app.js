@@ -1,20 +1,20 @@
-// Runs in the pods of three-hosts.spec.ts: a server that answers with its name and the client's address, or a client.
+// Runs in the pods of three-hosts.spec.ts: a server that responds with its name and the client's address, or a client.
 'use strict';
 const dgram = require('node:dgram');
 const http = require('node:http');
 
 const name = process.env.POD_NAME;
 
-/** Sends requests to the URLs in turn until it is asked for the result: the number of answers, and the errors. */
+/** Sends requests to the URLs in turn until it is asked for the result: the number of responses, and the errors. */
 let load;
 function startLoad(urls) {
-  const result = { answers: 0, errors: [] };
+  const result = { responses: 0, errors: [] };
   let isStopping = false;
   const loop = async () => {
     for (let i = 0; !isStopping; i++) {
       const url = urls[i % urls.length];
       const text = await ask(url, undefined, 60_000);
-      if (text.startsWith('moving-')) result.answers++;
+      if (text.startsWith('moving-')) result.responses++;
       else result.errors.push(`${url}: ${text}`);
     }
     return result;
@@ -58,7 +58,7 @@ function serve() {
   });
 }
 
-/** Sends a request on a new connection. Resolves to the answer (its length if it is over 1,000 characters) or an error code. */
+/** Sends a request on a new connection. Resolves to the response (its length if it is over 1,000 characters) or an error code. */
 const ask = (url, body, timeout = 5000) =>
   new Promise((resolve) => {
     const request = http.request(url, { agent: false, timeout, method: body === undefined ? 'GET' : 'POST' });
@@ -69,7 +69,7 @@ const ask = (url, body, timeout = 5000) =>
       response.on('end', () => resolve(text.length > 1000 ? String(text.length) : text));
     });
     request.on('timeout', () => {
-      resolve('no answer');
+      resolve('no response');
       request.destroy();
     });
     request.on('error', (error) => resolve(error.code ?? String(error)));
@@ -79,28 +79,28 @@ const ask = (url, body, timeout = 5000) =>
 const askUdp = (host, size) =>
   new Promise((resolve) => {
     const socket = dgram.createSocket('udp4');
-    const end = (answer) => {
+    const end = (response) => {
       clearTimeout(timer);
       socket.close();
-      resolve(answer);
+      resolve(response);
     };
-    const timer = setTimeout(() => end('no answer'), 2000);
+    const timer = setTimeout(() => end('no response'), 2000);
     socket.on('message', (message) => end(String(message)));
     socket.on('error', (error) => end(error.code));
     socket.send(Buffer.alloc(size), 8080, host);
   });
 
 /** `node app.js '[{"url": "http://…", "times": 3}, {"url": …, "post": 100}, {"udp": "10.244.1.2", "size": 100}]'` */
-async function answer(questions) {
-  const answers = [];
+async function respond(questions) {
+  const responses = [];
   for (const { url, times = 1, post, udp, size } of questions) {
     for (let i = 0; i < times; i++) {
       const body = post === undefined ? undefined : Buffer.alloc(post, 'x');
-      answers.push(udp === undefined ? await ask(url, body) : await askUdp(udp, size));
+      responses.push(udp === undefined ? await ask(url, body) : await askUdp(udp, size));
     }
   }
-  console.log(JSON.stringify(answers));
+  console.log(JSON.stringify(responses));
 }
 
 if (process.argv[2] === undefined) serve();
-else void answer(JSON.parse(process.argv[2]));
+else void respond(JSON.parse(process.argv[2]));

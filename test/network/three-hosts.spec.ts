@@ -17,7 +17,7 @@ interface Question {
 }
 
 interface Load {
-  readonly answers: number;
+  readonly responses: number;
   readonly errors: readonly string[];
 }
 
@@ -140,8 +140,8 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
     JSON.parse(
       await lab.kubectl('exec', `on-${host}`, '--', 'node', '/app/app.js', JSON.stringify(questions)),
     ) as string[];
-  const names = (answers: readonly string[]): Set<string> =>
-    new Set(answers.map((answer) => answer.split(' ')[0] ?? ''));
+  const names = (responses: readonly string[]): Set<string> =>
+    new Set(responses.map((response) => response.split(' ')[0] ?? ''));
   const all = new Set(['on-host1', 'on-host2', 'on-host3']);
 
   const reachesEachOther = async (): Promise<void> => {
@@ -177,11 +177,11 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
 
   it('balances a Service over all pods, from every pod and every machine', async () => {
     for (const host of lab.hosts) {
-      const answers = await ask(host, [{ url: 'http://web.default.svc.cluster.local/', times: 30 }]);
-      expect(names(answers)).toEqual(all);
+      const responses = await ask(host, [{ url: 'http://web.default.svc.cluster.local/', times: 30 }]);
+      expect(names(responses)).toEqual(all);
       // The bridge's address if the pod reached itself, else the pod's own address.
-      for (const answer of answers) {
-        expect(answer.split(' ')[1]).toBe(answer.startsWith(`on-${host} `) ? '10.244.0.1' : ips.get(host));
+      for (const response of responses) {
+        expect(response.split(' ')[1]).toBe(response.startsWith(`on-${host} `) ? '10.244.0.1' : ips.get(host));
       }
     }
     const { spec } = await lab.json<Service>('get', 'service', 'web');
@@ -193,8 +193,8 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
     const own = nthAddress(spec?.podCIDR ?? '', 0);
     expect(await lab.get('host1', `${ips.get('host2')}:8080`)).toBe(`on-host2 ${own}`);
     const { spec: web } = await lab.json<Service>('get', 'service', 'web');
-    for (const answer of await lab.getMany('host1', web?.clusterIP ?? '', 20)) {
-      expect(answer.split(' ')[1]).toBe(answer.startsWith('on-host1 ') ? '10.244.0.1' : own);
+    for (const response of await lab.getMany('host1', web?.clusterIP ?? '', 20)) {
+      expect(response.split(' ')[1]).toBe(response.startsWith('on-host1 ') ? '10.244.0.1' : own);
     }
   });
 
@@ -210,8 +210,8 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
   it('serves Ingresses on every machine', async () => {
     for (const host of lab.hosts) {
       await eventually(async () => {
-        const answers = await lab.getMany('outside', `${MachinesLab.ipOf(host)}/web`, 20);
-        expect(names(answers)).toEqual(all);
+        const responses = await lab.getMany('outside', `${MachinesLab.ipOf(host)}/web`, 20);
+        expect(names(responses)).toEqual(all);
       }, 30_000);
     }
   });
@@ -236,7 +236,7 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
         spec: { podSelector: { matchLabels: { only: 'host1' } }, ingress: [{ from }] },
       },
     ]);
-    await eventually(async () => expect(await ask('host3', toHost1)).toEqual(['no answer']), 60_000);
+    await eventually(async () => expect(await ask('host3', toHost1)).toEqual(['no response']), 60_000);
     await eventually(async () => {
       expect(await ask('host2', toHost1)).toEqual([`on-host1 ${ips.get('host2')}`]);
       expect(await lab.get('host1', `${ips.get('host1')}:8080`)).toBe('on-host1 10.244.0.1');
@@ -308,9 +308,9 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
       const failed: string[] = [];
       while (!isReplaced) {
         for (const [from, address] of some) {
-          const answers = await lab.getMany(from, address, 10, 60_000);
+          const responses = await lab.getMany(from, address, 10, 60_000);
           failed.push(
-            ...answers.filter((one) => !one.startsWith('moving-')).map((one) => `${from} ${address}: ${one}`),
+            ...responses.filter((one) => !one.startsWith('moving-')).map((one) => `${from} ${address}: ${one}`),
           );
         }
       }
@@ -320,9 +320,9 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
     await isRolledOut().finally(() => (isReplaced = true));
     expect((await Promise.all(failures)).flat()).toEqual([]);
     for (const host of lab.hosts) {
-      const { answers, errors } = JSON.parse((await control(host, 'loaded'))[0] ?? '') as Load;
+      const { responses, errors } = JSON.parse((await control(host, 'loaded'))[0] ?? '') as Load;
       expect(errors).toEqual([]);
-      expect(answers).toBeGreaterThan(fromPods.length);
+      expect(responses).toBeGreaterThan(fromPods.length);
     }
     await eventually(async () => expect(await pods('-l', 'app=moving')).toHaveLength(replicas), 60_000);
   });
@@ -345,8 +345,8 @@ describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with
       expect(ready).toHaveLength(replicas);
     }, 60_000);
     await eventually(async () => {
-      const answers = await ask('host1', [{ url: 'http://web/', times: 20 }]);
-      expect(names(answers)).toEqual(new Set(['on-host1', 'on-host2']));
+      const responses = await ask('host1', [{ url: 'http://web/', times: 20 }]);
+      expect(names(responses)).toEqual(new Set(['on-host1', 'on-host2']));
     });
     // Another machine has taken over the load balancer's address.
     await eventually(async () => {

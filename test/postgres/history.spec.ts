@@ -55,8 +55,8 @@ describeWith(['postgres'], "text in the dashboard's history", () => {
     what: 'events' | 'changes',
     parameters: Record<string, string> = {},
   ): Promise<readonly T[]> => {
-    const answer = await history[what]({} as never, parameters, {} as never);
-    return [...(answer as { items: readonly T[] }).items].reverse();
+    const response = await history[what]({} as never, parameters, {} as never);
+    return [...(response as { items: readonly T[] }).items].reverse();
   };
   const exported = async (what: 'events' | 'changes', column: string): Promise<readonly string[]> => {
     const reply = { header: () => undefined };
@@ -92,8 +92,8 @@ describeWith(['postgres'], "text in the dashboard's history", () => {
     await database.source.query(insert, [time]);
     const lengths: number[] = [];
     for (let parameters: Record<string, string> = { namespace: 'long' }; ;) {
-      const answer = await history.events({} as never, parameters, {} as never);
-      const { items, continue: token } = answer as { items: readonly object[]; continue?: string };
+      const response = await history.events({} as never, parameters, {} as never);
+      const { items, continue: token } = response as { items: readonly object[]; continue?: string };
       lengths.push(items.length);
       if (token === undefined) break;
       parameters = { namespace: 'long', continue: token };

@@ -85,7 +85,7 @@ describeWith(['docker', 'root'], 'pods on Docker', () => {
 
   describePods(() => pods);
 
-  test('rejects calls while the engine does not answer, and makes watchers relist afterwards', async () => {
+  test('rejects calls while the engine does not respond, and makes watchers relist afterwards', async () => {
     const { id, config } = await pods.run(['sleep', '3600']);
     await runtime.startContainer(id);
     let resyncs = 0;

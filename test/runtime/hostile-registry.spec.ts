@@ -113,7 +113,7 @@ describe('a directory that several nodes share', () => {
     registry.twist = (_request, response, content = Buffer.alloc(0)) => {
       if (!isLayer(content)) return false;
       waiting.push(() => response.writeHead(200, { 'content-length': content.length }).end(content));
-      if (waiting.length === 2) for (const answer of waiting) answer();
+      if (waiting.length === 2) for (const respond of waiting) respond();
       return true;
     };
     const other = await lab.open();

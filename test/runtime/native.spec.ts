@@ -56,7 +56,7 @@ const combinations: readonly {
   },
 ];
 
-/** The expected limit of open files in a container: that of this process, but at most 1048576. */
+/** The expected limit of open files in a container: the limit of this process, but at most 1048576. */
 function openFiles(): number {
   const limit = /^Max open files\s+\S+\s+(\S+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
   return Math.min(limit === 'unlimited' ? Infinity : Number(limit), 2 ** 20);

@@ -273,12 +273,12 @@ export function describePods(get: () => Pods): void {
     const { id, sandbox } = await run(['node', '-e', `${server('0.0.0.0', 80)}; ${server('127.0.0.1', 81)}`]);
     await runtime.startContainer(id);
     await until(async () => ((await logOf(id)).split('up').length > 2 ? true : undefined));
-    for (const [port, answer] of [
+    for (const [port, response] of [
       [80, '0.0.0.0'],
       [81, '127.0.0.1'],
     ] as const) {
       const stream = await runtime.portForward(sandbox.id, port);
-      expect(await text(stream)).toBe(answer);
+      expect(await text(stream)).toBe(response);
       stream.end();
     }
     await expect(runtime.portForward(sandbox.id, 82)).rejects.toMatchObject({

@@ -9,8 +9,8 @@ const VERSION = /^\d+\.\d+\.\d+$/;
  * Makes a response comparable: bytes become text, headers keep only the revision, and of server-specific fields only their
  * presence counts.
  */
-export function plain(answer: unknown): unknown {
-  const text = JSON.stringify(answer ?? null, (key, value: unknown) => {
+export function plain(response: unknown): unknown {
+  const text = JSON.stringify(response ?? null, (key, value: unknown) => {
     // etcd 3.4 omits the header of responses to alarm requests and of fragments.
     if (key === 'header') return { revision: (value as { revision: string } | null)?.revision };
     const bytes = value as { type?: string; data?: number[] } | null;
@@ -28,9 +28,9 @@ function isZero(value: unknown): boolean {
 }
 
 /** The comparable result of a request, or the type and message of the client's error. */
-export async function outcomeOf(answer: unknown): Promise<unknown> {
+export async function outcomeOf(response: unknown): Promise<unknown> {
   try {
-    return plain(await answer);
+    return plain(await response);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     return `${error.constructor.name}: ${error.message}`;

@@ -113,12 +113,12 @@ async function bytes(endpoint: string): Promise<unknown> {
   };
   const { PutResponse, RangeResponse, DeleteRangeResponse } = etcdserverpb;
   await etcdctl(endpoint, ['put', 'p', '0']);
-  const answers = [
+  const responses = [
     PutResponse.decode(await printed('put', 'p', '1', '--prev-kv')),
     RangeResponse.decode(await printed('get', 'p')),
     DeleteRangeResponse.decode(await printed('del', 'p', '--prev-kv')),
   ];
-  return answers.map(({ header, ...rest }) => [header?.revision, rest]);
+  return responses.map(({ header, ...rest }) => [header?.revision, rest]);
 }
 
 describeWith(['etcd'], 'etcdctl with all flags and output formats', () => {

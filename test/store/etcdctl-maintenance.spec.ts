@@ -80,7 +80,7 @@ describeWith(['etcd'], 'etcdctl maintenance commands', () => {
       }
       const { stdout } = await etcdctl(endpoint, ['get', 'big', '-w', 'json', '--keys-only']);
       const { header } = JSON.parse(stdout) as { header: { revision: number } };
-      const answers = await transcript(endpoint, [
+      const responses = await transcript(endpoint, [
         step('alarm list'),
         step('put small x'),
         step('get none'),
@@ -93,7 +93,7 @@ describeWith(['etcd'], 'etcdctl maintenance commands', () => {
       await etcdctl(endpoint, ['defrag']);
       return [
         rejection,
-        ...answers,
+        ...responses,
         ...(await transcript(endpoint, [step('alarm disarm'), step('alarm list'), step('put small x')])),
       ];
     });

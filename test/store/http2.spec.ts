@@ -25,7 +25,7 @@ afterEach(async () => {
   await backingStore.close();
 });
 
-interface Answer {
+interface ReceivedResponse {
   readonly http: number;
   readonly status?: string;
   readonly message?: string;
@@ -43,7 +43,7 @@ function ask(
   path: string,
   body: Buffer,
   more: Record<string, string> = {},
-): Promise<Answer> {
+): Promise<ReceivedResponse> {
   return new Promise((resolve, reject) => {
     const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers', ...more };
     const stream = session.request(headers);
@@ -87,10 +87,10 @@ it.each([1, 1_000, 200_000])(
     await backingStore.put({ key: 'a', value });
     await withSession(
       async (session) => {
-        const answers = await Promise.all(
+        const responses = await Promise.all(
           Array.from({ length: 5 }, () => ask(session, kvService.range.path, range('a'))),
         );
-        for (const { status, data } of answers) {
+        for (const { status, data } of responses) {
           expect(status).toBe('0');
           const { kvs } = kvService.range.responseDeserialize(data.subarray(5));
           expect(value.equals(kvs[0]!.value)).toBe(true);
@@ -168,8 +168,8 @@ it('limits the memory of incomplete requests, and serves other requests meanwhil
 it('ends a call when its deadline passes', async () => {
   jest.spyOn(backingStore, 'range').mockReturnValue(new Promise(() => undefined));
   await withSession(async (session) => {
-    const answer = await ask(session, kvService.range.path, range('a'), { 'grpc-timeout': '10m' });
-    expect(answer).toMatchObject({ status: '4', message: 'context%20deadline%20exceeded' });
+    const response = await ask(session, kvService.range.path, range('a'), { 'grpc-timeout': '10m' });
+    expect(response).toMatchObject({ status: '4', message: 'context%20deadline%20exceeded' });
   });
 });
 

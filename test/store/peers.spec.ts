@@ -28,7 +28,7 @@ class Listener implements PeerHandler {
       this.snapshotBytes += chunk.length;
     }
   }
-  async answer(from: bigint, body: Buffer): Promise<Buffer> {
+  async handle(from: bigint, body: Buffer): Promise<Buffer> {
     if (body.toString() === 'refuse') throw new Error('not now');
     if (body.toString() === 'never respond') return new Promise(() => undefined);
     return Buffer.from(`${from} said ${body.toString()}`);

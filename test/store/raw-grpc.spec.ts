@@ -124,11 +124,11 @@ const invalidRequests: readonly NamedRequest[] = [
 
 async function badInput(endpoint: string): Promise<string[]> {
   return withClient(endpoint, async (client) => {
-    const answers: string[] = [];
-    for (const [what, answer] of invalidRequests) {
-      answers.push(`${what}: ${JSON.stringify(await answer(client)).slice(0, MAX_COMPARED_CHARACTERS)}`);
+    const responses: string[] = [];
+    for (const [what, respond] of invalidRequests) {
+      responses.push(`${what}: ${JSON.stringify(await respond(client)).slice(0, MAX_COMPARED_CHARACTERS)}`);
     }
-    return answers;
+    return responses;
   });
 }
 
@@ -236,19 +236,19 @@ function randomRequests(seed: number): (endpoint: string) => Promise<string[]> {
   const asked = many(REQUESTS, () => requests.next());
   return (endpoint) =>
     withClient(endpoint, async (client) => {
-      const answers: string[] = [];
-      for (const [what, answer] of asked) answers.push(`${what}: ${answerOf(await answer(client))}`);
-      return answers;
+      const responses: string[] = [];
+      for (const [what, respond] of asked) responses.push(`${what}: ${responseOf(await respond(client))}`);
+      return responses;
     });
 }
 
 const REQUESTS = Number(process.env['ETCD_REQUESTS'] ?? 200);
 
 /** The order of a lease's keys is undefined, and its remaining time varies. */
-function answerOf(answer: unknown): string {
-  const lease = answer as { TTL?: string; keys?: string[] };
+function responseOf(response: unknown): string {
+  const lease = response as { TTL?: string; keys?: string[] };
   lease.keys?.sort();
-  return JSON.stringify(answer).replace(/"TTL":"5\d\d"/, '"TTL":"600"');
+  return JSON.stringify(response).replace(/"TTL":"5\d\d"/, '"TTL":"600"');
 }
 
 describeWith(['etcd'], 'gRPC responses', () => {
@@ -268,19 +268,19 @@ describeWith(['etcd'], 'gRPC responses', () => {
   it('rejects every downgrade, since there is no older version', async () => {
     const { VALIDATE, ENABLE, CANCEL } = etcdserverpb.DowngradeRequest_DowngradeAction;
     await withClient(pair.ours, async (client) => {
-      const answer = (action: number, version: string): Promise<unknown> =>
+      const respond = (action: number, version: string): Promise<unknown> =>
         ask(client, maintenanceService.downgrade, { action, version });
       for (const action of [VALIDATE, ENABLE]) {
-        expect(await answer(action, '3.6')).toBe('INVALID_ARGUMENT: etcdserver: invalid downgrade target version');
-        expect(await answer(action, '3.5.0')).toBe('INVALID_ARGUMENT: etcdserver: invalid downgrade target version');
+        expect(await respond(action, '3.6')).toBe('INVALID_ARGUMENT: etcdserver: invalid downgrade target version');
+        expect(await respond(action, '3.5.0')).toBe('INVALID_ARGUMENT: etcdserver: invalid downgrade target version');
         for (const version of ['', '3', 'v3.5', '3.5.x']) {
-          expect(await answer(action, version)).toBe(
+          expect(await respond(action, version)).toBe(
             'INVALID_ARGUMENT: etcdserver: wrong downgrade target version format',
           );
         }
       }
-      expect(await answer(CANCEL, '')).toEqual({ header: { revision: '1' }, version: '3.6' });
-      expect(await answer(9, '3.5')).toBe('UNKNOWN: etcdserver: unknown method');
+      expect(await respond(CANCEL, '')).toEqual({ header: { revision: '1' }, version: '3.6' });
+      expect(await respond(9, '3.5')).toBe('UNKNOWN: etcdserver: unknown method');
     });
   });
 });

@@ -39,9 +39,9 @@ describe('certificate renewal of clients and server', () => {
     const caPem = certificates.ca.certificatePem;
     const options = { tls: { caPem, ...holder.pair }, requestTimeoutMs: 10_000 };
     client = await connect([`https://${server.address}`], options);
-    const answer = client.range({ key: 'x' });
+    const response = client.range({ key: 'x' });
     holder.replace(await clientPair('new'));
-    await expect(answer).resolves.toMatchObject({ count: 0 });
+    await expect(response).resolves.toMatchObject({ count: 0 });
   });
 
   it('keeps watches open', async () => {

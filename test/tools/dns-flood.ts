@@ -9,7 +9,7 @@ import * as dnsPacket from 'dns-packet';
 const HOST = '127.0.0.1';
 const NAME = 'kubernetes.default.svc.cluster.local';
 const CONNECTIONS = 400;
-/** Retry interval, similar to that of resolvers. */
+/** Retry interval, similar to the interval of resolvers. */
 const REPEAT_MS = 200;
 const PATIENCE_MS = 10_000;
 
@@ -76,9 +76,9 @@ export class DnsFlood {
     const repeat = setInterval(() => socket.send(query, this.port, HOST), REPEAT_MS);
     try {
       socket.send(query, this.port, HOST);
-      const [answer] = (await once(socket, 'message', { signal: AbortSignal.timeout(PATIENCE_MS) })) as [Buffer];
+      const [response] = (await once(socket, 'message', { signal: AbortSignal.timeout(PATIENCE_MS) })) as [Buffer];
       const overTcp = await this.askOverTcp(query);
-      const [first, second] = [answer, overTcp].map((one) => dnsPacket.decode(one).answers[0]?.data as string);
+      const [first, second] = [response, overTcp].map((one) => dnsPacket.decode(one).answers[0]?.data as string);
       return first === second ? String(first) : `${first}, but over TCP ${second}`;
     } finally {
       clearInterval(repeat);
@@ -90,8 +90,8 @@ export class DnsFlood {
     const socket = net.connect({ port: this.port, host: HOST });
     try {
       socket.write(framed(query));
-      const [answer] = (await once(socket, 'data', { signal: AbortSignal.timeout(PATIENCE_MS) })) as [Buffer];
-      return answer.subarray(2);
+      const [response] = (await once(socket, 'data', { signal: AbortSignal.timeout(PATIENCE_MS) })) as [Buffer];
+      return response.subarray(2);
     } finally {
       socket.destroy();
     }

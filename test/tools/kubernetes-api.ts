@@ -2,7 +2,7 @@ import { type ChildProcess } from 'node:child_process';
 import http from 'node:http';
 import { type NestorCluster } from './nestor';
 
-export interface ApiAnswer<T = unknown> {
+export interface ApiResponse<T = unknown> {
   readonly code: number;
   readonly body: T;
 }
@@ -31,7 +31,7 @@ export class KubernetesApi {
   }
 
   /** Resolves with any status code. */
-  request<T>(method: string, path: string, body?: unknown): Promise<ApiAnswer<T>> {
+  request<T>(method: string, path: string, body?: unknown): Promise<ApiResponse<T>> {
     const headers = { 'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json' };
     return new Promise((resolve, reject) => {
       const request = http.request({ port: this.port, agent: this.agent, method, path, headers }, (response) => {
@@ -47,9 +47,9 @@ export class KubernetesApi {
 
   /** Like `request`, but rejects if the status code is an error. */
   async must<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const answer = await this.request<T>(method, path, body);
-    if (answer.code >= 300) throw new Error(`${method} ${path}: ${JSON.stringify(answer.body)}`);
-    return answer.body;
+    const response = await this.request<T>(method, path, body);
+    if (response.code >= 300) throw new Error(`${method} ${path}: ${JSON.stringify(response.body)}`);
+    return response.body;
   }
 
   close(): void {

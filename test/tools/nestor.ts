@@ -24,7 +24,7 @@ export interface NestorOptions {
   readonly federation?: boolean;
   /** Starts the dashboard, too. */
   readonly dashboard?: boolean;
-  /** Further processes that serve the API. */
+  /** Additional processes that serve the API. */
   readonly gatewayWorkers?: number;
   /** Path of the scheduler's configuration file. */
   readonly schedulerConfig?: string;

@@ -6,10 +6,10 @@ const run = promisify(execFile);
 const CLIENT = `
 const http = require('node:http');
 const ask = () => new Promise((done) => {
-  const request = http.get(process.argv[1], { agent: false, timeout: 3000 }, (answer) => {
-    let text = ''; answer.on('data', (part) => (text += part)); answer.on('end', () => done(text));
+  const request = http.get(process.argv[1], { agent: false, timeout: 3000 }, (response) => {
+    let text = ''; response.on('data', (part) => (text += part)); response.on('end', () => done(text));
   });
-  request.on('timeout', () => { done('no answer'); request.destroy(); });
+  request.on('timeout', () => { done('no response'); request.destroy(); });
   request.on('error', (error) => done(error.code));
 });
 (async () => { for (let i = 0; i < Number(process.argv[2]); i++) console.log(await ask()); })();`;
@@ -36,7 +36,7 @@ export class OutsideMachine {
     execFileSync('ip', ['-n', this.name, 'route', 'replace', address, 'via', this.hostAddress], { stdio: 'pipe' });
   }
 
-  /** Sends `times` requests on separate connections. Resolves with the answers or error codes. */
+  /** Sends `times` requests on separate connections. Resolves with the responses or error codes. */
   async get(url: string, times = 1): Promise<string[]> {
     const argv = ['netns', 'exec', this.name, process.execPath, '-e', CLIENT, url, String(times)];
     return (await run('ip', argv)).stdout.trim().split('\n');

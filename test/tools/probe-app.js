@@ -1,4 +1,4 @@
-// Runs in the pods of the Service tests: a server that answers with its name, and a client that the test controls.
+// Runs in the pods of the Service tests: a server that responds with its name, and a client that the test controls.
 'use strict';
 const dgram = require('node:dgram');
 const dns = require('node:dns');
@@ -20,7 +20,7 @@ const get = (url, agent = false) =>
       response.on('end', () => resolve(text));
     });
     request.on('timeout', () => {
-      resolve('no answer');
+      resolve('no response');
       request.destroy();
     });
     request.on('error', (error) => resolve(error.code ?? String(error)));
@@ -29,20 +29,20 @@ const get = (url, agent = false) =>
 const udp = ({ host, port: to }) =>
   new Promise((resolve) => {
     const socket = dgram.createSocket('udp4');
-    const end = (answer) => {
+    const end = (response) => {
       clearTimeout(timer);
       socket.removeAllListeners();
       socket.on('error', () => {});
       socket.close();
-      resolve(answer);
+      resolve(response);
     };
-    const timer = setTimeout(() => end('no answer'), 2000);
+    const timer = setTimeout(() => end('no response'), 2000);
     socket.on('message', (message) => end(String(message)));
     socket.on('error', (error) => end(error.code));
     socket.connect(to, host, (error) => (error ? end(error.code) : socket.send('?')));
   });
 
-/** Queries A records over TCP. `last` is the last four bytes of the answer: the address, if there is one record. */
+/** Queries A records over TCP. `last` is the last four bytes of the response: the address, if there is one record. */
 const dnsOverTcp = ({ name: question, server }) =>
   new Promise((resolve) => {
     const labels = question.split('.').map((label) => `${String.fromCharCode(label.length)}${label}`);
@@ -64,21 +64,21 @@ const dnsOverTcp = ({ name: question, server }) =>
 
 const resolver = (method) => (question) =>
   dns.promises[method](question).then(
-    (answer) => answer,
+    (response) => response,
     (error) => error.code,
   );
 
 /** Sends requests continuously on `clients` concurrent connections until `stop` is called. */
 const startLoad = ({ url, clients, keepAlive }) => {
   const agent = keepAlive ? new http.Agent({ keepAlive: true, maxSockets: clients }) : false;
-  const result = { answers: 0, by: {}, failures: [] };
+  const result = { responses: 0, by: {}, failures: [] };
   let isStopping = false;
   const loop = async () => {
     while (!isStopping) {
-      const answer = await get(url, agent);
-      const [who, , end] = answer.split(' ');
-      if (end !== 'end') result.failures.push(answer);
-      result.answers++;
+      const response = await get(url, agent);
+      const [who, , end] = response.split(' ');
+      if (end !== 'end') result.failures.push(response);
+      result.responses++;
       result.by[who] = (result.by[who] ?? 0) + 1;
     }
   };
@@ -94,9 +94,9 @@ const startLoad = ({ url, clients, keepAlive }) => {
 
 const tasks = {
   get: async ({ url, times = 1 }) => {
-    const answers = [];
-    for (let i = 0; i < times; i++) answers.push(await get(url));
-    return answers;
+    const responses = [];
+    for (let i = 0; i < times; i++) responses.push(await get(url));
+    return responses;
   },
   udp,
   dnsOverTcp,

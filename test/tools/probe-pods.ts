@@ -19,8 +19,8 @@ export interface ProbePodOptions {
 
 /** Results of `startLoad`. */
 export interface LoadResult {
-  readonly answers: number;
-  /** Number of answers by pod name. */
+  readonly responses: number;
+  /** Number of responses by pod name. */
   readonly by: Readonly<Record<string, number>>;
   readonly failures: readonly string[];
 }
@@ -99,7 +99,7 @@ export class ProbePods {
 export class Probe {
   constructor(private readonly ip: string) {}
 
-  /** Sends `times` requests on separate connections. Resolves with the answers or error codes. */
+  /** Sends `times` requests on separate connections. Resolves with the responses or error codes. */
   get(url: string, times = 1): Promise<string[]> {
     return this.ask('get', { url, times });
   }
@@ -113,7 +113,7 @@ export class Probe {
     return this.ask('lookup', name);
   }
 
-  /** Queries the DNS server for exactly this name. Resolves with the answer or the error code of c-ares. */
+  /** Queries the DNS server for exactly this name. Resolves with the response or the error code of c-ares. */
   resolve(type: 'resolve4' | 'resolve6' | 'resolveSrv' | 'resolveCname' | 'reverse', name: string): Promise<unknown> {
     return this.ask(type, name);
   }

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 /**
- * Creates a directory with links to all programs in PATH except the missing ones, to use as PATH. `node` is that of this process.
+ * Creates a directory with links to all programs in PATH except the missing ones, to use as PATH. `node` is the one that runs this process.
  */
 export function linkPrograms(directory: string, missing: RegExp): void {
   mkdirSync(directory);

@@ -4,7 +4,7 @@ import https from 'node:https';
 import net from 'node:net';
 import tls from 'node:tls';
 
-export interface RawAnswer {
+export interface RawResponse {
   readonly code: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly text: string;
@@ -59,7 +59,7 @@ export class RawApi {
     method: string,
     path: string,
     { body, type = 'application/json', accept, chunked }: RawRequest = {},
-  ): Promise<RawAnswer> {
+  ): Promise<RawResponse> {
     return new Promise((resolve, reject) => {
       const headers: Record<string, string | number> = { 'user-agent': 'raw' };
       if (accept !== undefined) headers['accept'] = accept;

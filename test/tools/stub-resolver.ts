@@ -19,7 +19,7 @@ export class StubResolver {
   ) {}
 
   async start(): Promise<void> {
-    this.udp.on('message', (query, from) => this.udp.send(this.answer(query, 20), from.port, from.address));
+    this.udp.on('message', (query, from) => this.udp.send(this.respond(query, 20), from.port, from.address));
     this.udp.bind(53, this.address);
     this.tcp.listen(53, this.address);
     await Promise.all([once(this.udp, 'listening'), once(this.tcp, 'listening')]);
@@ -34,14 +34,14 @@ export class StubResolver {
   private serve(socket: net.Socket): void {
     socket.on('error', () => socket.destroy());
     socket.once('data', (data) => {
-      const answer = this.answer(data.subarray(2), Infinity);
+      const response = this.respond(data.subarray(2), Infinity);
       const length = Buffer.alloc(2);
-      length.writeUInt16BE(answer.length);
-      socket.end(Buffer.concat([length, answer]));
+      length.writeUInt16BE(response.length);
+      socket.end(Buffer.concat([length, response]));
     });
   }
 
-  private answer(query: Buffer, limit: number): Buffer {
+  private respond(query: Buffer, limit: number): Buffer {
     const labels: string[] = [];
     let at = 12;
     for (let length = query[at++] ?? 0; length > 0; length = query[at++] ?? 0) {

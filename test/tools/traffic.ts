@@ -4,14 +4,14 @@ import { setTimeout as wait } from 'node:timers/promises';
 const PAUSE_MS = 5;
 
 export interface TrafficReport {
-  readonly answers: string[];
+  readonly responses: string[];
   /** Connection errors, and responses other than 2xx. */
   readonly failures: string[];
 }
 
 /** Sends requests to a URL from `clients` concurrent clients, each on a new connection, until `stop` is called. */
 export class Traffic {
-  private readonly report: TrafficReport = { answers: [], failures: [] };
+  private readonly report: TrafficReport = { responses: [], failures: [] };
   private readonly running: Promise<unknown>;
   private isStopping = false;
 
@@ -24,7 +24,7 @@ export class Traffic {
 
   /** Returns the results since the last call. */
   take(): TrafficReport {
-    return { answers: this.report.answers.splice(0), failures: this.report.failures.splice(0) };
+    return { responses: this.report.responses.splice(0), failures: this.report.failures.splice(0) };
   }
 
   async stop(): Promise<TrafficReport> {
@@ -38,7 +38,7 @@ export class Traffic {
       try {
         const response = await fetch(this.url, { headers: { connection: 'close' } });
         const text = await response.text();
-        if (response.ok) this.report.answers.push(text);
+        if (response.ok) this.report.responses.push(text);
         else this.report.failures.push(`${response.status} ${text}`);
       } catch (error) {
         this.report.failures.push(String((error as Error).cause ?? error));

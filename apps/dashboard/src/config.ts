@@ -23,7 +23,7 @@ export interface DashboardConfig {
   readonly clusterName: string;
   /** URLs of gateways. */
   readonly apiServers: readonly string[];
-  /** Authority of the gateways' certificates. */
+  /** CA of the gateways' certificates. */
   readonly caPem: string;
   readonly database: PostgresServer;
   /** Node agents publish their usage there. */

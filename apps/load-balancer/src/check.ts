@@ -3,7 +3,7 @@ import { type Clock } from '#machinery';
 import { type Address } from '#process';
 import { type BackendState } from './backends';
 
-/** Without the store no gateway is better than another, and each answers with 503 instead of closing connections. */
+/** Without the store no gateway is better than another, and each responds with 503 instead of closing connections. */
 const path = '/readyz?exclude=etcd&exclude=etcd-readiness';
 
 /**
@@ -14,10 +14,10 @@ export function checkReady({ host, port }: Address, timeoutMs: number, clock: Cl
   return new Promise((resolve) => {
     const question = request(
       { host, port, path, agent: false, rejectUnauthorized: false, servername: '' },
-      (answer) => {
-        answer.resume();
-        answer.on('error', () => end('dead'));
-        answer.on('end', () => end(answer.statusCode === 200 ? 'ready' : 'draining'));
+      (response) => {
+        response.resume();
+        response.on('error', () => end('dead'));
+        response.on('end', () => end(response.statusCode === 200 ? 'ready' : 'draining'));
       },
     );
     const timer = clock.setTimer(timeoutMs, () => end('dead'));
@@ -26,7 +26,7 @@ export function checkReady({ host, port }: Address, timeoutMs: number, clock: Cl
       question.destroy();
       resolve(state);
     };
-    // `destroy` above may cause a further error.
+    // `destroy` above may cause another error.
     question.on('error', () => end('dead'));
     question.end();
   });

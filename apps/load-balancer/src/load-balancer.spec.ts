@@ -74,13 +74,13 @@ describe('the load balancer', () => {
   };
   const dial = (): Socket => connect({ ...balancer.address, allowHalfOpen: true }).on('error', () => undefined);
 
-  /** Sends a text, half-closes the connection, and resolves to the complete answer. */
+  /** Sends a text, half-closes the connection, and resolves to the complete response. */
   async function talk(text: string): Promise<string> {
     const socket = dial();
     socket.end(text);
-    let answer = '';
-    for await (const chunk of socket.setEncoding('utf8')) answer += String(chunk);
-    return answer;
+    let response = '';
+    for await (const chunk of socket.setEncoding('utf8')) response += String(chunk);
+    return response;
   }
 
   it('balances connections round robin, and forwards data and half-closes in both directions', async () => {

@@ -27,11 +27,11 @@ export interface RunningLoadBalancer extends RunningComponent {
   readonly available: () => number;
 }
 
-/** Each client needs two file descriptors. Further connections are closed. */
+/** Each client needs two file descriptors. Additional connections are closed. */
 const MAX_CLIENTS = 8_192;
 /** Detects peers that disappeared without closing the connection. */
 const KEEP_ALIVE_MS = 30_000;
-/** Unanswered checks in a row after which connections are closed. A busy gateway misses single checks, but still serves its clients. */
+/** Checks in a row without a response after which connections are closed. A busy gateway misses single checks, but still serves its clients. */
 const MAX_MISSED_CHECKS = 3;
 
 /** Forwards TCP connections to the backends round robin. It does not terminate TLS, so it needs no key. */

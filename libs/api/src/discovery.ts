@@ -15,7 +15,7 @@ import {
 } from './remote-versions';
 import { type ResourceDefinition, formatGroupVersion } from './resource';
 
-// The discovery documents for a list of served resources. v1.36 has aggregated discovery in v2 only, and answers requests for
+// The discovery documents for a list of served resources. v1.36 has aggregated discovery in v2 only, and responds to requests for
 // v2beta1 with 406.
 
 /** `GET /api`. */
@@ -94,7 +94,7 @@ function describeResource(resource: ResourceDefinition): APIResource[] {
   ];
 }
 
-/** The media type of aggregated discovery, in requests and answers. */
+/** The media type of aggregated discovery, in requests and responses. */
 export const aggregatedDiscoveryMediaType = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 export interface APIGroupDiscoveryList {

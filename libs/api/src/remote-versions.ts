@@ -13,7 +13,7 @@ export interface RemoteVersion {
   readonly version: string;
   readonly groupPriorityMinimum: number;
   readonly versionPriority: number;
-  /** In the form of aggregated discovery. Absent if the server does not answer. */
+  /** In the form of aggregated discovery. Absent if the server does not respond. */
   readonly resources?: readonly object[];
 }
 

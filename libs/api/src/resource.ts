@@ -5,7 +5,7 @@ export type Verb = 'create' | 'delete' | 'deletecollection' | 'get' | 'list' | '
 /** A subresource: `status`, `scale`, `log` … */
 export interface SubresourceDefinition {
   readonly name: string;
-  /** The kind of the body. `group` and `version` are set only if they differ from those of the resource. */
+  /** The kind of the body. `group` and `version` are set only if they differ from the group and version of the resource. */
   readonly kind: string;
   readonly group?: string;
   readonly version?: string;

@@ -44,7 +44,7 @@ let keptCharacters = 0;
 const maximumKeptCharacters = 1_000_000;
 
 /**
- * Compiles an expression whose variables may have any type. Definitions and policies are compiled several times, so the result is
+ * Compiles an expression whose variables may have any type. CRDs and policies are compiled several times, so the result is
  * kept.
  * @throws ExpressionError for an expression that is malformed, or that uses something unknown
  */

@@ -3,19 +3,19 @@ import { type Pod, resources } from '#api';
 import { FakeClock, pod } from '#testing';
 import { type BusCall, createBusClient } from '../index';
 
-type Answer = { status: number; body: unknown } | 'lost' | 'lost-after';
+type Outcome = { status: number; body: unknown } | 'lost' | 'lost-after';
 
-/** A client, and a fake gateway that returns the given answers. */
-function setUp(...script: Answer[]) {
+/** A client, and a fake gateway that returns the given responses. */
+function setUp(...script: Outcome[]) {
   const clock = new FakeClock();
   const bus: Bus = createInProcessBus({ clock, random: () => 0 });
   const calls: BusCall[] = [];
   bus.serve(apiSubject('system:tester'), 'gateway', async ({ payload }) => {
     calls.push(payload as BusCall);
-    const answer = script.shift();
-    if (answer === undefined) throw new Error('no answer left in the script');
-    if (typeof answer === 'string') return new Promise<never>(() => undefined);
-    return answer;
+    const response = script.shift();
+    if (response === undefined) throw new Error('no response left in the script');
+    if (typeof response === 'string') return new Promise<never>(() => undefined);
+    return response;
   });
   const random = sequence();
   const client = createBusClient({
@@ -43,9 +43,9 @@ function sequence(): () => number {
   return () => (n++ % 27) / 27;
 }
 
-const ok = (body: unknown): Answer => ({ status: 200, body });
-const found = (...items: object[]): Answer => ok({ metadata: { resourceVersion: '1' }, items });
-const status = (code: number, reason: string, details?: object): Answer => ({
+const ok = (body: unknown): Outcome => ({ status: 200, body });
+const found = (...items: object[]): Outcome => ok({ metadata: { resourceVersion: '1' }, items });
+const status = (code: number, reason: string, details?: object): Outcome => ({
   status: code,
   body: { kind: 'Status', apiVersion: 'v1', status: 'Failure', code, reason, message: reason, details },
 });
@@ -61,7 +61,7 @@ describe('createBusClient', () => {
     });
   });
 
-  it('sends method, path and body, and answers with the body', async () => {
+  it('sends method, path and body, and returns the body', async () => {
     const { client, calls, run } = setUp(ok({ kind: 'Pod' }), ok({}), ok({}), ok({}), ok({}), ok({}), ok({}));
     expect(await run(client.get(resources.pods, key))).toEqual({ kind: 'Pod' });
     await run(client.update(resources.deployments, { metadata: key }, { subresource: 'status', fieldManager: 'm' }));
@@ -103,7 +103,7 @@ describe('createBusClient', () => {
     expect(calls[0]?.userAgent).toBe('tester/1.0');
   });
 
-  it('rejects with the ApiError of the answer', async () => {
+  it('rejects with the ApiError of the response', async () => {
     const { client, run } = setUp(status(404, 'NotFound'));
     await expect(run(client.get(resources.pods, key))).rejects.toMatchObject({
       name: 'ApiError',
@@ -144,7 +144,7 @@ describe('createBusClient', () => {
     expect(lines()[0]).toBe('POST /api/v1/namespaces/default/pods?nameGenerated=true');
   });
 
-  it('retries reads, and creates without an answer', async () => {
+  it('retries reads, and creates without a response', async () => {
     const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'web', uid: 'u1' } };
     const mine = pod('a').ownedBy(owner).build();
     const { client, lines, run } = setUp('lost', ok({}), 'lost-after', status(409, 'AlreadyExists'), found(mine));
@@ -192,7 +192,7 @@ describe('createBusClient', () => {
     expect(lines()).toHaveLength(3);
   });
 
-  it('fails if there is no answer, and leaves no timer behind', async () => {
+  it('fails if there is no response, and leaves no timer behind', async () => {
     const clock = new FakeClock();
     const bus = createInProcessBus({ clock, random: () => 0 });
     const client = createBusClient({ bus, user: 'x', clock, random: () => 0, userAgent: 'tester' });

@@ -25,7 +25,7 @@ export interface BusClientOptions {
   readonly onNoResponse?: (call: RawCall, error: Error) => void;
 }
 
-/** The message on the user's `apiSubject`. The answer is `{status, body}`. */
+/** The message on the user's `apiSubject`. The response is `{status, body}`. */
 export interface BusCall extends RawCall {
   readonly userAgent: string;
 }

@@ -105,7 +105,7 @@ class Renewal implements RenewedBusIdentity {
     for (const listener of this.listeners) listener();
   }
 
-  /** Tries the gateways until one answers. Rejects only if aborted. */
+  /** Tries the gateways until one responds. Rejects only if aborted. */
   private async obtain(signal: AbortSignal): Promise<Granted> {
     const { clock, random, logger, servers } = this.options;
     for (let attempt = 0; ; attempt++) {
@@ -129,10 +129,10 @@ class Renewal implements RenewedBusIdentity {
     const client = createHttpClient({ server, ca, cert, key, clock, random, userAgent, connections: 1 });
     try {
       const body = { publicKey: busKey.publicKey };
-      const answer = await client.raw({ method: 'POST', path: PATH, body });
-      const { token, expiresAt, servers } = answer as { token?: unknown; expiresAt?: unknown; servers?: unknown };
+      const response = await client.raw({ method: 'POST', path: PATH, body });
+      const { token, expiresAt, servers } = response as { token?: unknown; expiresAt?: unknown; servers?: unknown };
       if (typeof token !== 'string' || typeof expiresAt !== 'number')
-        throw new Error('the answer of the gateway has no credentials');
+        throw new Error('the response of the gateway has no credentials');
       return { token, seed: busKey.seed, expiresAt, servers: isTexts(servers) ? servers : [] };
     } finally {
       await client.close();

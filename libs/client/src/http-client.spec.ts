@@ -31,7 +31,7 @@ describe('createHttpClient', () => {
       deadlineMs,
     });
 
-  it('sends the call with its identity and parses the answer', async () => {
+  it('sends the call with its identity and parses the response', async () => {
     const seen: unknown[] = [];
     handler = (request, response) => {
       const { method, url: path, headers } = request;
@@ -50,7 +50,7 @@ describe('createHttpClient', () => {
     await client.close();
   });
 
-  it('waits for Retry-After, and converts other error answers to a Status', async () => {
+  it('waits for Retry-After, and converts other error responses to a Status', async () => {
     let calls = 0;
     handler = (_request, response) => {
       calls++;
@@ -64,7 +64,7 @@ describe('createHttpClient', () => {
     await client.close();
   });
 
-  it('rejects with Timeout if there is no answer', async () => {
+  it('rejects with Timeout if there is no response', async () => {
     handler = () => undefined;
     const client = open(20);
     await expect(client.update(resources.pods, { metadata: key })).rejects.toMatchObject({

@@ -48,7 +48,7 @@ export function createHttpClient(options: HttpClientOptions): ClosableObjectClie
     async call({ method, path, contentType, body, fence }) {
       const bearer = typeof token === 'function' ? token() : token;
       try {
-        const answer = await (
+        const response = await (
           await (pool ??= openPool())
         ).request({
           method,
@@ -63,11 +63,11 @@ export function createHttpClient(options: HttpClientOptions): ClosableObjectClie
           body: body === undefined ? undefined : encodeJson(body),
           signal: AbortSignal.timeout(deadlineMs),
         });
-        const text = await answer.body.text();
-        return { status: answer.statusCode, body: withRetryAfter(parse(text), answer.headers['retry-after']) };
+        const text = await response.body.text();
+        return { status: response.statusCode, body: withRetryAfter(parse(text), response.headers['retry-after']) };
       } catch (error) {
         const { code = '', message = String(error), name } = error as Partial<NodeJS.ErrnoException>;
-        const text = name === 'TimeoutError' ? `no answer within ${deadlineMs} ms` : message;
+        const text = name === 'TimeoutError' ? `no response within ${deadlineMs} ms` : message;
         throw new TransportError(`${method} ${options.server}${path}: ${text}`, unsent.has(code));
       }
     },
@@ -76,7 +76,7 @@ export function createHttpClient(options: HttpClientOptions): ClosableObjectClie
   return createTransportClient(transport, options);
 }
 
-/** Parses JSON. Returns other answers as text. */
+/** Parses JSON. Returns other responses as text. */
 function parse(text: string): Body {
   try {
     return decodeJson(text);

@@ -19,7 +19,7 @@ const attempts = 5;
 const firstDelayMs = 50;
 const longestDelayMs = 10_000;
 
-/** The body of a 2xx answer, and whether an earlier attempt may have succeeded. */
+/** The body of a 2xx response, and whether an earlier attempt may have succeeded. */
 export interface Outcome {
   readonly body: Body;
   readonly isRepeated: boolean;
@@ -34,7 +34,7 @@ export class RepeatedCallError extends Error {
 
 /**
  * Makes up to five attempts with exponential backoff and jitter. Retries if the request was not sent, if the API is overloaded
- * (429, or 503 with Retry-After), and for idempotent calls also if the answer was lost. Rejects with `ApiError`, or with a
+ * (429, or 503 with Retry-After), and for idempotent calls also if the response was lost. Rejects with `ApiError`, or with a
  * `RepeatedCallError` if an earlier attempt may have succeeded.
  */
 export async function callWithRetry(
@@ -63,14 +63,14 @@ export async function callWithRetry(
   }
 }
 
-/** Converts an error answer. Creates a `Status` if the body has none, for example because a proxy has answered. */
+/** Converts an error response. Creates a `Status` if the body has none, for example because a proxy has responded. */
 function toApiError(code: number, body: Body): ApiError {
   if (typeof body === 'object' && body !== null && 'kind' in body && body.kind === 'Status') {
     return new ApiError(body as unknown as Status);
   }
-  // The API answers with text if it does not know the path. Clients report that like an unknown object, as client-go.
+  // The API responds with text if it does not know the path. Clients report that like an unknown object, as client-go.
   if (code === 404) return genericServerResponse(404);
-  const message = typeof body === 'string' && body !== '' ? body.slice(0, 1024) : `the server answered ${code}`;
+  const message = typeof body === 'string' && body !== '' ? body.slice(0, 1024) : `the server returned ${code}`;
   return new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code });
 }
 

@@ -76,7 +76,7 @@ export function createTransportClient(transport: Transport, options: TransportCl
     } catch (error) {
       if (!(error instanceof RepeatedCallError)) throw error;
       if (error.cause.reason !== 'AlreadyExists') throw error.cause;
-      // If the existing object has the same controller, an earlier attempt created it and its answer was lost. Controllers may list
+      // If the existing object has the same controller, an earlier attempt created it and its response was lost. Controllers may list
       // pods, but not get them.
       const owner = controllerOf(object)?.uid;
       if (owner === undefined) throw error.cause;

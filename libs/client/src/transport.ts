@@ -9,14 +9,14 @@ export interface Reply {
   readonly body: Body;
 }
 
-/** Sends a call to the API and returns the answer, also if it is an error. */
+/** Sends a call to the API and returns the response, also if it is an error. */
 export interface Transport {
-  /** Rejects with `TransportError` if there is no answer. */
+  /** Rejects with `TransportError` if there is no response. */
   call(call: RawCall): Promise<Reply>;
   close(): Promise<void>;
 }
 
-/** There was no answer. */
+/** There was no response. */
 export class TransportError extends Error {
   override readonly name = 'TransportError';
 

@@ -31,7 +31,7 @@ export interface ImageStoreOptions {
   readonly random: () => number;
   readonly logger: Logger;
   readonly mutex: Mutex;
-  /** The platform of images to pull. Default: that of this machine. */
+  /** The platform of images to pull. Default: the platform of this machine. */
   readonly platform?: Platform;
   /** By the registry's name in image references, like `docker.io` or `registry.example:5000`. */
   readonly registries?: Readonly<Record<string, RegistryConfig>>;

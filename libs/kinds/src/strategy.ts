@@ -205,7 +205,7 @@ export interface ResourceStrategy<T extends KubernetesObject = KubernetesObject>
   readonly conversion?: Conversion<T>;
   /** The schema of a custom resource, for OpenAPI documents. */
   readonly openApiSchema?: DeepReadonly<JSONSchemaProps>;
-  /** The warning that every answer has, if the version is deprecated. */
+  /** The warning that every response has, if the version is deprecated. */
   readonly deprecation?: string;
   /** Where a custom resource has the fields that `scale` shows. Built-in kinds have them in `spec` and `status`. */
   readonly scale?: DeepReadonly<CustomResourceSubresourceScale>;

@@ -137,7 +137,7 @@ export function internalError(cause: string): ApiError {
   return failure(500, 'InternalError', `Internal error occurred: ${cause}`, { causes: [{ message: cause }] });
 }
 
-/** 500 with the plain message and no reason. Upstream answers so for Go errors that are not a Status. */
+/** 500 with the plain message and no reason. Upstream responds so for Go errors that are not a Status. */
 export function unknownError(message: string): ApiError {
   return failure(500, '', message);
 }

@@ -36,7 +36,7 @@ export interface StatusDetails {
   retryAfterSeconds?: number;
 }
 
-/** `metav1.Status`, the body of every error answer. */
+/** `metav1.Status`, the body of every error response. */
 export interface Status {
   kind: 'Status';
   apiVersion: 'v1';

@@ -8,7 +8,7 @@ export interface NftOptions {
   readonly family?: 'ip' | 'ip6';
   /** Name of the table; see `nftTableName`. */
   readonly table: string;
-  /** Addresses of pods. Traffic from other addresses to a cluster IP is masqueraded, so that answers return through this host. */
+  /** Addresses of pods. Traffic from other addresses to a cluster IP is masqueraded, so that responses return through this host. */
   readonly clusterCidr: string;
   /**
    * Addresses of Services. Packets to unused addresses are dropped, as upstream: they must not leave the host, and if the rules
@@ -18,14 +18,14 @@ export interface NftOptions {
   /** The bit of the packet mark that requests masquerading. */
   readonly masqueradeMark: number;
   /**
-   * Whether to masquerade traffic between pods too. Needed if `bridge-nf-call-iptables` is 0 or missing: bridged answers do not
+   * Whether to masquerade traffic between pods too. Needed if `bridge-nf-call-iptables` is 0 or missing: bridged responses do not
    * pass the firewall then, so their addresses would not be translated back.
    */
   readonly masqueradesPods: boolean;
   /**
    * The address of the pods' bridge, which is the same on every host. If given, the table masquerades traffic that leaves the
    * cluster. The container engine's rule for that would also hide the addresses of pods from pods of other hosts. It also
-   * masquerades packets from this host to pods of other hosts with the bridge's address as their source: answers to it would stay
+   * masquerades packets from this host to pods of other hosts with the bridge's address as their source: responses to it would stay
    * on the other host.
    */
   readonly gateway?: string;

@@ -191,7 +191,7 @@ function endpointOf(cluster: string, members: readonly Member[]): Endpoint {
   const ipv6 = members.flatMap((member) => parseBlock(member.ipv6?.podCidr ?? '') ?? [])[0];
   return {
     address: nthAddress(cidr, 0),
-    // Not the first address: that of the cluster CIDR belongs to the pods' bridge of every host, as its subnet-router anycast address (RFC 4291).
+    // Not the first address: the first address of the cluster CIDR belongs to the pods' bridge of every host, as its subnet-router anycast address (RFC 4291).
     ...(ipv6 === undefined ? {} : { ipv6Address: formatAddress({ family: 'IPv6', value: ipv6.last }) }),
     mac: bytes.map((byte) => byte.toString(16).padStart(2, '0')).join(':'),
   };

@@ -10,7 +10,7 @@ export interface UdpFrontend {
 
 /**
  * All frontends of UDP services. The kernel translates every packet of a UDP flow like its first one, so a flow to any other
- * address or port than those of the endpoints has to be forgotten for its client to reach the Service again.
+ * address or port than the addresses and ports of the endpoints has to be forgotten for its client to reach the Service again.
  * @param nodeAddresses addresses of this host, of all IP families, on which node ports are served
  */
 export function udpFrontends({ rules }: RuleSet, nodeAddresses: readonly string[]): UdpFrontend[] {

@@ -17,7 +17,7 @@ export interface OidcIssuerOptions {
   readonly url: string;
   /** Address of the issuer's metadata. Default: the one below `url` that OpenID Connect defines. */
   readonly discoveryUrl?: string;
-  /** Authority of its certificate. Default: public ones. */
+  /** CA of its certificate. Default: public ones. */
   readonly caPem?: string;
   /** Accepted algorithms of signatures. Default: RS256. */
   readonly algorithms?: readonly string[];
@@ -118,7 +118,7 @@ export class OidcIssuer {
   private async read(address: string): Promise<unknown> {
     const response = await this.fetch(address, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const text = await response.text();
-    if (!response.ok) throw new Error(`${address} answers with status ${response.status}`);
+    if (!response.ok) throw new Error(`${address} responds with status ${response.status}`);
     return JSON.parse(text);
   }
 }

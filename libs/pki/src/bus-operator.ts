@@ -24,8 +24,8 @@ export interface BusPermissions {
   readonly publish: readonly string[];
   /** `subject` or `subject queue`. */
   readonly subscribe: readonly string[];
-  /** How long after a request the user may answer it. Absent: the user may not answer requests. */
-  readonly answersWithinMs?: number;
+  /** How long after a request the user may respond to it. Absent: the user may not respond to requests. */
+  readonly respondsWithinMs?: number;
 }
 
 export interface BusTokenRequest {
@@ -65,7 +65,7 @@ export async function createBusOperator(name: string): Promise<BusOperator> {
 
 /** Issues the JWT of a user. Rejects with `RangeError` if the key is not a user's public key. */
 export async function issueBusToken(accountSeed: string, request: BusTokenRequest): Promise<string> {
-  const { publish, subscribe, answersWithinMs } = request.permissions;
+  const { publish, subscribe, respondsWithinMs } = request.permissions;
   const { encodeUser, fromPublic } = await load();
   return encodeUser(
     request.user,
@@ -75,7 +75,7 @@ export async function issueBusToken(accountSeed: string, request: BusTokenReques
       // An empty list would allow everything.
       pub: publish.length === 0 ? { allow: [], deny: ['>'] } : { allow: [...publish], deny: [] },
       sub: subscribe.length === 0 ? { allow: [], deny: ['>'] } : { allow: [...subscribe], deny: [] },
-      ...(answersWithinMs === undefined ? {} : { resp: { max: 1, ttl: answersWithinMs * NANOSECONDS } }),
+      ...(respondsWithinMs === undefined ? {} : { resp: { max: 1, ttl: respondsWithinMs * NANOSECONDS } }),
       ...noLimits,
     },
     { exp: Math.floor(request.expiresAt / 1000) },

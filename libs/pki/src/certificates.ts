@@ -10,7 +10,7 @@ function loadX509(): typeof x509 {
 }
 
 /**
- * Creates a self-signed certificate authority that is valid for ten years.
+ * Creates a self-signed CA that is valid for ten years.
  * @param now milliseconds since the epoch
  * @param keyPem an existing key (PKCS #8, EC P-256) to reuse. Default: a new key
  */
@@ -18,7 +18,7 @@ export async function createCa(commonName: string, now: number, keyPem?: string)
   return loadX509().createCa(commonName, now, keyPem);
 }
 
-/** Creates a key and a certificate for it, signed by the authority. Takes about 6 ms. */
+/** Creates a key and a certificate for it, signed by the CA. Takes about 6 ms. */
 export async function issueCertificate(ca: KeyPair, request: CertificateRequest, now: number): Promise<KeyPair> {
   return loadX509().issueCertificate(ca, request, now);
 }

@@ -11,7 +11,7 @@ export async function ensureBusOperator(directory: string, name = 'nestor'): Pro
   const files = {
     operatorJwt: path.join(directory, 'operator.jwt'),
     accountJwt: path.join(directory, 'account.jwt'),
-    // Written last: this file marks the authority as complete.
+    // Written last: this file marks the operator as complete.
     accountSeed: path.join(directory, 'account.seed'),
   };
   const accountSeed = await readPrivateFile(files.accountSeed);

@@ -55,7 +55,7 @@ describe('ensurePki', () => {
     for (const file of files) expect((await fs.stat(path.join(directory, file))).mode & 0o777).toBe(0o600);
   });
 
-  it('signs a certificate with another authority, which stays the same', async () => {
+  it('signs a certificate with another CA, which stays the same', async () => {
     const requests = { ...certificates, 'front-proxy-client': frontProxyRequest() };
     const first = await ensurePki(directory, { certificates: requests });
     const second = await ensurePki(directory, { certificates: requests });
@@ -117,7 +117,7 @@ describe('ensurePki', () => {
     expect((await ensurePki(directory, { certificates: { ...certificates, apiserver } })).issued).toEqual([]);
   });
 
-  it('renews before a certificate expires, under the same authority', async () => {
+  it('renews before a certificate expires, under the same CA', async () => {
     const clock = new FakeClock(Date.UTC(2026, 0, 1));
     const first = await ensurePki(directory, { certificates, clock });
     await clock.advance(250 * day);
@@ -134,7 +134,7 @@ describe('ensurePki', () => {
     expect(Date.parse(new X509Certificate(ca.certificatePem).validFrom)).toBeLessThanOrEqual(clock.now() - 60_000);
   });
 
-  it('creates missing files after a crash, and keeps the authority’s key', async () => {
+  it('creates missing files after a crash, and keeps the CA’s key', async () => {
     const first = await ensurePki(directory, { certificates });
     await fs.rm(path.join(directory, 'ca.crt'));
     await fs.rm(path.join(directory, 'admin.crt'));
@@ -157,7 +157,7 @@ describe('ensurePki', () => {
     expect(await fs.readFile(path.join(directory, file), 'utf8')).toBe(contents);
   });
 
-  it('refuses an authority whose key is missing or does not match', async () => {
+  it('refuses a CA whose key is missing or does not match', async () => {
     await ensurePki(directory, { certificates });
     const { privateKey } = crypto.generateKeyPairSync('ec', { namedCurve: 'P-256' });
     await fs.writeFile(path.join(directory, 'ca.key'), privateKey.export({ type: 'pkcs8', format: 'pem' }));

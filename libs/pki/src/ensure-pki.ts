@@ -7,14 +7,14 @@ import { createCa, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';
 import { createSigningKey } from './tokens';
 
-/** A certificate request with the authority that signs it. */
+/** A certificate request with the CA that signs it. */
 export interface SignedRequest extends CertificateRequest {
-  /** File name and common name of the authority, which is created on first use. Absent: the cluster's. */
+  /** File name and common name of the CA, which is created on first use. Absent: the cluster's. */
   readonly ca?: string;
 }
 
 export interface PkiOptions<Name extends string> {
-  /** Common name of the authority. */
+  /** Common name of the CA. */
   readonly caName?: string;
   /** The certificates to create, by file name. */
   readonly certificates: Readonly<Record<Name, SignedRequest>>;
@@ -23,7 +23,7 @@ export interface PkiOptions<Name extends string> {
 
 export interface Pki<Name extends string> {
   readonly ca: KeyPair;
-  /** The other authorities that the requests name, by that name. */
+  /** The other CAs that the requests name, by that name. */
   readonly otherCas: Readonly<Record<string, KeyPair>>;
   /** Private key (PKCS #8 PEM) that signs ServiceAccount tokens. */
   readonly serviceAccountKeyPem: string;
@@ -37,11 +37,11 @@ const renewalPart = 0.2;
 
 /**
  * Loads the keys and certificates in a directory, and creates missing ones: `ca`, `service-account`, and a `.crt` and `.key` for
- * each certificate and each other authority. Can be repeated, also after a crash, but not by several processes at the same time.
+ * each certificate and each other CA. Can be repeated, also after a crash, but not by several processes at the same time.
  *
- * Authorities and the ServiceAccount key are never replaced, since that would break the cluster: if a file is damaged or
+ * CAs and the ServiceAccount key are never replaced, since that would break the cluster: if a file is damaged or
  * missing, the error names it. Other certificates are reissued if they are expired, for other names, or signed by another
- * authority.
+ * CA.
  */
 export async function ensurePki<Name extends string>(directory: string, options: PkiOptions<Name>): Promise<Pki<Name>> {
   const now = (options.clock ?? systemClock).now();

@@ -21,7 +21,7 @@ describe('keepPki', () => {
   });
   afterAll(() => fs.rm(directory, { recursive: true }));
 
-  it('renews certificates before they expire, under the same authority', async () => {
+  it('renews certificates before they expire, under the same CA', async () => {
     const { admin, 'kubelet-client': kubeletClient } = pki.certificates;
     const [first, kept] = [admin.certificatePem, kubeletClient.certificatePem];
     const renewed = new Promise<KeyPair>((resolve) => admin.onRenewed(resolve));

@@ -25,7 +25,7 @@ export interface KeepPkiOptions<Name extends string> extends PkiOptions<Name> {
 const CHECK_MS = 3_600_000;
 
 /**
- * `ensurePki`, repeated every hour until `stop`, so that no certificate expires while the process runs. Authorities stay the
+ * `ensurePki`, repeated every hour until `stop`, so that no certificate expires while the process runs. CAs stay the
  * same.
  */
 export async function keepPki<Name extends string>(

@@ -12,7 +12,7 @@ const bits: Readonly<Record<string, number>> = {
   'decipher only': 8,
 };
 
-/** Purposes of the extended key usage extension (RFC 5280, 4.2.1.12, and those of vendors). */
+/** Purposes of the extended key usage extension (RFC 5280, 4.2.1.12, and the purposes of vendors). */
 const purposes: Readonly<Record<string, string>> = {
   any: '2.5.29.37.0',
   'server auth': '1.3.6.1.5.5.7.3.1',

@@ -6,7 +6,7 @@ import { type KeyPair } from './certificate-types';
 /** A server, and how a client of it authenticates. */
 export interface ServerAccess {
   readonly server: string;
-  /** Authority of the server's certificate. Default: public ones. */
+  /** CA of the server's certificate. Default: public ones. */
   readonly caPem?: string;
   /** Absent: the client is anonymous. */
   readonly credentials?: KeyPair | { readonly token: string };

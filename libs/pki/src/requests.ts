@@ -55,7 +55,7 @@ export function kubeletClientRequest(): CertificateRequest {
   return { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'], usages: ['client'] };
 }
 
-/** The authority of `frontProxyRequest`. It must sign no other certificates: each allows acting as any user of extension API servers. */
+/** The CA of `frontProxyRequest`. It must sign no other certificates: each allows acting as any user of extension API servers. */
 export const frontProxyCa = 'front-proxy-ca';
 
 /** The API server's client certificate for extension API servers, which then trust the user in the headers of a request. */

@@ -116,10 +116,10 @@ function serialNumber(): string {
   return bytes.toString('hex');
 }
 
-/** The subject of an authority, which only has a common name. */
+/** The subject of a CA, which only has a common name. */
 function subjectOf(certificate: crypto.X509Certificate): { CN: string[] }[] {
   const match = /^CN=(.+)$/m.exec(certificate.subject);
-  if (match?.[1] === undefined) throw new Error(`the authority has no common name: ${certificate.subject}`);
+  if (match?.[1] === undefined) throw new Error(`the CA has no common name: ${certificate.subject}`);
   return [{ CN: [match[1]] }];
 }
 

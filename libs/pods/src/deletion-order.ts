@@ -100,7 +100,7 @@ function deletionCost(pod: PodView): number {
   return cost === (cost | 0) ? cost : 0;
 }
 
-/** The highest restart count of the containers, and that of the sidecars. */
+/** The highest restart count of the containers, and the highest of the sidecars. */
 function restartsOf({ spec, status }: PodView): Pick<Candidate, 'restarts' | 'sidecarRestarts'> {
   const sidecars = new Set(
     spec?.initContainers?.filter(({ restartPolicy }) => restartPolicy === 'Always').map(({ name }) => name),

@@ -24,7 +24,7 @@ describe('computeQosClass', () => {
     ['an init container without resources', { ...spec([guaranteed]), initContainers: [{ name: 'i' }] }, 'Burstable'],
     ['no memory limit', spec([{ limits: { cpu: '1' }, requests: { cpu: '1' } }]), 'Burstable'],
     [
-      'pod-level resources, which replace those of containers',
+      'pod-level resources, which replace the resources of containers',
       spec([{ requests: { cpu: '1' } }], guaranteed),
       'Guaranteed',
     ],

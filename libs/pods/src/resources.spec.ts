@@ -105,7 +105,7 @@ describe('during an in-place resize', () => {
     expect(texts(podRequests(resizing('1')))).toEqual({ cpu: '1' });
   });
 
-  it('compares pod-level requests with those of the pod status', () => {
+  it('compares pod-level requests with the requests of the pod status', () => {
     const pod: Pod = {
       spec: { containers: [], resources: { requests: { cpu: '1' } } },
       status: { allocatedResources: { cpu: '2' }, resources: { requests: { cpu: '1' } } },

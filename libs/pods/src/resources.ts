@@ -27,7 +27,7 @@ export interface PodResourcesOptions {
 }
 
 /**
- * What a pod requests of its node. Pod-level requests (KEP-2837) take precedence over those of the containers; the
+ * What a pod requests of its node. Pod-level requests (KEP-2837) take precedence over the requests of the containers; the
  * overhead of the runtime class is added.
  */
 export function podRequests(pod: PodView, options: PodResourcesOptions = {}): ResourceAmounts {

@@ -37,7 +37,7 @@ export async function chooseAccount(data: string): Promise<Account> {
   if (other !== undefined && isMapped(other.uid)) {
     return { ids: { uid: other.uid, gid: other.gid }, wrapper: [], client: nameOf(0, users) };
   }
-  // In a user namespace with a single user, who is root there. In a further one without mappings, the same user is not.
+  // In a user namespace with a single user, who is root there. In an additional one without mappings, the same user is not.
   return { wrapper: ['unshare', '--user', '--'], client: nameOf(unmappedUid, users) };
 }
 

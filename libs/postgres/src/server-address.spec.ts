@@ -24,7 +24,7 @@ it.each([
   ['?sslmode=verify-full', undefined, true],
   ['', 'pem', true],
   ['?sslmode=disable', 'pem', undefined],
-])('with %p and the authority %p verifies the certificate: %p', async (query, caPem, verifies) => {
+])('with %p and the CA %p verifies the certificate: %p', async (query, caPem, verifies) => {
   const { ssl } = await remoteServer(`postgres://db/shop${query}`, { caPem }).address();
   expect(ssl?.rejectUnauthorized).toBe(verifies);
 });

@@ -1,7 +1,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import {
-  answerHealth,
+  healthResponse,
   type HealthCheck,
   type Logger,
   type Registry,
@@ -77,7 +77,7 @@ async function answer(
     if (typeof content === 'string') return reply(response, 200, content);
     return reply(response, 200, JSON.stringify(content), 'application/json');
   }
-  const health = await answerHealth(checks, pathname, searchParams);
+  const health = await healthResponse(checks, pathname, searchParams);
   return reply(response, health?.status ?? 404, health?.text ?? '404 page not found\n');
 }
 

@@ -1,6 +1,6 @@
 /**
  * The messages and services of etcd's v3 gRPC API, for the server and for clients of any etcd. 64-bit numbers are `bigint`. Bytes
- * are `Uint8Array`; those of a decoded message are views of the received buffer. See README.md.
+ * are `Uint8Array`; the bytes of a decoded message are views of the received buffer. See README.md.
  */
 import { grpcService } from '#protocols/grpc';
 import {

@@ -14,7 +14,7 @@ const implicitPrefix = 'requests.deviceclass.resource.kubernetes.io/';
 /** The most devices that a request can get, which counts for the allocation mode `All`. */
 const maximumDevices = 32;
 
-/** Whether a quota limits an extended resource, by its name or by that of a DeviceClass (KEP-5004). */
+/** Whether a quota limits an extended resource, by its name or by the name of a DeviceClass (KEP-5004). */
 export function countsExtendedResource(name: string): boolean {
   if (name.startsWith(implicitPrefix)) return true;
   // Other names in this domain are not extended resources.

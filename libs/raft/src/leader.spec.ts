@@ -31,7 +31,7 @@ describe('a leader', () => {
     expect(active()).toEqual([true, true]);
   });
 
-  it('answers reads after a round of heartbeats that all waiting reads share', () => {
+  it('serves reads after a round of heartbeats that all waiting reads share', () => {
     const cluster = Cluster.of(3);
     const leader = cluster.elect(1n);
     leader.node.readIndex(1n);
@@ -47,7 +47,7 @@ describe('a leader', () => {
     ]);
   });
 
-  it('answers early reads once it has committed an entry of its own term', () => {
+  it('serves early reads once it has committed an entry of its own term', () => {
     const cluster = Cluster.of(3);
     cluster.drops = ({ type }) => type === 'append';
     const leader = cluster.elect(1n);
@@ -70,7 +70,7 @@ describe('a leader', () => {
     expect(leader.reads).toEqual([]);
   });
 
-  it('does not answer reads while partitioned', () => {
+  it('does not serve reads while partitioned', () => {
     const cluster = Cluster.of(3);
     const leader = cluster.elect(1n);
     cluster.isolate(1n);

@@ -17,7 +17,7 @@ export function becomeLeader(core: Core): void {
   const leadership = new Leadership(core.config, core.configuration, core.log.lastIndex());
   core.leadership = leadership;
   acknowledgeLocal(core, leadership);
-  // The first entry commits those of earlier terms (section 5.4.2) and lets the leader learn the commit index (section
+  // The first entry commits the entries of earlier terms (section 5.4.2) and lets the leader learn the commit index (section
   // 8).
   appendEntries(core, leadership, [EMPTY]);
 }

@@ -61,10 +61,10 @@ export class RaftNode {
   }
 
   /**
-   * Starts a linearizable read (ReadIndex, dissertation 6.4); a follower asks its leader. The answer is in
+   * Starts a linearizable read (ReadIndex, dissertation 6.4); a follower asks its leader. The response is in
    * `Ready.readStates`. It may arrive more than once, or never (no leader, a lost message, too many waiting reads):
    * then retry. `context` must differ from all that this member has ever used, also before a restart. Otherwise a late
-   * response could be taken for the answer to a new read.
+   * response could be taken for the response to a new read.
    */
   readIndex(context: bigint): void {
     const { id } = this.core;

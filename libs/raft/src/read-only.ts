@@ -9,11 +9,11 @@ export interface ConfirmedRead extends Read {
   readonly index: number;
 }
 
-/** Limit for all waiting reads together. Further ones are dropped, and their clients retry. */
+/** Limit for all waiting reads together. Additional ones are dropped, and their clients retry. */
 const MAX_READS = 10_000;
 
 /**
- * A leader's pending reads (dissertation, 6.4). A read gets its index when it arrives. It is answered only after a
+ * A leader's pending reads (dissertation, 6.4). A read gets its index when it arrives. It is served only after a
  * majority has responded to a heartbeat sent later, which proves that no other leader had committed more by then. Reads
  * that arrive between two heartbeat rounds share the next one. They are dropped when the leader loses leadership.
  */

@@ -18,7 +18,7 @@ export interface ReadState {
 
 /**
  * Work for the driver, in this order: send `messages`; make `snapshot`, then `entries` and `hardState` durable; send
- * `messagesAfterPersist`; install `snapshot`; apply `committedEntries`; answer `readStates`; call `advance()`.
+ * `messagesAfterPersist`; install `snapshot`; apply `committedEntries`; serve `readStates`; call `advance()`.
  */
 export interface Ready {
   /** Present if it changed. */

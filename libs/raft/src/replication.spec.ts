@@ -120,7 +120,7 @@ describe('a leader', () => {
   it('ignores an acknowledgement of entries it has not sent', () => {
     const cluster = Cluster.of(3);
     const leader = cluster.elect(1n);
-    const answer = {
+    const response = {
       type: 'append-response',
       to: 1n,
       term: 2,
@@ -129,7 +129,7 @@ describe('a leader', () => {
       hintIndex: 0,
       hintTerm: 0,
     } as const;
-    leader.node.step({ ...answer, from: 3n });
+    leader.node.step({ ...response, from: 3n });
     expect(leader.node.status().progress.get(3n)).toMatchObject({ match: 2, next: 3 });
   });
 });

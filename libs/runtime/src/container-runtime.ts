@@ -260,7 +260,7 @@ export interface PodCgroups {
 /**
  * The container runtime interface, with the verbs of CRI. Calls are idempotent where CRI says so: stopping or removing something
  * that does not exist succeeds. State that outlives the agent is in the runtime's labels. Methods reject with `RuntimeError`;
- * after `unavailable`, the engine does not answer, the call may be repeated.
+ * after `unavailable`, the engine does not respond, the call may be repeated.
  */
 export interface ContainerRuntime {
   info(): Promise<RuntimeInfo>;

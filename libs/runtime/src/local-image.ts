@@ -87,9 +87,9 @@ async function tag(docker: DockerApi, source: string, name: string): Promise<voi
 
 /** The engine reports a failed load in the progress stream, not by the response's status. */
 async function load(docker: DockerApi, image: LocalImage): Promise<void> {
-  const answer = await docker.loadImage(dockerArchive(image));
+  const response = await docker.loadImage(dockerArchive(image));
   let text = '';
-  for await (const chunk of answer as AsyncIterable<Buffer>) text += chunk.toString('utf8');
+  for await (const chunk of response as AsyncIterable<Buffer>) text += chunk.toString('utf8');
   try {
     text.split('\n').forEach(checkProgress);
   } catch (error) {

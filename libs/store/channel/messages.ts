@@ -13,7 +13,7 @@ export interface Channel {
   onMessage(receive: (message: unknown) => void): void;
 }
 
-/** Requests that have a single answer. */
+/** Requests that have a single response. */
 export type Method = Exclude<keyof KeyValueStore, 'watch' | 'close'>;
 
 export type ClientMessage =

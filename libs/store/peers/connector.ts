@@ -55,16 +55,16 @@ export class Connector {
 }
 
 /** Reads a response body. Rejects with the peer's error message unless the status is 200. */
-export async function readAnswer(response: http.IncomingMessage): Promise<Buffer> {
+export async function readResponse(response: http.IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  const isAnswer = response.statusCode === 200;
+  const isResponse = response.statusCode === 200;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     chunks.push(chunk);
     bytes += chunk.length;
-    if (!isAnswer && bytes > MAX_REASON_BYTES) break;
+    if (!isResponse && bytes > MAX_REASON_BYTES) break;
   }
   const body = Buffer.concat(chunks);
-  if (isAnswer) return body;
+  if (isResponse) return body;
   throw storeErrors.peer(body.toString('utf8', 0, MAX_REASON_BYTES) || `status ${response.statusCode}`);
 }

@@ -1,13 +1,13 @@
 import { type ClientRequest, type IncomingMessage } from 'node:http';
 import { type Socket } from 'node:net';
 import { type Clock, type Timer, errorMessage } from '#machinery';
-import { type Connector, readAnswer } from './connector';
+import { type Connector, readResponse } from './connector';
 import { EMPTY_FRAME, FrameReader } from './frames';
 import { type Envelope, MESSAGES_PROTOCOL, PATHS, writeEnvelope } from './protocol';
 
 /** Limit for connecting, including the peer's response to the upgrade. */
 const CONNECT_TIMEOUT_MS = 4_000;
-/** Ping interval. A connection is closed if a ping is not answered before the next one is due. */
+/** Ping interval. A connection is closed if a ping gets no response before the next one is due. */
 export const PING_EVERY_MS = 2_000;
 
 export interface MessageStreamHost {
@@ -84,8 +84,8 @@ export class MessageStream {
     this.timer.cancel();
     this.socket = socket;
     socket.setNoDelay(true);
-    const answers = new FrameReader(0);
-    const receive = (chunk: Buffer): void => this.receive(answers, chunk);
+    const responses = new FrameReader(0);
+    const receive = (chunk: Buffer): void => this.receive(responses, chunk);
     socket.on('data', receive);
     socket.on('error', (error) => this.end(error.message));
     socket.on('close', () => this.end('the connection was closed'));
@@ -97,7 +97,7 @@ export class MessageStream {
   }
 
   private ping(): void {
-    if (this.askedAt !== undefined) return this.end('the peer did not answer a ping');
+    if (this.askedAt !== undefined) return this.end('the peer did not respond to a ping');
     this.askedAt = this.clock.monotonic();
     this.write(EMPTY_FRAME);
     this.flush();
@@ -105,10 +105,10 @@ export class MessageStream {
   }
 
   /** The peer only sends responses to pings. */
-  private receive(answers: FrameReader, chunk: Buffer): void {
-    answers.push(chunk);
+  private receive(responses: FrameReader, chunk: Buffer): void {
+    responses.push(chunk);
     try {
-      while (answers.next() !== undefined) {
+      while (responses.next() !== undefined) {
         if (this.askedAt !== undefined) this.host.onRoundTrip(this.clock.monotonic() - this.askedAt);
         this.askedAt = undefined;
       }
@@ -119,7 +119,7 @@ export class MessageStream {
 
   private async refused(response: IncomingMessage): Promise<void> {
     try {
-      await readAnswer(response);
+      await readResponse(response);
       this.end('the peer did not upgrade the connection');
     } catch (error) {
       this.end(errorMessage(error));

@@ -79,7 +79,7 @@ export class PeerServer {
     request.on('error', () => undefined);
     response.on('error', () => undefined);
     try {
-      const body = await this.answer(request);
+      const body = await this.handle(request);
       response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': body.length });
       response.end(body);
     } catch (error) {
@@ -89,13 +89,13 @@ export class PeerServer {
     }
   }
 
-  private async answer(request: Request): Promise<Buffer> {
+  private async handle(request: Request): Promise<Buffer> {
     switch (`${request.method} ${request.url}`) {
       case `POST ${PATHS.snapshot}`:
         return this.snapshot(request);
       case `POST ${PATHS.ask}`: {
         const { from } = this.admit(request);
-        return this.handler.answer(from, await readBody(request, MAX_FRAME_BYTES));
+        return this.handler.handle(from, await readBody(request, MAX_FRAME_BYTES));
       }
       case `GET ${PATHS.describe}`:
         this.authenticate(request);

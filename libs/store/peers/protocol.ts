@@ -3,14 +3,14 @@ import { type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http';
 /**
  * Requests between members, over HTTP/1.1 like etcd's (`rafthttp`). The bodies have a format of our own
  * (`message-codec.ts`), because they are most of what a store sends, and no other program reads them. An incompatible
- * change needs a new version in these paths, so that older members answer 404.
+ * change needs a new version in these paths, so that older members return 404.
  */
 export const PATHS = {
   /** GET: upgrades the connection to a stream of messages (RFC 9110, 7.8). */
   messages: '/nestor.store.v1/messages',
-  /** POST: a snapshot, with its Raft message in a header. Answered when the snapshot is stored. */
+  /** POST: a snapshot, with its Raft message in a header. The response comes when the snapshot is stored. */
   snapshot: '/nestor.store.v1/snapshot',
-  /** POST: a request that only the leader can answer. */
+  /** POST: a request that only the leader can serve. */
   ask: '/nestor.store.v1/ask',
   /** GET: the cluster's membership. Also available to a member that has not joined yet. */
   describe: '/nestor.store.v1/describe',

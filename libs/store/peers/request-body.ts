@@ -19,7 +19,7 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
 
 /**
  * Passes a body on as it arrives. Fails when the sender disconnects or stalls. If the consumer stops early, the request
- * can still be answered.
+ * can still get a response.
  */
 export async function* readUntilStalled(request: IncomingMessage, clock: Clock): AsyncGenerator<Buffer> {
   const chunks = request.iterator({ destroyOnReturn: false }) as AsyncIterator<Buffer, undefined>;

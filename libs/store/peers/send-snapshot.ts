@@ -1,6 +1,6 @@
 import { type ClientRequest, type IncomingMessage } from 'node:http';
 import { type SnapshotMessage } from '../src/replication/peer-transport';
-import { type Connector, readAnswer } from './connector';
+import { type Connector, readResponse } from './connector';
 import { encodeMessage } from './message-codec';
 import { type Envelope, MESSAGE_HEADER, PATHS, writeEnvelope } from './protocol';
 
@@ -13,13 +13,13 @@ export async function sendSnapshot(
 ): Promise<void> {
   const headers = { ...writeEnvelope(envelope), [MESSAGE_HEADER]: encodeMessage(message).toString('base64url') };
   const request = connector.request('POST', PATHS.snapshot, headers);
-  const answered = responseTo(request);
+  const responded = responseTo(request);
   // The peer may reject the snapshot while nothing awaits its response yet.
-  answered.catch(() => undefined);
+  responded.catch(() => undefined);
   try {
-    for await (const chunk of body) await Promise.race([written(request, chunk), answered]);
+    for await (const chunk of body) await Promise.race([written(request, chunk), responded]);
     request.end();
-    await answered;
+    await responded;
   } finally {
     // Has no effect on a completed request.
     request.destroy();
@@ -30,7 +30,7 @@ function responseTo(request: ClientRequest): Promise<void> {
   return new Promise((resolve, reject) => {
     request.on('error', reject);
     request.on('response', (response: IncomingMessage) => {
-      readAnswer(response).then(() => resolve(), reject);
+      readResponse(response).then(() => resolve(), reject);
     });
   });
 }

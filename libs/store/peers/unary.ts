@@ -2,7 +2,7 @@ import { type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { type Clock } from '#machinery';
 import { storeErrors } from '../src/errors';
 import { StoreError } from '../src/key-value-store';
-import { type Connector, readAnswer } from './connector';
+import { type Connector, readResponse } from './connector';
 
 export interface UnaryCall {
   /** Absent: sends a GET request without a body. */
@@ -28,9 +28,9 @@ export function callUnary(
     };
     request.on('error', fail);
     request.on('response', (response: IncomingMessage) => {
-      readAnswer(response).then((answer) => {
+      readResponse(response).then((response) => {
         timer.cancel();
-        resolve(answer);
+        resolve(response);
       }, fail);
     });
     request.end(body);

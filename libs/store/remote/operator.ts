@@ -33,20 +33,20 @@ export class RemoteOperator implements StoreOperator {
   }
 
   async status(): Promise<MemberStatus> {
-    const answer = await this.ask(maintenanceService.status, {});
-    const { header } = answer;
+    const response = await this.ask(maintenanceService.status, {});
+    const { header } = response;
     return {
-      version: answer.version,
+      version: response.version,
       revision: Number(header?.revision ?? 0n),
       clusterId: header?.clusterId ?? 0n,
       memberId: header?.memberId ?? 0n,
-      size: Number(answer.dbSize),
-      leader: answer.leader,
-      term: Number(answer.raftTerm),
-      raftIndex: Number(answer.raftIndex),
-      appliedIndex: Number(answer.raftAppliedIndex),
-      isLearner: answer.isLearner,
-      errors: answer.errors,
+      size: Number(response.dbSize),
+      leader: response.leader,
+      term: Number(response.raftTerm),
+      raftIndex: Number(response.raftIndex),
+      appliedIndex: Number(response.raftAppliedIndex),
+      isLearner: response.isLearner,
+      errors: response.errors,
     };
   }
 

@@ -40,7 +40,7 @@ type Safety = 'repeatable' | 'once';
 type Attempt<Response> = (connection: Connection, timeoutMs: number, signal: AbortSignal) => Promise<Response>;
 
 /** Every response of etcd has a header with the cluster id. */
-interface Answer {
+interface EtcdResponse {
   readonly header?: etcdserverpb.ResponseHeader;
 }
 
@@ -167,7 +167,7 @@ export class RemoteStore implements KeyValueStore {
     this.connections.close();
   }
 
-  private unary<Request, Response extends Answer>(
+  private unary<Request, Response extends EtcdResponse>(
     safety: Safety,
     method: MethodDefinition<Request, Response>,
     request: Request,
@@ -175,7 +175,7 @@ export class RemoteStore implements KeyValueStore {
     return this.call(safety, (connection, timeoutMs, signal) => connection.unary(method, request, timeoutMs, signal));
   }
 
-  private async call<Response extends Answer>(safety: Safety, attempt: Attempt<Response>): Promise<Response> {
+  private async call<Response extends EtcdResponse>(safety: Safety, attempt: Attempt<Response>): Promise<Response> {
     const { clock, random } = this.options;
     const { signal } = this.closed;
     const deadline = clock.monotonic() + this.timeoutMs;
@@ -232,7 +232,7 @@ export class RemoteStore implements KeyValueStore {
    * Rejects responses of another cluster, whose revisions are unrelated. This includes the same endpoint after its
    * store was recreated.
    */
-  private checkHeader(connection: Connection, { header }: Answer): void {
+  private checkHeader(connection: Connection, { header }: EtcdResponse): void {
     const id = header?.clusterId ?? 0n;
     if (header === undefined || id === 0n) return;
     this.clusterId ??= id;

@@ -58,7 +58,7 @@ async function nextStream(): Promise<WatchStream> {
 const response = (part: Parameters<typeof etcdserverpb.WatchResponse.fromPartial>[0]): etcdserverpb.WatchResponse =>
   etcdserverpb.WatchResponse.fromPartial({ header: { clusterId: 1n, revision: 7n }, ...part });
 
-it('keeps an idle watch on its stream although the server does not answer progress requests', async () => {
+it('keeps an idle watch on its stream although the server does not respond to progress requests', async () => {
   const batches: WatchBatch[] = [];
   let onBatch: () => void = () => undefined;
   store.watch(
@@ -86,7 +86,7 @@ it('keeps an idle watch on its stream although the server does not answer progre
   expect(batches.map(({ revision }) => revision)).toEqual([8, 9]);
 });
 
-it('opens another stream when the server does not answer the request to create a watch', async () => {
+it('opens another stream when the server does not respond to the request to create a watch', async () => {
   store.watch({ key: 'a', startRevision: 8 }, { onBatch: () => undefined, onEnd: () => undefined });
   const silent = await nextStream();
   const cancelled = once(silent, 'cancelled');

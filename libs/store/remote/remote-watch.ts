@@ -99,7 +99,7 @@ export class RemoteWatch implements Watch {
    * Rejects when the stream has ended, for whatever reason.
    *
    * An established watch may stay silent for any length of time, even after a progress request: etcd (since 3.4.38, 3.5.22 and 3.6.2) does
-   * not answer one while its revision is below the watch's start revision. Dead connections are detected by HTTP/2 keepalive pings, which
+   * not respond to one while its revision is below the watch's start revision. Dead connections are detected by HTTP/2 keepalive pings, which
    * end the stream (see `channel.ts`).
    */
   private async follow(connection: Connection): Promise<never> {
@@ -122,7 +122,7 @@ export class RemoteWatch implements Watch {
           }
         });
         createTimeout = clock.setTimer(2 * keepAliveMs, () =>
-          reject(new StoreError('unavailable', 'the server did not answer the request to create a watch')),
+          reject(new StoreError('unavailable', 'the server did not respond to the request to create a watch')),
         );
         stream.write(toWatchCreate(this.request, this.assembler.nextRevision));
       });

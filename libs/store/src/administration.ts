@@ -58,7 +58,7 @@ export interface KeysHash {
 export interface StoreAdministration {
   /**
    * The store with this author's permissions. Writes are authorized when they are applied, reads both when they are
-   * requested and when they are answered.
+   * requested and when they complete.
    */
   authorized(author: Author): KeyValueStore;
 

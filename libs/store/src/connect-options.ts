@@ -7,7 +7,7 @@ export interface ConnectTls {
   /** Client certificate, for servers that require one. Set both or neither. */
   readonly certificatePem?: string;
   readonly keyPem?: string;
-  /** Calls back with each pair that replaces the one above. @returns a function that removes the listener */
+  /** Called when the certificate is renewed. @returns a function that removes the listener */
   readonly onRenewed?: OnRenewed;
 }
 
@@ -26,7 +26,7 @@ export interface ConnectStoreOptions {
   /** Limit for one request, including all attempts. Default 5,000. */
   readonly requestTimeoutMs?: number;
   /**
-   * Interval of HTTP/2 keepalive pings while a call or a watch is open. A connection that does not answer a ping within half of it is
+   * Interval of HTTP/2 keepalive pings while a call or a watch is open. A connection that does not respond to a ping within half of it is
    * replaced. Default 10,000; etcd closes connections that ping more often than every 5,000.
    */
   readonly keepAliveMs?: number;
@@ -49,7 +49,7 @@ export interface PeerTransportOptions {
     readonly certificatePem: string;
     readonly keyPem: string;
     readonly caPem: string;
-    /** Calls back with each pair that replaces the one above. @returns a function that removes the listener */
+    /** Called when the certificate is renewed. @returns a function that removes the listener */
     readonly onRenewed?: OnRenewed;
     /**
      * Common names allowed in the peers' certificates, for a CA that also signs other certificates. Absent: any name.

@@ -31,10 +31,10 @@ export const storeErrors = {
     new StoreError('unavailable', `no connection to the store: ${endpoints.join(', ')}`),
   unknownOutcome: (reason: string) =>
     new StoreError('unavailable', `the outcome of the write is unknown, it may have been carried out: ${reason}`),
-  timedOut: () => new StoreError('unavailable', 'the store did not answer in time'),
+  timedOut: () => new StoreError('unavailable', 'the store did not respond in time'),
   otherCluster: (endpoint: string) => new StoreError('unavailable', `${endpoint} belongs to another cluster`),
   /** A request to another member of the cluster failed. */
-  peer: (reason: string) => new StoreError('unavailable', `no answer from a member of the store: ${reason}`),
+  peer: (reason: string) => new StoreError('unavailable', `no response from a member of the store: ${reason}`),
   clientClosed: () => new StoreError('closed', 'the connection to the store was closed'),
   /** Not an etcd error: protobuf integers are always whole. */
   notWhole: (name: string) => new StoreError('invalid-argument', `${name} is not a whole number, or is out of range`),

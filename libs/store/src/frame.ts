@@ -17,7 +17,7 @@ const FIRST_OF_BATCH = 0x80;
 
 /** The inputs of a frame's CRC besides its bytes. */
 export interface Chain {
-  /** The CRC of the previous frame; for the first frame that of the file's header. */
+  /** The CRC of the previous frame; for the first frame the CRC of the file's header. */
   readonly crc: number;
   /** The CRC of the file's header, so that a frame of another file does not check. */
   readonly salt: number;

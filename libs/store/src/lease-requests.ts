@@ -5,7 +5,7 @@ import { type Leases } from './mvcc/leases';
 import { clusterErrors } from './replication/cluster-errors';
 import {
   decodeLeaseStatus,
-  encodeAnswer,
+  encodeResponse,
   encodeLeaseStatus,
   type LeaderRequest,
   type LeaderRequests,
@@ -26,13 +26,13 @@ export interface LeaseRequestsOptions {
   readonly metrics: Pick<MemberMetrics, 'leasesRenewed'>;
 }
 
-/** Lease operations that only the leader can answer. On another member they are forwarded to the leader. */
+/** Lease operations that only the leader can serve. On another member they are forwarded to the leader. */
 export class LeaseRequests {
   constructor(private readonly options: LeaseRequestsOptions) {}
 
   /** @returns the renewed TTL in seconds */
   keepAlive(id: bigint): Promise<number> {
-    const decode = (answer: Buffer): number => answer.readDoubleLE();
+    const decode = (response: Buffer): number => response.readDoubleLE();
     return this.options.requests.ask(() => this.renewHere(id), { type: 'keep-alive', id }, decode);
   }
 
@@ -40,9 +40,9 @@ export class LeaseRequests {
     return this.options.requests.ask(() => this.statusHere(id), { type: 'lease-status', id }, decodeLeaseStatus);
   }
 
-  /** Answers a request forwarded by another member that takes this one for the leader. */
-  answer(request: LeaseRequest): Promise<Buffer> {
-    return encodeAnswer(async () => {
+  /** Handles a request forwarded by another member that takes this one for the leader. */
+  handle(request: LeaseRequest): Promise<Buffer> {
+    return encodeResponse(async () => {
       this.options.checkOpen();
       if (request.type === 'lease-status') return encodeLeaseStatus(await this.statusHere(request.id));
       const ttl = Buffer.alloc(8);

@@ -206,9 +206,9 @@ export class ReplicatedStore implements AuthoredStore, LocalStore {
     return this.leaseRequests.status(id);
   }
 
-  /** Answers a request forwarded by another member that takes this one for the leader. */
-  answerLease(request: LeaseRequest): Promise<Buffer> {
-    return this.leaseRequests.answer(request);
+  /** Handles a request forwarded by another member that takes this one for the leader. */
+  handleLease(request: LeaseRequest): Promise<Buffer> {
+    return this.leaseRequests.handle(request);
   }
 
   async leases(): Promise<readonly bigint[]> {

@@ -91,7 +91,7 @@ export class StateMachine {
     this.keys = undefined;
   }
 
-  /** Replaces the whole state with that of another member's snapshot. */
+  /** Replaces the whole state with the state of another member's snapshot. */
   replaceWith(other: StateMachine): void {
     Object.assign(this, other);
   }

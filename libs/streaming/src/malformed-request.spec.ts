@@ -1,23 +1,23 @@
 import { createServer } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { answerMalformedRequest, rememberDeletion } from './malformed-request';
+import { rejectMalformedRequest, rememberDeletion } from './malformed-request';
 
 it.each([
   ['headers over the limit', `GET / HTTP/1.1\r\nX: ${'a'.repeat(4 << 20)}\r\n\r\n`, /^HTTP\/1.1 431 .*Too Large$/s],
   ['an invalid request line', `GET\r\n${'a'.repeat(4 << 20)}`, /^HTTP\/1.1 400 .*400 Bad Request$/s],
-])('answers a client that is still sending %s', async (_, request, answer) => {
-  const server = createServer().on('clientError', answerMalformedRequest).listen(0, '127.0.0.1');
+])('responds to a client that is still sending %s', async (_, request, response) => {
+  const server = createServer().on('clientError', rejectMalformedRequest).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.once('listening', resolve));
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
   socket.write(request);
-  expect(await text(socket)).toMatch(answer);
+  expect(await text(socket)).toMatch(response);
   await new Promise((resolve) => server.close(resolve));
 });
 
-it('first answers a DELETE whose body has no length', async () => {
+it('first responds to a DELETE whose body has no length', async () => {
   const server = createServer((_, response) => void setImmediate(() => response.end('deleted')));
-  server.on('request', rememberDeletion).on('clientError', answerMalformedRequest).listen(0, '127.0.0.1');
+  server.on('request', rememberDeletion).on('clientError', rejectMalformedRequest).listen(0, '127.0.0.1');
   await new Promise((resolve) => server.once('listening', resolve));
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
   socket.write('DELETE / HTTP/1.1\r\nHost: a\r\n\r\n{"kind":"DeleteOptions"}');
@@ -26,10 +26,10 @@ it('first answers a DELETE whose body has no length', async () => {
 });
 
 it.each(['POST', 'DELETE'])(
-  'answers a %s with invalid chunks, although its handler waits for the body',
+  'responds to a %s with invalid chunks, although its handler waits for the body',
   async (method) => {
     const server = createServer(() => undefined);
-    server.on('request', rememberDeletion).on('clientError', answerMalformedRequest).listen(0, '127.0.0.1');
+    server.on('request', rememberDeletion).on('clientError', rejectMalformedRequest).listen(0, '127.0.0.1');
     await new Promise((resolve) => server.once('listening', resolve));
     const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
     socket.write(`${method} / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n`);

@@ -21,7 +21,7 @@ test('a stream accepts no more data while the client does not read, and continue
 
   isReading = false;
   let accepted = 0;
-  // Less than the window of 1 MiB that this client announces, unlike those of Kubernetes.
+  // Less than the window of 1 MiB that this client announces, unlike the clients of Kubernetes.
   for (let count = 0; count < 15; count++) stream.write(Buffer.alloc(2 ** 16), () => (accepted += 2 ** 16));
   const finished = once(stream.end(), 'finish');
   // No data is queued until zlib has compressed the response headers, which happens asynchronously.

@@ -9,7 +9,7 @@ export interface HealthCheck {
   readonly on: readonly HealthEndpoint[];
 }
 
-export interface HealthAnswer {
+export interface HealthResponse {
   /** HTTP status code. */
   readonly status: 200 | 404 | 500;
   /** Plain text. */
@@ -17,14 +17,14 @@ export interface HealthAnswer {
 }
 
 /**
- * Answers `/healthz`, `/livez`, `/readyz` and each check below them as upstream's `healthz` package does, with `?verbose` and
+ * Serves `/healthz`, `/livez`, `/readyz` and each check below them as upstream's `healthz` package does, with `?verbose` and
  * `?exclude=`. Returns undefined for any other path.
  */
-export async function answerHealth(
+export async function healthResponse(
   checks: readonly HealthCheck[],
   path: string,
   query: URLSearchParams,
-): Promise<HealthAnswer | undefined> {
+): Promise<HealthResponse | undefined> {
   const match = /^\/(healthz|livez|readyz)(?:\/(.*))?$/.exec(path);
   if (match === null) return undefined;
   const endpoint = match[1] as HealthEndpoint;

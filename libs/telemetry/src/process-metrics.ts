@@ -48,7 +48,7 @@ export function addHandleGauges(to: Registry): void {
   for (const gauge of handleGauges) to.registerMetric(gauge);
 }
 
-/** The metrics of a component and those of its process, in Prometheus' text format. */
+/** The metrics of a component and the metrics of its process, in Prometheus' text format. */
 export async function renderMetrics(component: Registry): Promise<string> {
   return `${await component.metrics()}${await processMetrics().metrics()}`;
 }

@@ -8,5 +8,5 @@ export const localPath = {
   removal: 'remove.local-path.nestor.dev/',
 } as const;
 
-/** The controller requests the removal of a volume's directory; the node agent answers `done`. */
+/** The controller requests the removal of a volume's directory; the node agent responds `done`. */
 export type RemovalState = 'requested' | 'done';

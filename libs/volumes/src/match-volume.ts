@@ -75,7 +75,7 @@ function best(candidates: readonly Volume[], claim: Claim, modes: (volume: Volum
 
 /**
  * Why a claim cannot be bound to a volume, in upstream's words. Undefined if it can.
- * @param options with `ignoresClass`, the storage classes may differ, as those of a claim and a volume that is reserved for it
+ * @param options with `ignoresClass`, the storage classes may differ, as the classes of a claim and a volume that is reserved for it
  */
 export function mismatch(volume: Volume, claim: Claim, { ignoresClass = false } = {}): string | undefined {
   const { metadata, spec } = volume;

@@ -12,7 +12,7 @@ async function connect({ url, tls: options }) {
   return socket;
 }
 
-/** One connection: each request waits for the answer to the one before. */
+/** One connection: each request waits for the response to the one before. */
 export class Connection {
   static async open(server) {
     return new Connection(await connect(server));
@@ -24,7 +24,7 @@ export class Connection {
     socket.on('close', () => this.fail?.(new Error('the server closed the connection')));
   }
 
-  /** Resolves with the status code when the answer is complete. */
+  /** Resolves with the status code when the response is complete. */
   send(bytes) {
     return new Promise((resolve, reject) => {
       this.resolve = resolve;
@@ -58,13 +58,13 @@ export class Connection {
 }
 
 /**
- * Sends a GET request whose answer does not end. Resolves with the socket when the answer begins.
+ * Sends a GET request whose response does not end. Resolves with the socket when the response begins.
  * @param onLine called with each line: the head, the framing of chunks, and the content
  */
 export async function openStream(server, path, onLine) {
   const socket = await connect(server);
   let rest = '';
-  const answer = new Promise((resolve, reject) => {
+  const response = new Promise((resolve, reject) => {
     socket.once('data', resolve).once('close', () => reject(new Error('the server closed the connection')));
   });
   socket.on('data', (chunk) => {
@@ -73,8 +73,8 @@ export async function openStream(server, path, onLine) {
     for (const line of lines) onLine(line);
   });
   socket.write(request(server, 'GET', path));
-  const head = await answer;
-  if (!/^HTTP\/1.1 200 /.test(head.latin1Slice(0, 16))) throw new Error(`answer ${head.latin1Slice(9, 12)}`);
+  const head = await response;
+  if (!/^HTTP\/1.1 200 /.test(head.latin1Slice(0, 16))) throw new Error(`response ${head.latin1Slice(9, 12)}`);
   return socket;
 }
 
@@ -94,7 +94,7 @@ export function request({ headers }, method, path, body, accept = 'application/j
 /**
  * Sends `count` requests over several connections.
  * @returns requests per second
- * @throws if an answer is not a success
+ * @throws if a response is not a success
  */
 export async function requestsPerSecond(server, count, connections, bytesAt) {
   const opened = await Promise.all(Array.from({ length: connections }, () => Connection.open(server)));
@@ -105,7 +105,7 @@ export async function requestsPerSecond(server, count, connections, bytesAt) {
       let connection = first;
       while (next < count) {
         const status = await connection.send(bytesAt(next++));
-        if (status >= 300) throw new Error(`answer ${status}`);
+        if (status >= 300) throw new Error(`response ${status}`);
         if (connection.isEnding) connection = await Connection.open(server);
       }
       connection.socket.destroy();

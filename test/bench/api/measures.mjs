@@ -24,11 +24,11 @@ function pod(name) {
 
 const configMap = (name) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { key: 'value' } });
 
-/** Resolves with the milliseconds until the answer is complete. */
+/** Resolves with the milliseconds until the response is complete. */
 async function timedCall(connection, bytes) {
   const start = performance.now();
   const status = await connection.send(bytes);
-  if (status >= 300) throw new Error(`answer ${status}`);
+  if (status >= 300) throw new Error(`response ${status}`);
   return performance.now() - start;
 }
 

@@ -18,7 +18,7 @@ function residentMegabytes(pids) {
 
 const childrenOf = (pid) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
 
-/** `nestor up` with a simulated node. @param workers further processes that serve the API */
+/** `nestor up` with a simulated node. @param workers additional processes that serve the API */
 export async function startNestor(workers) {
   const cluster = new Cluster(['--runtime', 'fake', '--gateway-workers', String(workers)]);
   await cluster.ready();
@@ -107,7 +107,7 @@ export async function startUpstream(program) {
       rmSync(home, { recursive: true, force: true });
     },
   };
-  for (const deadline = performance.now() + 60_000; !(await answers(server)); await sleep(100)) {
+  for (const deadline = performance.now() + 60_000; !(await responds(server)); await sleep(100)) {
     if (performance.now() < deadline) continue;
     await server.stop();
     throw new Error(`${program} does not serve its API`);
@@ -115,7 +115,7 @@ export async function startUpstream(program) {
   return server;
 }
 
-function answers({ url, tls, headers }) {
+function responds({ url, tls, headers }) {
   return new Promise((resolve) => {
     const request = https.get(`${url}/readyz`, { ...tls, headers }, (response) => {
       response.resume();

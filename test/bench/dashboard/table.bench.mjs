@@ -85,7 +85,7 @@ const podResource = {
   singularResource: 'pod',
   verbs: ['delete', 'get', 'list', 'patch', 'watch'],
 };
-const answers = {
+const responses = {
   '/api/session': { user: { name: 'anna', groups: [] }, csrfToken: 'x', cluster: 'bench', version: 'v1' },
   '/kubernetes/api': { items: [{ metadata: {}, versions: [{ version: 'v1', resources: [podResource] }] }] },
   '/kubernetes/apis': { items: [] },
@@ -95,7 +95,7 @@ const types = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/cs
 const server = createServer((request, response) => {
   const { pathname, searchParams } = new URL(request.url, 'http://localhost');
   const send = (value) => response.setHeader('content-type', 'application/json').end(JSON.stringify(value));
-  if (pathname in answers) return send(answers[pathname]);
+  if (pathname in responses) return send(responses[pathname]);
   if (pathname === '/kubernetes/api/v1/pods')
     return searchParams.has('watch') ? watch(response) : send(list(searchParams));
   if (/^\/(?:api|kubernetes)\//.test(pathname)) return response.writeHead(404).end();

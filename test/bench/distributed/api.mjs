@@ -65,7 +65,7 @@ export class Api {
       try {
         if (await probe()) return;
       } catch {
-        // The server does not answer yet.
+        // The server does not respond yet.
       }
     }
     throw new Error('timed out waiting for the cluster');

@@ -18,12 +18,12 @@ export const NODES = 4;
 /** Components with leader election. The benchmark runs one replica of each. */
 const elected = createRequire(import.meta.url)('../../../dist/apps/components.js').electedComponents();
 
-/** Sends a message to a child and waits for its answer. */
+/** Sends a message to a child and waits for its response. */
 export async function ask(child, message) {
   child.send(message);
-  const [answer] = await once(child, 'message');
-  if (answer.error !== undefined) throw new Error(answer.error);
-  return answer;
+  const [response] = await once(child, 'message');
+  if (response.error !== undefined) throw new Error(response.error);
+  return response;
 }
 
 class Processes {

@@ -1,5 +1,5 @@
 // Runs pod informers in a separate process, each with its own connection to NATS. The parent process sends commands: `{ open: 20
-// }` starts 20 informers, and `{ until: revision }` is answered when all of them have reached the revision.
+// }` starts 20 informers, and `{ until: revision }` returns when all of them have reached the revision.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

@@ -30,7 +30,7 @@ await inDirectory(async (directory) => {
   }
 });
 
-/** Waits until the member has caught up: it then answers a linearizable read. */
+/** Waits until the member has caught up: it then serves a linearizable read. */
 async function caughtUp(store, which) {
   const client = await store.connect(store.servers[which].endpoint);
   for (;;) {

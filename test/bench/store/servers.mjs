@@ -75,8 +75,8 @@ class Store {
   async ready() {
     for (;;) {
       for (const server of this.servers) {
-        const answer = await status(server.endpoint);
-        if (answer !== undefined && answer.leader !== '0' && answer.leader === answer.header.member_id) {
+        const response = await status(server.endpoint);
+        if (response !== undefined && response.leader !== '0' && response.leader === response.header.member_id) {
           this.leader = server;
           return this;
         }

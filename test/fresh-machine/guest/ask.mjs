@@ -1,4 +1,4 @@
-// Creates the objects of a manifest, and sends requests to port 30080 until three pods have answered.
+// Creates the objects of a manifest, and sends requests to port 30080 until three pods have responded.
 import { readFileSync } from 'node:fs';
 import https from 'node:https';
 import { createRequire } from 'node:module';
@@ -46,10 +46,10 @@ async function until(work) {
 }
 
 for (const document of parseAllDocuments(readFileSync(manifests, 'utf8'))) await until(() => create(document.toJS()));
-const answers = new Set();
+const responses = new Set();
 await until(async () => {
-  const answer = await (await fetch('http://127.0.0.1:30080', { headers: { connection: 'close' } })).text();
-  if (!answers.has(answer)) process.stdout.write(answer);
-  answers.add(answer);
-  if (answers.size < 3) throw new Error(`${answers.size} pods have answered`);
+  const response = await (await fetch('http://127.0.0.1:30080', { headers: { connection: 'close' } })).text();
+  if (!responses.has(response)) process.stdout.write(response);
+  responses.add(response);
+  if (responses.size < 3) throw new Error(`${responses.size} pods have responded`);
 });

@@ -21,7 +21,7 @@ export class FakeRegistry {
     const server =
       tls === undefined ? http.createServer() : https.createServer({ cert: tls.certificatePem, key: tls.keyPem });
     const registry = new FakeRegistry(server);
-    server.on('request', (request, response) => registry.answer(request, response));
+    server.on('request', (request, response) => registry.handle(request, response));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     return registry;
   }
@@ -50,7 +50,7 @@ export class FakeRegistry {
     await new Promise((resolve) => this.server.close(resolve));
   }
 
-  private answer(request: IncomingMessage, response: ServerResponse): void {
+  private handle(request: IncomingMessage, response: ServerResponse): void {
     const { pathname } = new URL(request.url ?? '', 'http://x');
     const { range, authorization } = request.headers;
     this.asked.push({

@@ -64,13 +64,13 @@ export class RegistryProcess {
   }
 
   private async call(method: 'GET' | 'POST' | 'PUT', path: string, body?: Buffer, type?: string) {
-    const answer = await request(`http://${this.host}${path}`, {
+    const response = await request(`http://${this.host}${path}`, {
       method,
       body,
       headers: { authorization, ...(type === undefined ? {} : { 'content-type': type }) },
     });
-    const text = await answer.body.text();
-    if (answer.statusCode >= 300) throw new Error(`${method} ${path}: ${answer.statusCode} ${text}`);
-    return answer.headers;
+    const text = await response.body.text();
+    if (response.statusCode >= 300) throw new Error(`${method} ${path}: ${response.statusCode} ${text}`);
+    return response.headers;
   }
 }

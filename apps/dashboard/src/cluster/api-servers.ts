@@ -26,7 +26,7 @@ const ANONYMOUS = 'system:anonymous';
 export class ApiServers implements BeforeApplicationShutdown {
   private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: 64 });
   private readonly servers: readonly URL[];
-  /** Index of the server that answered last. */
+  /** Index of the server that responded last. */
   private current = 0;
 
   constructor(@InjectConfig() private readonly config: Pick<DashboardConfig, 'apiServers' | 'caPem'>) {
@@ -37,7 +37,7 @@ export class ApiServers implements BeforeApplicationShutdown {
     this.agent.destroy();
   }
 
-  /** Resolves with any answer, also one with an error. @throws ServiceUnavailable if no server can be reached */
+  /** Resolves with any response, also one with an error. @throws ServiceUnavailable if no server can be reached */
   async send(credentials: Credentials, request: ClusterRequest): Promise<IncomingMessage> {
     return this.connect(credentials, request, (sent) => {
       return new Promise((resolve, reject) => {
@@ -86,7 +86,7 @@ export class ApiServers implements BeforeApplicationShutdown {
   }
 
   /**
-   * Creates a review of the user's identity or permissions, which is answered but not stored.
+   * Creates a review of the user's identity or permissions, which the API does not store.
    * @param resource plural name
    * @returns the status of the review
    */
@@ -95,28 +95,28 @@ export class ApiServers implements BeforeApplicationShutdown {
     resource: string,
     review: { readonly apiVersion: string; readonly kind: string; readonly spec?: object },
   ): Promise<object> {
-    const answer = await this.fetch(credentials, {
+    const response = await this.fetch(credentials, {
       method: 'POST',
       path: `/apis/${review.apiVersion}/${resource}`,
       headers: { 'content-type': 'application/json' },
       body: Buffer.from(JSON.stringify(review)),
     });
-    return (answer as { readonly status?: object }).status ?? {};
+    return (response as { readonly status?: object }).status ?? {};
   }
 
   /** `v1.36.2` */
   async version(credentials: Credentials): Promise<string> {
-    const answer = await this.fetch(credentials, { method: 'GET', path: '/version' });
-    return (answer as { gitVersion?: string }).gitVersion ?? '';
+    const response = await this.fetch(credentials, { method: 'GET', path: '/version' });
+    return (response as { gitVersion?: string }).gitVersion ?? '';
   }
 
   /** Returns the parsed body of the response. @throws ApiError with the Status of the API */
   async fetch(credentials: Credentials, request: ClusterRequest): Promise<unknown> {
-    const answer = await this.send(credentials, request);
-    const body = parse(await text(answer));
-    if (answer.statusCode !== undefined && answer.statusCode < 300) return body;
+    const response = await this.send(credentials, request);
+    const body = parse(await text(response));
+    if (response.statusCode !== undefined && response.statusCode < 300) return body;
     if (isObject(body) && body['kind'] === 'Status') throw new ApiError(body as unknown as ApiError['status']);
-    throw serviceUnavailable(`the API server answered ${answer.statusCode}`);
+    throw serviceUnavailable(`the API server returned ${response.statusCode}`);
   }
 
   private optionsFor(server: URL, credentials: Credentials, request: ClusterRequest): RequestOptions {

@@ -3,7 +3,7 @@ import { type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http';
 /** Only these request headers are forwarded. Others, such as the session cookie, must not reach the API server. */
 const requestHeaders = ['accept', 'accept-encoding', 'content-type', 'content-encoding', 'if-none-match'];
 const handshakeHeaders = ['sec-websocket-key', 'sec-websocket-version', 'sec-websocket-protocol'];
-const answerHeaders = [
+const responseHeaders = [
   'audit-id',
   'content-encoding',
   'content-length',
@@ -17,7 +17,7 @@ const upgradeHeaders = ['sec-websocket-accept', 'sec-websocket-protocol'];
 export const requestHeadersOf = (headers: IncomingHttpHeaders): OutgoingHttpHeaders => pick(headers, requestHeaders);
 export const handshakeHeadersOf = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
   pick(headers, handshakeHeaders);
-export const answerHeadersOf = (headers: IncomingHttpHeaders): OutgoingHttpHeaders => pick(headers, answerHeaders);
+export const responseHeadersOf = (headers: IncomingHttpHeaders): OutgoingHttpHeaders => pick(headers, responseHeaders);
 export const upgradeHeadersOf = (headers: IncomingHttpHeaders): OutgoingHttpHeaders => pick(headers, upgradeHeaders);
 
 function pick(headers: IncomingHttpHeaders, names: readonly string[]): OutgoingHttpHeaders {

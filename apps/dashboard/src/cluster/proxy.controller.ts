@@ -6,7 +6,7 @@ import { forbidden } from '#machinery';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { ApiServers } from './api-servers';
-import { answerHeadersOf, requestHeadersOf } from './headers';
+import { responseHeadersOf, requestHeadersOf } from './headers';
 import { SessionStreams } from './session-streams';
 
 export const prefix = '/kubernetes';
@@ -32,7 +32,7 @@ export class ProxyController {
     const onClose = (): void => ending.abort();
     reply.raw.once('close', onClose);
     try {
-      const answer = await this.apiServers.send(session.credentials, {
+      const response = await this.apiServers.send(session.credentials, {
         method: raw.method ?? 'GET',
         path: (raw.url ?? '').slice(prefix.length),
         headers: requestHeadersOf(raw.headers),
@@ -41,10 +41,10 @@ export class ProxyController {
       });
       reply.hijack();
       // Keep the dashboard's own headers, such as Content-Security-Policy.
-      const headers = { ...reply.getHeaders(), ...answerHeadersOf(answer.headers) };
-      reply.raw.writeHead(answer.statusCode ?? 502, headers as Record<string, string>);
+      const headers = { ...reply.getHeaders(), ...responseHeadersOf(response.headers) };
+      reply.raw.writeHead(response.statusCode ?? 502, headers as Record<string, string>);
       reply.raw.flushHeaders();
-      await pipeline(answer, reply.raw);
+      await pipeline(response, reply.raw);
     } catch (error) {
       // The browser disconnected, or the API server ended the response early. Closing the connection marks it as incomplete.
       if (ending.signal.aborted || reply.raw.headersSent) reply.raw.destroy();
@@ -62,5 +62,5 @@ export class ProxyController {
 function refuseDocuments({ headers }: IncomingMessage): void {
   const destination = headers['sec-fetch-dest'];
   if (destination === undefined || destination === 'empty') return;
-  throw forbidden({ group: '', resource: '' }, '', 'answers of the API are only for the scripts of the page');
+  throw forbidden({ group: '', resource: '' }, '', 'responses of the API are only for the scripts of the page');
 }

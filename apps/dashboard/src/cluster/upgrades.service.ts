@@ -10,12 +10,12 @@ import { isSameOrigin } from '../sessions/origin';
 import { type Session } from '../sessions/session';
 import { SessionFinder } from '../sessions/session-finder';
 import { ApiServers } from './api-servers';
-import { answerHeadersOf, handshakeHeadersOf, upgradeHeadersOf } from './headers';
+import { responseHeadersOf, handshakeHeadersOf, upgradeHeadersOf } from './headers';
 import { prefix } from './proxy.controller';
 import { SessionStreams } from './session-streams';
 
 interface Upgraded {
-  readonly answer: IncomingMessage;
+  readonly response: IncomingMessage;
   /** Absent if the API server refuses the WebSocket. */
   readonly connection?: { readonly socket: Duplex; readonly head: Buffer };
 }
@@ -42,7 +42,7 @@ export class UpgradesService implements OnApplicationBootstrap {
 
   private async serve(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const session = await this.admit(request);
-    // A socket that closed meanwhile emits no further `close`, which would release the stream.
+    // A socket that closed meanwhile emits no more `close`, which would release the stream.
     if (socket.destroyed) return;
     const ending = new AbortController();
     const remove = this.streams.add(session.id, () => socket.destroy());
@@ -50,15 +50,15 @@ export class UpgradesService implements OnApplicationBootstrap {
       remove();
       ending.abort();
     });
-    const { answer, connection } = await this.connect(session, request, ending.signal);
+    const { response, connection } = await this.connect(session, request, ending.signal);
     if (connection === undefined) {
-      socket.write(headOf(answer, answerHeadersOf(answer.headers)));
-      answer.on('error', () => socket.destroy()).pipe(socket);
+      socket.write(headOf(response, responseHeadersOf(response.headers)));
+      response.on('error', () => socket.destroy()).pipe(socket);
       return;
     }
     const upstream = connection.socket;
-    const handshake = upgradeHeadersOf(answer.headers);
-    socket.write(headOf(answer, { connection: 'Upgrade', upgrade: 'websocket', ...handshake }));
+    const handshake = upgradeHeadersOf(response.headers);
+    socket.write(headOf(response, { connection: 'Upgrade', upgrade: 'websocket', ...handshake }));
     socket.write(connection.head);
     upstream.write(head);
     upstream.on('error', () => socket.destroy()).once('close', () => socket.end());
@@ -90,8 +90,8 @@ export class UpgradesService implements OnApplicationBootstrap {
       { method: 'GET', path, headers, signal },
       (sent) =>
         new Promise((resolve, reject) => {
-          sent.once('upgrade', (answer, socket, head) => resolve({ answer, connection: { socket, head } }));
-          sent.once('response', (answer) => resolve({ answer }));
+          sent.once('upgrade', (response, socket, head) => resolve({ response, connection: { socket, head } }));
+          sent.once('response', (response) => resolve({ response }));
           sent.once('error', reject).end();
         }),
     );

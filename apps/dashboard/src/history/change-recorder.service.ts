@@ -14,7 +14,7 @@ type PendingChange = Omit<ChangeRow, 'isTruncated'> & Partial<Pick<ChangeRow, 'i
 
 const PAUSE_MS = 1_000;
 const RENEW_MS = 60_000;
-/** How long gateways keep changes while the dashboard is away. */
+/** How long gateways keep changes while the dashboard is down. */
 const KEEP_SECONDS = 24 * 3600;
 
 const insert = `
@@ -51,8 +51,8 @@ export class ChangeRecorder implements OnApplicationBootstrap, BeforeApplication
   private async store(): Promise<number> {
     await this.renew();
     const body = { acknowledged: this.acknowledged };
-    const answer = await this.dependencies.client.raw({ method: 'POST', path: '/nestor/v1/changes', body });
-    const { items } = answer as unknown as { readonly items: readonly PendingChange[] };
+    const response = await this.dependencies.client.raw({ method: 'POST', path: '/nestor/v1/changes', body });
+    const { items } = response as unknown as { readonly items: readonly PendingChange[] };
     this.acknowledged = [];
     if (items.length === 0) return PAUSE_MS;
     await insertRows(this.database.source, insert, items.map(rowOf), this.dependencies.logger);

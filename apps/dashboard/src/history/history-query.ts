@@ -57,7 +57,7 @@ function readToken(token: string): { readonly time: string; readonly id: string 
   } catch {
     // As any other invalid token.
   }
-  throw badRequest('continue is not a token of an earlier answer');
+  throw badRequest('continue is not a token of an earlier response');
 }
 
 /** `2h`, or RFC 3339. */

@@ -76,7 +76,7 @@ export class HistoryController {
     throw forbidden(listed, '', `User "${session.user.name}" cannot list them ${where}`);
   }
 
-  /** Objects may be of many kinds: the answer has those that the user may list. */
+  /** Objects may be of many kinds: the response has those that the user may list. */
   private async visible(
     session: Session,
     { namespace }: HistoryQuery,

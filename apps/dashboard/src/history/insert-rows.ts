@@ -4,7 +4,7 @@ import { type Logger } from '#telemetry';
 
 /**
  * Runs a statement whose first parameter is `rows` as JSON. A row that PostgreSQL refuses is logged and left out, so that it does not hold up the
- * others. Rejects if the database does not answer.
+ * others. Rejects if the database does not respond.
  */
 export async function insertRows(
   source: DataSource,

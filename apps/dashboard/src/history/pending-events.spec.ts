@@ -8,7 +8,7 @@ describe('PendingEvents', () => {
   const store = async (batch: readonly { metadata?: { uid?: string }; count?: number }[]): Promise<void> => {
     for (const { metadata, count } of batch) stored.set(metadata?.uid ?? '', count);
   };
-  const fail = (): Promise<void> => Promise.reject(new Error('the database is away'));
+  const fail = (): Promise<void> => Promise.reject(new Error('the database is down'));
   beforeEach(() => stored.clear());
 
   it('stores the latest state of each event', async () => {
@@ -30,11 +30,11 @@ describe('PendingEvents', () => {
     for (let number = 0; number < 1000; number++) add(event(`e${number}`));
     // The API forgets the oldest ones.
     known.delete('e0');
-    await expect(pending.drain(fail)).rejects.toThrow('the database is away');
+    await expect(pending.drain(fail)).rejects.toThrow('the database is down');
     // It fails again when the first ones are stored.
     let calls = 0;
     await expect(pending.drain((batch) => (calls++ === 2 ? fail() : store(batch)))).rejects.toThrow(
-      'the database is away',
+      'the database is down',
     );
     await pending.drain(async (batch) => {
       await store(batch);

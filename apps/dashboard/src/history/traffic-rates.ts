@@ -23,7 +23,7 @@ export const trafficKey = (kind: string, namespace: string, name: string): strin
 export class TrafficRates {
   private readonly nodes = new Map<string, Measurement>();
 
-  /** @param now by a monotonic clock, like that of `current` */
+  /** @param now by a monotonic clock, like the time of `current` */
   add({ node, traffic }: UsageReport, now: number): void {
     if (traffic === undefined) return;
     const rates = ratesBetween(node, this.nodes.get(node)?.traffic, traffic);

@@ -69,8 +69,8 @@ export class UsageRecorder implements OnApplicationBootstrap, BeforeApplicationS
   private async read(plural: string): Promise<readonly ObjectMetrics[]> {
     const path = `/apis/metrics.k8s.io/v1beta1/${plural}`;
     try {
-      const answer = await this.dependencies.client.raw({ method: 'GET', path });
-      return (answer as unknown as { readonly items?: readonly ObjectMetrics[] }).items ?? [];
+      const response = await this.dependencies.client.raw({ method: 'GET', path });
+      return (response as unknown as { readonly items?: readonly ObjectMetrics[] }).items ?? [];
     } catch (error) {
       if (hasReason(error, 'NotFound', 'ServiceUnavailable')) return [];
       throw error;

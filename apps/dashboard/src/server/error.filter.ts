@@ -3,7 +3,7 @@ import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { ApiError, genericServerResponse, internalError } from '#machinery';
 
-/** Answers errors with a `Status`, as the API server does. */
+/** Reports errors with a `Status`, as the API server does. */
 @Catch()
 export class ErrorFilter implements ExceptionFilter {
   constructor(@InjectDependencies() private readonly dependencies: ControllerDependencies) {}

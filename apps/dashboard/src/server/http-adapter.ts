@@ -1,7 +1,7 @@
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { type FastifyInstance } from 'fastify';
 import { type KeyPair } from '#pki';
-import { answerMalformedRequest, bufferPausedConnections } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections } from '#streaming';
 import { securityHeaders } from './security-headers';
 
 /** Upstream's API server accepts objects of 3 MiB. */
@@ -15,7 +15,7 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair): FastifyA
     https: { cert: certificatePem, key: keyPem, headersTimeout: HEADERS_MS, handshakeTimeout: HEADERS_MS },
     bodyLimit: MAX_BODY_BYTES,
     routerOptions: { maxParamLength: MAX_PARAMETER_LENGTH },
-    clientErrorHandler: answerMalformedRequest,
+    clientErrorHandler: rejectMalformedRequest,
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   } as never);
   const server = adapter.getInstance<FastifyInstance>();

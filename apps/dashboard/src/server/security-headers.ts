@@ -1,5 +1,5 @@
 /**
- * For every answer. CodeMirror and xterm insert `<style>` elements; scripts only come from the page's files.
+ * For every response. CodeMirror and xterm insert `<style>` elements; scripts only come from the page's files.
  */
 export const securityHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': [

@@ -8,7 +8,7 @@ describe('the sign-in page after a failed OIDC sign-in', () => {
     expect(signInPageFor(unauthorized())).toBe('/login#error=unknown-user');
   });
 
-  it('gets no other text', () => {
+  it('shows no text from unexpected errors', () => {
     expect(signInPageFor(new Error('secret'))).toBe('/login#error=failed');
     for (const code of ['<script>', 'Call 555 1234', 'a'.repeat(41), '']) {
       expect(signInPageFor(new OidcSignInError('refused', 'the issuer refuses', code))).toBe('/login#error=refused');

@@ -3,7 +3,7 @@ import { ApiError } from '#machinery';
 /**
  * Why a sign-in with OpenID Connect has failed, for the page:
  *
- * - `other-browser`: the issuer's answer does not belong to a sign-in that this browser began in the last ten minutes
+ * - `other-browser`: the issuer's response does not belong to a sign-in that this browser began in the last ten minutes
  * - `refused`: the issuer refuses, with an error code of OAuth 2.0 or OpenID Connect
  * - `unknown-user`: the API server does not accept the issuer's token
  * - `failed`: anything else. The log of the dashboard has the details

@@ -47,7 +47,7 @@ export class OidcController {
     try {
       const begun = readRequest(cookieOf(request.headers.cookie, COOKIE));
       if (begun === undefined || begun.state !== state) {
-        throw new OidcSignInError('other-browser', 'the answer of the issuer is not for this browser');
+        throw new OidcSignInError('other-browser', 'the response of the issuer is not for this browser');
       }
       if (typeof code !== 'string') {
         throw new OidcSignInError('refused', `the issuer refuses: ${JSON.stringify(refusal)}`, String(refusal));

@@ -60,7 +60,7 @@ export class SessionStore {
     return renewed;
   }
 
-  /** Undefined if the session has ended. While the database does not answer, sessions that were used before go on. */
+  /** Undefined if the session has ended. While the database does not respond, sessions that were used before go on. */
   async find(secret: string): Promise<Session | undefined> {
     const known = this.cache.get(secret);
     const isCurrent = known !== undefined && known.session.expiresAt.getTime() > this.dependencies.clock.now();
@@ -81,7 +81,7 @@ export class SessionStore {
     await this.sessions.delete({ id: Buffer.from(session.id, 'hex') });
   }
 
-  /** Those of the sessions that have not ended. */
+  /** The IDs among these whose sessions have not ended. */
   async existing(ids: readonly string[]): Promise<ReadonlySet<string>> {
     const where = { id: In(ids.map((id) => Buffer.from(id, 'hex'))), expiresAt: MoreThan(this.in(0)) };
     const rows = await this.sessions.find({ select: { id: true }, where });

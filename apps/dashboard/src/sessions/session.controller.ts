@@ -13,7 +13,7 @@ import { SessionFinder } from './session-finder';
 import { SessionStore } from './session-store';
 import { SignInService } from './sign-in.service';
 
-interface SessionAnswer {
+interface SessionResponse {
   readonly user: SessionUser;
   readonly csrfToken: string;
   readonly cluster: string;
@@ -53,7 +53,7 @@ export class SessionController {
     @JsonBody() body: unknown,
     @Req() { ip }: FastifyRequest,
     @Res({ passthrough: true }) reply: FastifyReply,
-  ): Promise<SessionAnswer> {
+  ): Promise<SessionResponse> {
     const { secret, session } = await this.signIns.signIn(body, ip);
     void reply.header('set-cookie', this.cookie.with(secret));
     return this.describe(session);
@@ -74,7 +74,7 @@ export class SessionController {
     void reply.header('set-cookie', this.cookie.ended);
   }
 
-  private async describe({ user, csrfToken, credentials }: Session): Promise<SessionAnswer> {
+  private async describe({ user, csrfToken, credentials }: Session): Promise<SessionResponse> {
     return { user, csrfToken, cluster: this.config.clusterName, version: await this.apiServers.version(credentials) };
   }
 }

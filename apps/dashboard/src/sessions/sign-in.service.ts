@@ -61,7 +61,7 @@ export class SignInService {
   private async attempt<T>(address: string, work: () => Promise<T>): Promise<T> {
     const delayMs = this.limiter.delayOf(address);
     if (delayMs > 0) throw tooManyRequests('too many failed attempts to sign in', Math.ceil(delayMs / 1000));
-    // Counted before the answer is known, so that many attempts at the same time are limited, too.
+    // Counted before the response is known, so that many attempts at the same time are limited, too.
     this.limiter.add(address);
     try {
       const result = await work();

@@ -66,20 +66,20 @@ function useStable<T>(items: readonly T[]): readonly T[] {
 const hasSameItems = (a: readonly unknown[], b: readonly unknown[]): boolean =>
   a.length === b.length && a.every((item, index) => item === b[index]);
 
-/** Whether the user may send a request; undefined until the API server has answered. */
+/** Whether the user may send a request; undefined until the API server has responded. */
 export function useAccess(request: AccessRequest | undefined): Access | undefined {
   const { access } = useCluster();
   const key = JSON.stringify(request);
-  const [answer, setAnswer] = useState<{ key: string; access: Access }>();
+  const [response, setResponse] = useState<{ key: string; access: Access }>();
   useEffect(() => {
     if (key === undefined) return undefined;
     let isCurrent = true;
     void access.ask(JSON.parse(key) as AccessRequest).then((result) => {
-      if (isCurrent) setAnswer({ key, access: result });
+      if (isCurrent) setResponse({ key, access: result });
     });
     return () => {
       isCurrent = false;
     };
   }, [access, key]);
-  return answer?.key === key ? answer.access : undefined;
+  return response?.key === key ? response.access : undefined;
 }

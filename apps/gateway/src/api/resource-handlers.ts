@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { deleteAnswersObject, schemaFor } from '#api';
+import { deleteReturnsObject, schemaFor } from '#api';
 import {
   ApiError,
   type Clock,
@@ -158,7 +158,7 @@ export class ResourceHandlers {
     for (const warning of deletionWarnings(resource, options)) context.warn(warning);
     const outcome = this.writer.delete(resource, name, options, context);
     const { object, removed } = await outcome.catch(failWith(warnings));
-    if (!removed || (resource.strategy.returnsDeletedObject ?? deleteAnswersObject(resource.definition))) {
+    if (!removed || (resource.strategy.returnsDeletedObject ?? deleteReturnsObject(resource.definition))) {
       const isPendingCascade = !removed && options.orphanDependents === false;
       return objectResult(isPendingCascade ? 202 : 200, object, resource, warnings);
     }

@@ -43,26 +43,26 @@ interface Part {
   readonly informer: Informer<KubernetesObject>;
 }
 
-/** The objects of the Gateway API, as long as its definitions are installed. */
+/** The objects of the Gateway API, as long as its CRDs are installed. */
 export class GatewayApi {
-  private readonly definitions: Informer<CustomResourceDefinition>;
+  private readonly crds: Informer<CustomResourceDefinition>;
   private readonly namespaces: Informer<Namespace>;
   private readonly parts = new Map<string, Part>();
   private readonly removals: (() => void)[];
 
-  /** @param onChange called for every change of an object or definition */
+  /** @param onChange called for every change of an object or CRD */
   constructor(
     private readonly informers: InformerFactory,
     private readonly onChange: () => void,
   ) {
-    this.definitions = informers.informer(resources.customResourceDefinitions);
+    this.crds = informers.informer(resources.customResourceDefinitions);
     this.namespaces = informers.informer(resources.namespaces);
-    const follow = (definition: DeepReadonly<CustomResourceDefinition>): void => this.follow(definition);
+    const follow = (crd: DeepReadonly<CustomResourceDefinition>): void => this.follow(crd);
     this.removals = [
-      this.definitions.addHandler({
+      this.crds.addHandler({
         onAdd: follow,
         onUpdate: follow,
-        onDelete: (definition) => this.forget(definition),
+        onDelete: (crd) => this.forget(crd),
       }),
     ];
   }
@@ -77,7 +77,7 @@ export class GatewayApi {
 
   /** Resolves when all caches are complete. */
   async synced(): Promise<void> {
-    await Promise.all([this.definitions.waitFor(0), this.namespaces.waitFor(0)]);
+    await Promise.all([this.crds.waitFor(0), this.namespaces.waitFor(0)]);
     await Promise.all([...this.parts.values()].map(({ informer }) => informer.waitFor(0)));
   }
 
@@ -102,13 +102,13 @@ export class GatewayApi {
     await Promise.all([...this.parts.values()].map(({ factory }) => factory.stop()));
   }
 
-  private follow(definition: DeepReadonly<CustomResourceDefinition>): void {
-    const plural = pluralOf(definition);
+  private follow(crd: DeepReadonly<CustomResourceDefinition>): void {
+    const plural = pluralOf(crd);
     if (plural === undefined) return;
-    const served = customResources(definition);
+    const served = customResources(crd);
     const resource = ['v1', 'v1beta1'].flatMap((version) => served.find((one) => one.version === version) ?? [])[0];
     if (resource?.version === this.parts.get(plural)?.resource.version) return;
-    this.forget(definition);
+    this.forget(crd);
     if (resource === undefined) return;
     const factory = this.informers.temporary();
     const informer = factory.informer(resource);
@@ -117,8 +117,8 @@ export class GatewayApi {
     this.onChange();
   }
 
-  private forget(definition: DeepReadonly<CustomResourceDefinition>): void {
-    const plural = pluralOf(definition);
+  private forget(crd: DeepReadonly<CustomResourceDefinition>): void {
+    const plural = pluralOf(crd);
     const part = plural === undefined ? undefined : this.parts.get(plural);
     if (plural === undefined || part === undefined) return;
     this.parts.delete(plural);

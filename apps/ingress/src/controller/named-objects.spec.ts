@@ -16,8 +16,8 @@ it('notices changes of objects, also if others cannot be read', async () => {
 
   const changed = cluster.edit(resources.secrets, 'a/x', (one) => (one.data = { key: '' }));
   const get = jest.spyOn(cluster.client, 'get');
-  get.mockResolvedValueOnce(changed).mockRejectedValueOnce(new Error('the API is away'));
-  await expect(objects.refresh()).rejects.toThrow('the API is away');
+  get.mockResolvedValueOnce(changed).mockRejectedValueOnce(new Error('the API is down'));
+  await expect(objects.refresh()).rejects.toThrow('the API is down');
   expect(onChange).toHaveBeenCalledTimes(1);
   expect(objects.get('a', 'x')?.data).toEqual({ key: '' });
 

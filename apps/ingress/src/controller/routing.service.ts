@@ -267,7 +267,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     this.onPorts(this.openPorts);
   }
 
-  /** @param before rules whose statuses need no further report */
+  /** @param before rules whose statuses need no more report */
   private reportStatuses(before: GatewayRules | undefined): void {
     for (const kind of statusKinds) {
       for (const [key, status] of this.gatewayRules?.[kind] ?? []) {

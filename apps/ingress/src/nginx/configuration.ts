@@ -20,7 +20,7 @@ export interface ConfigurationOptions {
 export const files = {
   configuration: 'nginx.conf',
   pid: 'pid',
-  /** Answers when nginx is ready. */
+  /** Responds when nginx is ready. */
   status: 'status.sock',
   /** As long as the file of a backend is in this directory, nginx forwards its requests. */
   live: 'live',
@@ -33,7 +33,7 @@ export const files = {
 
 /**
  * Requests that nginx and the built-in proxy understand alike: with a known length, without upgrade, for the host in the TLS handshake, and
- * without connection options that name further fields.
+ * without connection options that name additional fields.
  */
 const regularRequest = String.raw`~*^(?:GET|HEAD|[A-Z]+\d+)\|\|(?:keep-alive|close)?\|([^|]+)\|\1(?::\d+)?\|(?:\1)?$`;
 const aspects =

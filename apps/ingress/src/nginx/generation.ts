@@ -7,7 +7,7 @@ import { type ConfigurationOptions, configurationFor, files } from './configurat
 import { type Plan } from './plan';
 
 const startMs = 30_000;
-const answerMs = 5_000;
+const responseMs = 5_000;
 const pollMs = 5;
 
 export interface GenerationOptions {
@@ -58,9 +58,9 @@ export class Generation {
   /** Resolves when it accepts connections. Rejects if it does not start. */
   async ready(): Promise<void> {
     const { clock } = this.options;
-    for (const deadline = clock.monotonic() + startMs; !(await this.answers()); await delay(clock, pollMs)) {
+    for (const deadline = clock.monotonic() + startMs; !(await this.responds()); await delay(clock, pollMs)) {
       if (this.hasEnded) throw new Error('nginx has ended while it was starting');
-      if (clock.monotonic() > deadline) throw new Error('nginx does not answer');
+      if (clock.monotonic() > deadline) throw new Error('nginx does not respond');
     }
   }
 
@@ -82,7 +82,7 @@ export class Generation {
     writeFileSync(join(this.folder, files.leaving), '');
   }
 
-  /** Accepts no further connections, and ends after the last request. @returns false if it does not run */
+  /** Accepts no new connections, and ends after the last request. @returns false if it does not run */
   async quit(): Promise<boolean> {
     const pid = Number(await readFile(join(this.folder, files.pid), 'utf8').catch(() => ''));
     if (this.hasEnded || !(pid > 1)) return false;
@@ -123,10 +123,10 @@ export class Generation {
     if (user !== undefined) await chown(path, user.uid, user.gid);
   }
 
-  private answers(): Promise<boolean> {
+  private responds(): Promise<boolean> {
     return new Promise((resolve) => {
       const socketPath = join(this.folder, files.status);
-      const request = get({ socketPath, path: '/', agent: false, timeout: answerMs }, (response) => {
+      const request = get({ socketPath, path: '/', agent: false, timeout: responseMs }, (response) => {
         response.resume();
         resolve(response.statusCode === 200);
       });

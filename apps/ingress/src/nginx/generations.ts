@@ -87,7 +87,7 @@ export class Generations {
     this.settle(this.isUrgent ? 0 : this.options.settleMs);
   }
 
-  /** Accepts no further connections, so that others can use the ports. Resolves when the last request has ended. */
+  /** Accepts no new connections, so that others can use the ports. Resolves when the last request has ended. */
   async drain(): Promise<void> {
     this.isOver = true;
     this.settling?.cancel();

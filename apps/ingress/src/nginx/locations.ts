@@ -16,7 +16,7 @@ export interface DirectRoute {
   readonly limits: Limits;
 }
 
-/** The properties of routes that nginx implements. Routes with others, also those of later versions, are left to the built-in proxy. */
+/** The properties of routes that nginx implements. Routes with others, also the features of later versions, are left to the built-in proxy. */
 const directKeys: ReadonlySet<string> = new Set(['owner', 'path', 'limits', 'backends', 'redirectsToHttps']);
 /** Characters without a meaning in nginx's configuration. */
 const plainPath = /^\/[\w\-.~!&()*+,:=@/]*$/;

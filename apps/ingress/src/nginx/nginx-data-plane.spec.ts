@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Agent } from 'node:http';
 import { systemClock } from '#machinery';
 import { hasNginx, SettledNginx } from '../testing/nginx-plane';
-import { type Answer, ask, type Echo, loopback, ProxyLab } from '../testing/proxy-lab';
+import { type ReceivedResponse, ask, type Echo, loopback, ProxyLab } from '../testing/proxy-lab';
 
 /** Processes that this one has started, with theirs. Some may end meanwhile. */
 function descendants(pid = process.pid): readonly number[] {
@@ -27,8 +27,8 @@ function read(path: string): string {
   afterEach(() => lab.stop());
 
   it('uses new endpoints at once, and fails no request while it is replaced', async () => {
-    const answering = (text: string) => lab.backend((_, response) => void response.end(text));
-    await lab.serve([await answering('0')]);
+    const responding = (text: string) => lab.backend((_, response) => void response.end(text));
+    await lab.serve([await responding('0')]);
     const { port } = lab;
     const agent = new Agent({ keepAlive: true });
     let version = 0;
@@ -41,7 +41,7 @@ function read(path: string): string {
       }
     });
     for (let next = 1; next <= 3; next++) {
-      await lab.serve([await answering(String(next))]);
+      await lab.serve([await responding(String(next))]);
       version = next;
     }
     isOver = true;
@@ -56,9 +56,9 @@ function read(path: string): string {
     if (shell === undefined) throw new Error('no shell holds the sockets');
     process.kill(shell, 'SIGKILL');
     // Until the port is open again, connections are refused.
-    let answer: Answer | undefined;
-    while (answer === undefined) answer = await lab.get('/').catch(() => undefined);
-    expect(answer.status).toBe(200);
+    let response: ReceivedResponse | undefined;
+    while (response === undefined) response = await lab.get('/').catch(() => undefined);
+    expect(response.status).toBe(200);
     await lab.plane.stop();
     expect(own.filter((pid) => read(`/proc/${pid}/cmdline`).includes('nginx'))).toEqual([]);
   });
@@ -88,8 +88,8 @@ function read(path: string): string {
     const fields = 'Nestor-Server-Name: b\r\nX-Real-IP: 8.8.8.8\r\nX_Real_IP: 8.8.8.8\r\nX-Own: 1\r\n';
     // The second request goes through the built-in proxy.
     for (const options of ['close', 'close, X-Own, X-Real-IP']) {
-      const answer = await lab.raw(`GET / HTTP/1.1\r\nHost: a\r\n${fields}Connection: ${options}\r\n\r\n`);
-      const { headers } = JSON.parse(answer.slice(answer.indexOf('{'))) as Echo;
+      const response = await lab.raw(`GET / HTTP/1.1\r\nHost: a\r\n${fields}Connection: ${options}\r\n\r\n`);
+      const { headers } = JSON.parse(response.slice(response.indexOf('{'))) as Echo;
       expect(headers).toMatchObject({ 'x-real-ip': loopback, 'x-forwarded-for': loopback });
       expect(headers['x-own']).toBe(options === 'close' ? '1' : undefined);
     }

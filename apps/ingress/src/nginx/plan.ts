@@ -29,7 +29,7 @@ export interface VirtualServer {
 }
 
 const hostName = /^(?:\*\.)?[a-z\d](?:[\w.-]{0,251}[a-z\d])?$/;
-/** Limits for a port, since nginx needs memory for each of them. The built-in proxy serves further hosts. */
+/** Limits for a port, since nginx needs memory for each of them. The built-in proxy serves additional hosts. */
 const maximumLocations = 500;
 const maximumCertificates = 500;
 const undecided: readonly Location[] = [{ type: 'prefix', path: '/' }];

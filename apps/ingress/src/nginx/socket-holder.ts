@@ -4,7 +4,7 @@ import { type Logger } from '#telemetry';
 import { files } from './configuration';
 import { command, searchPath } from './program';
 
-/** File descriptor of the first listening socket in the shell. Those of the others follow. */
+/** File descriptor of the first listening socket in the shell. The descriptors of the others follow. */
 const firstDescriptor = 3;
 
 export interface SocketHolderOptions {

@@ -36,7 +36,7 @@ describe('certificates of backends', () => {
   });
   afterEach(() => lab.stop());
 
-  async function answerWith(tls: Partial<BackendTls>): Promise<string> {
+  async function responseWith(tls: Partial<BackendTls>): Promise<string> {
     const { port } = server.address() as AddressInfo;
     const settings = { id: JSON.stringify(tls), serverName: 'web.example.com', caBundlePem: own.certificatePem };
     const identities: readonly BackendIdentity[] = [{ type: 'host', value: 'web.example.com' }];
@@ -46,16 +46,16 @@ describe('certificates of backends', () => {
     return status === 200 ? body : String(status);
   }
 
-  it('must be from the authority and for one of the names', async () => {
-    expect(await answerWith({})).toBe('web.example.com false');
-    expect(await answerWith({ identities: [{ type: 'uri', value: uri }] })).toBe('web.example.com false');
-    expect(await answerWith({ identities: [{ type: 'uri', value: 'spiffe://example.com/web' }] })).toBe('502');
-    expect(await answerWith({ identities: [{ type: 'host', value: 'x' }] })).toBe('502');
-    expect(await answerWith({ caBundlePem: client.certificatePem })).toBe('502');
+  it('must be from the CA and for one of the names', async () => {
+    expect(await responseWith({})).toBe('web.example.com false');
+    expect(await responseWith({ identities: [{ type: 'uri', value: uri }] })).toBe('web.example.com false');
+    expect(await responseWith({ identities: [{ type: 'uri', value: 'spiffe://example.com/web' }] })).toBe('502');
+    expect(await responseWith({ identities: [{ type: 'host', value: 'x' }] })).toBe('502');
+    expect(await responseWith({ caBundlePem: client.certificatePem })).toBe('502');
   });
 
   it('are checked while the ingress presents its own', async () => {
-    expect(await answerWith({ clientCertificate: client })).toBe('web.example.com true');
+    expect(await responseWith({ clientCertificate: client })).toBe('web.example.com true');
   });
 });
 
@@ -93,7 +93,7 @@ describe('certificates of clients', () => {
       backends: { main: { protocol: 'http', endpoints: [{ address, port }] } },
     });
   }
-  /** The status of the answer, or 0 if the connection is refused. */
+  /** The status of the response, or 0 if the connection is refused. */
   async function statusFor(host: string, pair?: Pair, servername = host): Promise<number> {
     const own = pair === undefined ? {} : { cert: pair.certificatePem, key: pair.keyPem };
     const to = { host: loopback, port: lab.plane.portOf(443), servername, headers: { host } };

@@ -17,13 +17,13 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
 
   it('forwards requests with their body, and says where they come from', async () => {
     await lab.serve([await lab.backend()]);
-    const answer = await lab.get('/cart?id=1', {
+    const response = await lab.get('/cart?id=1', {
       method: 'POST',
       body: 'tea',
       headers: { host: 'shop.example.com', 'x-forwarded-for': '8.8.8.8', proxy: 'evil', x_user: 'admin', 'x-own': '1' },
     });
-    expect(answer.status).toBe(200);
-    const seen = JSON.parse(answer.body) as Echo;
+    expect(response.status).toBe(200);
+    const seen = JSON.parse(response.body) as Echo;
     expect(seen).toMatchObject({ method: 'POST', url: '/cart?id=1', body: 'tea' });
     expect(seen.headers).toMatchObject({
       host: 'shop.example.com',
@@ -36,13 +36,13 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
       'x-own': '1',
       'x-request-id': expect.stringMatching(/^[\da-f]{32}$/),
     });
-    expect(answer.headers.server).toBe('nestor');
+    expect(response.headers.server).toBe('nestor');
     expect(Object.keys(seen.headers)).not.toContain('proxy');
     expect(Object.keys(seen.headers)).not.toContain('x_user');
   });
 
   it('chooses the route by host and path', async () => {
-    const answers = (text: string) => lab.backend((_, response) => void response.end(text));
+    const responds = (text: string) => lab.backend((_, response) => void response.end(text));
     const table = {
       listeners: [
         {
@@ -64,10 +64,10 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
         },
       ],
       backends: {
-        root: { protocol: 'http' as const, endpoints: [await answers('root')] },
-        docs: { protocol: 'http' as const, endpoints: [await answers('docs')] },
-        exact: { protocol: 'http' as const, endpoints: [await answers('exact')] },
-        wildcard: { protocol: 'http' as const, endpoints: [await answers('wildcard')] },
+        root: { protocol: 'http' as const, endpoints: [await responds('root')] },
+        docs: { protocol: 'http' as const, endpoints: [await responds('docs')] },
+        exact: { protocol: 'http' as const, endpoints: [await responds('exact')] },
+        wildcard: { protocol: 'http' as const, endpoints: [await responds('wildcard')] },
       },
     };
     await lab.plane.apply(table);
@@ -132,8 +132,8 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
     expect(await rest).toContain('data: 2');
     expect((await lab.get('/big')).body).toBe(big);
     await lab.serve([await lab.backend()]);
-    const answer = await lab.get('/', { method: 'PUT', body: big, headers: { 'transfer-encoding': 'chunked' } });
-    expect((JSON.parse(answer.body) as Echo).body).toBe(big);
+    const reply = await lab.get('/', { method: 'PUT', body: big, headers: { 'transfer-encoding': 'chunked' } });
+    expect((JSON.parse(reply.body) as Echo).body).toBe(big);
   });
 
   it('forwards WebSocket connections', async () => {
@@ -153,13 +153,13 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
     while (!received.endsWith('early')) received += String((await once(socket, 'data'))[0]);
     expect(received).toMatch(/^HTTP\/1.1 101 [^]*upgrade: websocket\r\n[^]*x-own: 1\r\n[^]*helloearly$/);
     const rest = readAll(socket);
-    // nginx does not wait for the answer to a connection that the client has closed in one direction.
+    // nginx does not wait for the response to a connection that the client has closed in one direction.
     if (name === 'nginx') socket.destroy();
     else socket.end('late');
     expect(await rest).toBe(name === 'nginx' ? '' : 'late');
   });
 
-  it('refuses bodies that are too large, and answers backends that are too slow', async () => {
+  it('refuses bodies that are too large, and returns 504 for backends that are too slow', async () => {
     const silent = await lab.backend(() => undefined);
     await lab.serve([await lab.backend()], { route: { limits: { ...limits, bodyBytes: 10 } } });
     expect((await lab.get('/', { method: 'POST', body: 'x'.repeat(11) })).status).toBe(413);
@@ -211,7 +211,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
     ).toBe(400);
   });
 
-  it('serves certificates with another type of key than that of the default one', async () => {
+  it('serves certificates with another type of key than the key of the default one', async () => {
     const rsa = await selfSigned([{ type: 'dns', value: 'shop.example.com' }], 'rsa');
     await lab.plane.stop();
     lab = new ProxyLab({ fallbackCertificate: await createCa('own', Date.now()) }, systemClock, createPlane);
@@ -229,7 +229,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
 
   it('has other hosts and TLS for the same port of other addresses', async () => {
     const own = '127.0.0.2';
-    const answers = async (text: string) => ({
+    const responds = async (text: string) => ({
       protocol: 'http' as const,
       endpoints: [await lab.backend((_, response) => void response.end(text))],
     });
@@ -245,7 +245,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
         { port: 80, hosts: hosts('shared') },
         { port: 80, address: own, certificates: [], hosts: hosts('own') },
       ],
-      backends: { shared: await answers('shared'), own: await answers('own') },
+      backends: { shared: await responds('shared'), own: await responds('own') },
     });
     expect((await lab.get('/')).body).toBe('shared');
     const session = connectHttp2(`https://${own}:${lab.port}`, { rejectUnauthorized: false });
@@ -312,7 +312,7 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
     await new Promise((resolve) => server.close(resolve));
   });
 
-  it('answers gRPC with a status of gRPC if there is no route', async () => {
+  it('responds to gRPC with a status of gRPC if there is no route', async () => {
     await lab.serve([], { hosts: [], certificates: [{ hosts: ['*'], ...(await createCa('any', Date.now())) }] });
     const session = connectHttp2(`https://${loopback}:${lab.plane.portOf(443)}`, { rejectUnauthorized: false });
     const stream = session.request({ ':method': 'POST', ':path': '/s/M', 'content-type': 'application/grpc' });
@@ -333,16 +333,16 @@ describe.each(planes)('the data plane, with %s', (name, createPlane) => {
           resolve();
         })
         .then((endpoint) => lab.serve([endpoint]))
-        .then(() => (answer = lab.get('/')));
+        .then(() => (reply = lab.get('/')));
     });
-    let answer: ReturnType<ProxyLab['get']> | undefined;
+    let reply: ReturnType<ProxyLab['get']> | undefined;
     await started;
     const { port } = lab;
     const stopped = lab.plane.stop();
     // nginx stops in a process of its own, a moment later.
     if (name !== 'nginx') await expect(ask({ host: loopback, port, path: '/' })).rejects.toThrow('ECONNREFUSED');
     finish?.();
-    expect((await answer)?.body).toBe('done');
+    expect((await reply)?.body).toBe('done');
     await stopped;
   });
 });
@@ -359,11 +359,11 @@ it('applies the next table while a request to a removed port is in progress', as
   const hosts = [{ name: '*', routes: [route('/')] }];
   const backends = { main: { protocol: 'http' as const, endpoints: [endpoint] } };
   await lab.plane.apply({ listeners: [{ port: 443, hosts }], backends });
-  const answer = ask({ host: loopback, port: lab.plane.portOf(443), path: '/' });
+  const reply = ask({ host: loopback, port: lab.plane.portOf(443), path: '/' });
   await started;
   await lab.plane.apply({ listeners: [{ port: 80, hosts }], backends });
   expect(lab.port).toBeGreaterThan(0);
   finish?.();
-  expect((await answer).body).toBe('done');
+  expect((await reply).body).toBe('done');
   await lab.stop();
 });

@@ -63,7 +63,7 @@ export class DataPlane {
     return this.ports.get(listener);
   }
 
-  /** Counts a request that another process has answered by the same table. */
+  /** Counts a request that another process has served by the same table. */
   countRequest(owner: string, status: number): void {
     this.proxy.countRequest(owner, status);
   }

@@ -85,7 +85,7 @@ export interface ExchangeListener {
   onClientClose(): void;
 }
 
-/** A request and the means to answer it, independent of the protocol. */
+/** A request and the means to respond to it, independent of the protocol. */
 export interface Exchange extends BodyTarget {
   /** Can be replaced before the exchange is handled. */
   request: Request;
@@ -99,7 +99,7 @@ export interface Exchange extends BodyTarget {
   resumeBody(): void;
   /**
    * Starts the response. Its body follows with `write` and `end`.
-   * @param fields without those of the connection and its framing, except for content-length
+   * @param fields without the fields of the connection and its framing, except for content-length
    * @param length bytes of the body; undefined if unknown
    */
   respond(status: number, fields: Fields, length: number | undefined): void;
@@ -107,7 +107,7 @@ export interface Exchange extends BodyTarget {
   flush(): void;
   /** Ends a response that cannot be completed, so that the client notices. */
   abort(): void;
-  /** Answers 101 and hands the connection over. Only for requests with `upgrade`. */
+  /** Returns 101 and hands the connection over. Only for requests with `upgrade`. */
   switchProtocols(fields: Fields): Tunnel;
 }
 

@@ -24,9 +24,9 @@ export interface ForwardingOptions {
   readonly copies: readonly RequestCopy[];
   /** Chooses the first endpoint. Further attempts use those after it. */
   readonly position: number;
-  /** Makes the fields for the client from those of the backend. */
+  /** Makes the fields for the client from the fields of the backend. */
   readonly responseFields: (fields: Fields, status: number) => Fields;
-  /** Answers when no endpoint did. */
+  /** Responds when no endpoint did. */
   readonly onFailure: (failure: UpstreamFailure) => void;
   readonly onUpgrade: (client: Tunnel, backend: Tunnel) => void;
   /** An exception has ended the request. The exchange must be aborted. */

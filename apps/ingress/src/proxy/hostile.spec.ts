@@ -50,9 +50,9 @@ describe('hostile clients', () => {
     ['endless empty lines', '\r\n'.repeat(20_000)],
     ['a huge path', `GET /${'x'.repeat(40_000)}`],
   ])('get an error for %s, and the backend gets nothing', async (_, request) => {
-    const answer = await lab.raw(request.replace('\r\nHost: a', '\r\nConnection: close\r\nHost: a'));
-    expect(answer).toMatch(/^HTTP\/1\.1 (?:4\d\d|501) /);
-    expect(answer.match(/HTTP\/1\.1/g)).toHaveLength(1);
+    const response = await lab.raw(request.replace('\r\nHost: a', '\r\nConnection: close\r\nHost: a'));
+    expect(response).toMatch(/^HTTP\/1\.1 (?:4\d\d|501) /);
+    expect(response.match(/HTTP\/1\.1/g)).toHaveLength(1);
     expect(urls).toEqual([]);
   });
 
@@ -73,8 +73,8 @@ describe('hostile clients', () => {
   it('cannot send fields that end at the proxy, or remove its own', async () => {
     const fields =
       'Connection: close, X-Secret, X-Forwarded-For, Host\r\nX-Secret: 1\r\nKeep-Alive: 5\r\nTE: trailers\r\nUpgrade: h2c\r\nHTTP2-Settings: x\r\n';
-    const answer = await lab.raw(`GET / HTTP/1.1\r\nHost: a\r\n${fields}\r\n`);
-    const { headers } = JSON.parse(answer.slice(answer.indexOf('{'))) as Echo;
+    const response = await lab.raw(`GET / HTTP/1.1\r\nHost: a\r\n${fields}\r\n`);
+    const { headers } = JSON.parse(response.slice(response.indexOf('{'))) as Echo;
     expect(headers).toMatchObject({ host: 'a', 'x-forwarded-for': loopback });
     for (const name of ['x-secret', 'keep-alive', 'te', 'upgrade', 'http2-settings'])
       expect(headers).not.toHaveProperty(name);
@@ -86,8 +86,8 @@ describe('hostile clients', () => {
       const stream = session.request({ ':path': '/', ':authority': 'a', ...headers });
       stream.resume();
       // Node refuses some of these itself, with an error of the stream.
-      const [answer] = await once(stream, 'response').catch(() => []);
-      return (answer as Record<string, unknown> | undefined)?.[':status'];
+      const [response] = await once(stream, 'response').catch(() => []);
+      return (response as Record<string, unknown> | undefined)?.[':status'];
     };
     expect(await statusOf({})).toBe(200);
     urls.length = 0;
@@ -142,7 +142,7 @@ describe('hostile clients', () => {
     ['an invalid field', 'HTTP/1.1 200 OK\r\nX : 1\r\n\r\n'],
     ['two lengths', 'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nxx'],
     ['a switch of protocols that nobody asked for', 'HTTP/1.1 101 Switching Protocols\r\n\r\n'],
-  ])('get 502 if the backend answers with %s', async (_, response) => {
+  ])('get 502 if the backend responds with %s', async (_, response) => {
     const backend = createServer(
       (socket) => void socket.on('error', () => undefined).once('data', () => socket.write(response)),
     ).listen(0, loopback);
@@ -181,11 +181,11 @@ describe('slow clients', () => {
   afterAll(() => lab.stop());
 
   /** Advances the clock until the connection has ended. */
-  async function untilClosed(answer: Promise<string>): Promise<string> {
+  async function untilClosed(response: Promise<string>): Promise<string> {
     let isOver = false;
-    void answer.then(() => (isOver = true));
+    void response.then(() => (isOver = true));
     while (!isOver) await clock.advance(1_000);
-    return answer;
+    return response;
   }
 
   it.each([
@@ -194,11 +194,11 @@ describe('slow clients', () => {
   ])('get 408 while %s is incomplete', async (_, text, requests) => {
     urls.length = 0;
     const socket = lab.dial();
-    const answer = readAll(socket);
+    const response = readAll(socket);
     // The complete request before it shows that the incomplete one has arrived.
     socket.write(first + text, 'latin1');
     while (urls.length < requests || socket.bytesRead === 0) await new Promise((resolve) => setImmediate(resolve));
-    expect(await untilClosed(answer)).toMatch(/^HTTP\/1\.1 200 [^]*HTTP\/1\.1 408 /);
+    expect(await untilClosed(response)).toMatch(/^HTTP\/1\.1 200 [^]*HTTP\/1\.1 408 /);
   });
 
   it('lose their connection when they send nothing', async () => {

@@ -31,7 +31,7 @@ export function forwardedRequest(
   return { method, target, authority, fields, bodyLength, upgrade, limits: route.limits };
 }
 
-/** The fields that the client gets for those of the backend. */
+/** The fields that the client gets for the fields of the backend. */
 export function responseFields(
   routed: RoutedRequest,
   changes: readonly Changes[],

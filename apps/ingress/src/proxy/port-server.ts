@@ -11,7 +11,7 @@ import { LocalListener } from './local-listener';
 import { type Proxy } from './proxy';
 import { type StreamRoute } from './stream-routes';
 
-/** Each client needs two file descriptors. Further connections wait until others end. */
+/** Each client needs two file descriptors. Additional connections wait until others end. */
 const maximumClients = 8_192;
 /** How long another process may take to release the port. */
 const resumeMs = 10_000;
@@ -74,7 +74,7 @@ export class PortServer implements ConnectionOwner {
     return (this.server as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd;
   }
 
-  /** Accepts no further connections. Those that are open stay. */
+  /** Accepts no new connections. Those that are open stay. */
   suspend(): void {
     this.server.close();
   }
@@ -133,7 +133,7 @@ export class PortServer implements ConnectionOwner {
     this.http2.serve(socket, origin);
   }
 
-  /** Accepts no further connections and requests. Resolves when the last response has been sent. */
+  /** Accepts no new connections and requests. Resolves when the last response has been sent. */
   async drain(): Promise<void> {
     this.acceptsRequests = false;
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));

@@ -10,9 +10,9 @@ import {
   type RoutingTable,
   type WeightedBackend,
 } from '../table/routing-table';
-import { type Answer, misdirected, sendAnswer } from './answer';
+import { type LocalResponse, misdirected, sendLocalResponse } from './local-response';
 import { Deadlines } from './deadlines';
-import { earlyAnswer } from './early-answer';
+import { earlyResponse } from './early-response';
 import { type Exchange, type Fields, type Origin, type Tunnel } from './exchange';
 import { clientClosed, Forwarding } from './forwarding';
 import { HostNames } from './host-names';
@@ -65,7 +65,7 @@ interface HostOwners {
   readonly needsName: boolean;
 }
 
-/** Answers requests by the current table, whichever connection they come from. */
+/** Responds to requests by the current table, whichever connection they come from. */
 export class Proxy {
   readonly deadlines: Deadlines;
   private current: Generation = { routers: new Map(), owners: new Map(), streams: new Map(), backends: {} };
@@ -124,7 +124,7 @@ export class Proxy {
     try {
       const found = this.route(exchange);
       if (found instanceof RoutedRequest) return this.admit((routed = found));
-      sendAnswer(exchange, found);
+      sendLocalResponse(exchange, found);
       this.countRequest('', found.status);
     } catch (error) {
       this.abort(exchange, routed, error);
@@ -147,7 +147,7 @@ export class Proxy {
       deadlines: this.deadlines,
       onConnected: (from, to) => this.connectTunnels(from, to, streamIdleMs),
       onFailure: (error) => {
-        this.dependencies.logger.warn({ ingress: owner, cause: error.message }, 'a backend did not answer');
+        this.dependencies.logger.warn({ ingress: owner, cause: error.message }, 'a backend did not respond');
         client.socket.destroy();
       },
     });
@@ -167,7 +167,7 @@ export class Proxy {
     this.deadlines.stop();
   }
 
-  private route(exchange: Exchange): RoutedRequest | Answer {
+  private route(exchange: Exchange): RoutedRequest | LocalResponse {
     const { request } = exchange;
     let path: string;
     try {
@@ -184,8 +184,8 @@ export class Proxy {
   }
 
   private admit(routed: RoutedRequest): void {
-    const refusal = earlyAnswer(routed, this.options.httpsPort()) ?? this.limiter.admit(routed);
-    if (refusal !== undefined) return this.answer(routed, refusal);
+    const refusal = earlyResponse(routed, this.options.httpsPort()) ?? this.limiter.admit(routed);
+    if (refusal !== undefined) return this.respond(routed, refusal);
     const verdict = this.access.check(routed);
     if (!(verdict instanceof Promise)) return this.follow(routed, verdict);
     this.awaitVerdict(routed, verdict).catch((error: unknown) => this.abort(routed.exchange, routed, error));
@@ -206,7 +206,7 @@ export class Proxy {
       this.dependencies.logger.warn({ err: error, ingress: routed.route.owner }, 'cannot authenticate a request');
     }
     if (refusal === undefined) this.forward(routed, copiedFields);
-    else this.answer(routed, refusal);
+    else this.respond(routed, refusal);
   }
 
   private askAuthService(routed: RoutedRequest, auth: ExternalAuth): Promise<AuthResponse> {
@@ -245,19 +245,19 @@ export class Proxy {
     const { exchange, request, compiled, route } = routed;
     const { limits } = route;
     if (limits.bodyBytes > 0 && (request.bodyLength ?? 0) > limits.bodyBytes) {
-      return this.answer(routed, { status: 413, message: 'the body is too large' });
+      return this.respond(routed, { status: 413, message: 'the body is too large' });
     }
     const count = compiled.count++;
     const chosen = chooseBackend(routed, count);
     if (chosen?.redirect !== undefined) {
       const location = redirectUrl(chosen.redirect, routed, this.options.httpsPort());
-      return this.answer(routed, { status: chosen.redirect.status, fields: ['location', location] });
+      return this.respond(routed, { status: chosen.redirect.status, fields: ['location', location] });
     }
     const name = chosen?.name ?? '';
     const backend = this.current.backends[name];
     if (backend === undefined || backend.endpoints.length === 0) {
       const status = backend?.statusWithoutEndpoints ?? 503;
-      return this.answer(routed, { status, message: 'the backend has no ready endpoints' });
+      return this.respond(routed, { status, message: 'the backend has no ready endpoints' });
     }
     const next = this.nextPosition(name, backend.endpoints.length);
     const changes: readonly Changes[] = chosen === undefined ? [route] : [route, chosen];
@@ -274,7 +274,7 @@ export class Proxy {
           : this.mirrors.send(forwarded, mirrors, this.current.backends, count),
       position: chooseEndpoint(routed, { name, endpoints: backend.endpoints, next }, this.dependencies.clock),
       responseFields: (received, status) => responseFields(routed, changes, received, status),
-      onFailure: (failure) => this.answerFailure(routed, failure),
+      onFailure: (failure) => this.respondWithFailure(routed, failure),
       onUpgrade: (client, upstream) => {
         this.countRequest(route.owner, 101);
         this.connectTunnels(client, upstream, limits.readMs, () => routed.release());
@@ -298,15 +298,18 @@ export class Proxy {
     this.tunnels.add(pair);
   }
 
-  private answerFailure(routed: RoutedRequest, { reason, message }: UpstreamFailure): void {
-    this.dependencies.logger.warn({ ingress: routed.route.owner, reason, cause: message }, 'a backend did not answer');
-    if (reason === 'timeout') this.answer(routed, { status: 504, message: 'the backend did not answer in time' });
-    else this.answer(routed, { status: 502, message: 'the backend did not answer' });
+  private respondWithFailure(routed: RoutedRequest, { reason, message }: UpstreamFailure): void {
+    this.dependencies.logger.warn({ ingress: routed.route.owner, reason, cause: message }, 'a backend did not respond');
+    if (reason === 'timeout') this.respond(routed, { status: 504, message: 'the backend did not respond in time' });
+    else this.respond(routed, { status: 502, message: 'the backend did not respond' });
   }
 
-  private answer(routed: RoutedRequest, answer: Answer): void {
-    sendAnswer(routed.exchange, { ...answer, fields: withRouteFields(routed, answer.fields ?? [], answer.status) });
-    this.finish(routed, answer.status);
+  private respond(routed: RoutedRequest, response: LocalResponse): void {
+    sendLocalResponse(routed.exchange, {
+      ...response,
+      fields: withRouteFields(routed, response.fields ?? [], response.status),
+    });
+    this.finish(routed, response.status);
   }
 
   private finish(routed: RoutedRequest, status: number): void {

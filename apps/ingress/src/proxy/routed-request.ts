@@ -63,7 +63,7 @@ export class RoutedRequest {
 
   /**
    * Replaces the variables of nginx in a text of the route.
-   * @param groups for `$1` and so on. Default: those of the path's expression
+   * @param groups for `$1` and so on. Default: the groups of the path's expression
    */
   expand(template: string, groups?: readonly string[]): string {
     const { variables } = this.route;

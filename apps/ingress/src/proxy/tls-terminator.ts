@@ -19,7 +19,7 @@ export interface TerminatorOptions {
 
 /**
  * Ends TLS for connections whose server name is already known. Clients that ask for a name, and those that do not, have servers of their own: the
- * certificate of `SNICallback` is used in addition to that of the server, and OpenSSL would choose the one whose type of key the client prefers.
+ * certificate of `SNICallback` is used in addition to the certificate of the server, and OpenSSL would choose the one whose type of key the client prefers.
  */
 export class TlsTerminator {
   private readonly named: Server;
@@ -30,7 +30,7 @@ export class TlsTerminator {
 
   constructor(options: TerminatorOptions) {
     const { caBundlePem, clientCa, protocols } = options;
-    // Without an authority OpenSSL checks nothing. A failed check would end some connections, although their certificates are optional.
+    // Without a CA OpenSSL checks nothing. A failed check would end some connections, although their certificates are optional.
     const trust = { ca: clientCa?.pem ?? (caBundlePem || undefined), crl: clientCa?.crlPem };
     this.certificates = new Certificates([], trust);
     // A resumed session has no certificate chain, whose length routes may limit.

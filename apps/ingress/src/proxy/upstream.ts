@@ -19,7 +19,7 @@ export interface UpstreamFailure {
   readonly message: string;
   /** Whether the backend cannot have seen the request. */
   readonly isUnsent: boolean;
-  /** Whether a connection that was open before has ended without an answer. Servers close idle ones at any moment. */
+  /** Whether a connection that was open before has ended without a response. Servers close idle ones at any moment. */
   readonly isStale: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface UpstreamListener {
   onFailure(failure: UpstreamFailure): void;
   /** All data that has arrived is processed. */
   onFlush(): void;
-  /** The backend answered 101. */
+  /** The backend responded 101. */
   onUpgrade(fields: Fields, tunnel: Tunnel): void;
 }
 
@@ -46,7 +46,7 @@ export interface UpstreamExchange extends BodyTarget {
   /** Stops and continues to read the response. */
   pause(): void;
   resume(): void;
-  /** Abandons the request. The listener gets no further calls. */
+  /** Abandons the request. The listener gets no more calls. */
   cancel(): void;
 }
 

@@ -34,7 +34,7 @@ interface Aged {
   readonly metadata?: { readonly creationTimestamp?: string; readonly namespace?: string; readonly name?: string };
 }
 
-/** Sorts the oldest first, and those of the same age by namespace and name. */
+/** Sorts the oldest first, and the objects of the same age by namespace and name. */
 export function byAge(a: Aged, b: Aged): number {
   const keyOf = ({ metadata }: Aged): string =>
     `${metadata?.creationTimestamp ?? ''} ${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`;

@@ -8,7 +8,7 @@ import { type HostRoute, isAcmeChallenge } from './host-rules';
 
 export type IngressPath = DeepReadonly<HTTPIngressPath>;
 
-/** nginx answers a rewrite to such a target with a redirect. */
+/** nginx turns a rewrite to such a target into a redirect. */
 const absoluteUrl = /^(?:https?:\/\/|\$scheme)/;
 
 /** The route for one path of an Ingress. */

@@ -1,6 +1,6 @@
 import { type Listener, listenerKey, type RoutingTable, type VirtualHost } from '../table/routing-table';
 
-/** Joins two tables. Where both have routes for a host and path, those of the first come first. */
+/** Joins two tables. Where both have routes for a host and path, the routes of the first come first. */
 export function mergeTables(first: RoutingTable, second: RoutingTable): RoutingTable {
   const datagramListeners = [...(first.datagramListeners ?? []), ...(second.datagramListeners ?? [])];
   const listeners = new Map(first.listeners.map((listener) => [listenerKey(listener), listener]));

@@ -55,7 +55,7 @@ export interface ClientAuthentication {
   /** The names that it applies to, as in `Certificate`. */
   readonly hosts: readonly string[];
   /**
-   * Certificates of the authorities that clients' certificates must be from. Empty: clients are asked for a certificate, but need none. Default:
+   * Certificates of the CAs that clients' certificates must be from. Empty: clients are asked for a certificate, but need none. Default:
    * they are not asked.
    */
   readonly caBundlePem?: string;
@@ -94,7 +94,7 @@ export interface Route extends Changes {
   /** Other conditions, which must all apply. */
   readonly conditions?: Conditions;
   readonly limits: Limits;
-  /** Names of backends with their weights. Without any, the answer is 503. */
+  /** Names of backends with their weights. Without any, the response is 503. */
   readonly backends: readonly WeightedBackend[];
   /** Present if a setting that protects the route cannot be used. All requests get 503, since ignoring it would open the route. */
   readonly isDenied?: true;
@@ -228,7 +228,7 @@ export interface ValueMatch {
   readonly isExpression?: boolean;
 }
 
-/** A URL, or the parts in which the new one differs from that of the request. */
+/** A URL, or the parts in which the new one differs from the URL of the request. */
 export interface Redirect {
   readonly status: number;
   readonly url?: string;
@@ -301,7 +301,7 @@ export type PathMatch =
    */
   | { readonly type: 'expression'; readonly value: string };
 
-/** Its filters apply after those of the route. */
+/** Its filters apply after the filters of the route. */
 export interface WeightedBackend extends Changes {
   readonly name: string;
   readonly weight: number;
@@ -319,7 +319,7 @@ export interface Limits {
 
 export interface Backend {
   readonly protocol: BackendProtocol;
-  /** The answer if there is no endpoint. Default: 503. */
+  /** The response if there is no endpoint. Default: 503. */
   readonly statusWithoutEndpoints?: number;
   readonly endpoints: readonly Endpoint[];
 }
@@ -343,7 +343,7 @@ export interface BackendTls {
   readonly id: string;
   /** The name that the backend is asked for (SNI). */
   readonly serverName?: string;
-  /** Default: the authorities that Node.js trusts. */
+  /** Default: the CAs that Node.js trusts. */
   readonly caBundlePem?: string;
   /** One of them must be in the certificate. Absent: the certificate is not verified. */
   readonly identities?: readonly BackendIdentity[];

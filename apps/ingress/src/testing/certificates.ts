@@ -16,7 +16,7 @@ const algorithms = {
   ec: { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' },
 } as const;
 
-/** A self-signed certificate, which is its own authority. */
+/** A self-signed certificate, which is its own CA. */
 export async function selfSigned(
   names: readonly JsonGeneralName[],
   keyType: keyof typeof algorithms = 'ec',

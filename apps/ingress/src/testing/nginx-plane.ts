@@ -12,7 +12,7 @@ const program = installedNginx();
 /** Whether an nginx is installed that the ingress can use. */
 export const hasNginx = program !== undefined;
 
-/** Applies each table completely, so that nginx answers all requests that it can. */
+/** Applies each table completely, so that nginx responds to all requests that it can. */
 export class SettledNginx extends NginxDataPlane {
   private isOver = false;
 

@@ -18,7 +18,7 @@ import {
 export const loopback = '127.0.0.1';
 export const limits: Limits = { bodyBytes: 0, connectMs: 5_000, sendMs: 60_000, readMs: 60_000 };
 
-export interface Answer {
+export interface ReceivedResponse {
   readonly status: number;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
@@ -48,7 +48,7 @@ export class ProxyLab {
     return this.plane.portOf(80) ?? 0;
   }
 
-  /** Starts a server. Its default answer is the request, as JSON. */
+  /** Starts a server. Its default response is the request, as JSON. */
   async backend(handle: Parameters<typeof createServer>[1] = echo): Promise<Endpoint> {
     const server = createServer(handle);
     this.servers.push(server);
@@ -78,7 +78,7 @@ export class ProxyLab {
     expect([...(await this.plane.apply(table))]).toEqual([]);
   }
 
-  get(path: string, options: RequestOptions & { readonly body?: string | Buffer } = {}): Promise<Answer> {
+  get(path: string, options: RequestOptions & { readonly body?: string | Buffer } = {}): Promise<ReceivedResponse> {
     return ask({ host: loopback, port: this.port, path, agent: false, ...options });
   }
 
@@ -119,7 +119,10 @@ export async function readAll(socket: Socket): Promise<string> {
   return received;
 }
 
-export async function ask({ body, ...options }: RequestOptions & { readonly body?: string | Buffer }): Promise<Answer> {
+export async function ask({
+  body,
+  ...options
+}: RequestOptions & { readonly body?: string | Buffer }): Promise<ReceivedResponse> {
   const sent = request(options);
   sent.end(body);
   const [response] = (await once(sent, 'response')) as [IncomingMessage];

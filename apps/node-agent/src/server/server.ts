@@ -3,7 +3,7 @@ import https from 'node:https';
 import { type AddressInfo } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { type TLSSocket } from 'node:tls';
-import { answerMalformedRequest, bufferPausedConnections } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections } from '#streaming';
 import { WebSocketServer } from 'ws';
 import { type NodeAgentConfig } from '../config';
 import { HttpFailure } from './http-failure';
@@ -78,7 +78,7 @@ export async function startServer(config: ServerConfig, dependencies: ServerDepe
     maxHeaderSize: maximumHeaderBytes,
   });
   bufferPausedConnections(server);
-  server.on('clientError', answerMalformedRequest);
+  server.on('clientError', rejectMalformedRequest);
   server.on('secureConnection', limitAnonymous());
   const loadCertificate = (): void => server.setSecureContext(contextOf(config));
   if (config.loadsCertificateLazily === true) server.prependOnceListener('connection', loadCertificate);

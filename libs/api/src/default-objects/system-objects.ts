@@ -39,7 +39,7 @@ export function defaultPriorityClasses(): PriorityClass[] {
 
 const customVersionPriority = 100;
 
-/** One APIService for each group version, except for that of APIService itself. */
+/** One APIService for each group version, except for the group version of APIService itself. */
 export function defaultApiServices(resources: readonly ResourceDefinition[]): APIService[] {
   return groupResources(resources)
     .filter(({ group }) => group !== 'apiregistration.k8s.io')

@@ -1,4 +1,4 @@
-// The ClusterRoles that `admin`, `edit` and `view` aggregate by label. Custom resources can add further ones.
+// The ClusterRoles that `admin`, `edit` and `view` aggregate by label. Custom resources can add additional ones.
 import { type RoleRules, everyVerb, read, rule, write } from './rules';
 
 export const aggregatedRoles: RoleRules = {

@@ -48,7 +48,7 @@ function sorted<T>(record: Readonly<Record<string, T>>): Record<string, T> {
 
 const unauthorized = { '401': { description: 'Unauthorized' } };
 
-function plainOperation({ description, operationId, tag, media, answer }: PlainPath): OpenApiObject {
+function plainOperation({ description, operationId, tag, media, response }: PlainPath): OpenApiObject {
   return {
     description,
     consumes: media,
@@ -57,7 +57,7 @@ function plainOperation({ description, operationId, tag, media, answer }: PlainP
     tags: [tag],
     operationId,
     responses: {
-      '200': { description: 'OK', schema: answer === undefined ? { type: 'string' } : reference('v2', answer) },
+      '200': { description: 'OK', schema: response === undefined ? { type: 'string' } : reference('v2', response) },
       ...unauthorized,
     },
   };
@@ -73,7 +73,7 @@ function pathObject({ shared, operations }: PathItem): OpenApiObject {
 const statusTexts = { '200': 'OK', '201': 'Created', '202': 'Accepted' } as const;
 
 function operationObject(operation: Operation): OpenApiObject {
-  const schema = operation.answer === undefined ? { type: 'string' } : reference('v2', operation.answer);
+  const schema = operation.response === undefined ? { type: 'string' } : reference('v2', operation.response);
   const parameters = operation.parameters.map(parameterObject);
   if (operation.body !== undefined) {
     parameters.unshift({

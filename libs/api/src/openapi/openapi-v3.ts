@@ -19,7 +19,7 @@ import {
 } from './paths';
 import { type OpenApiObject, definitionObject, reference, referencesIn } from './schema-objects';
 
-/** The answer to `GET /openapi/v3`. */
+/** The response to `GET /openapi/v3`. */
 export interface OpenApiV3Index {
   /** The documents by path without the leading slash: `api/v1`, `apis/apps/v1`. */
   readonly paths: Readonly<Record<string, { readonly serverRelativeURL: string }>>;
@@ -148,12 +148,12 @@ function content(media: readonly string[], definition: string | undefined): Open
   return Object.fromEntries(media.map((type) => [type, { schema }]));
 }
 
-function plainOperation({ description, operationId, tag, media, answer }: PlainPath): OpenApiObject {
+function plainOperation({ description, operationId, tag, media, response }: PlainPath): OpenApiObject {
   return {
     tags: [tag],
     description,
     operationId,
-    responses: { '200': { description: 'OK', content: content(media, answer) }, ...unauthorized },
+    responses: { '200': { description: 'OK', content: content(media, response) }, ...unauthorized },
   };
 }
 
@@ -167,7 +167,7 @@ function pathObject({ shared, operations }: PathItem): OpenApiObject {
 const statusTexts = { '200': 'OK', '201': 'Created', '202': 'Accepted' } as const;
 
 function operationObject(operation: Operation): OpenApiObject {
-  const { tag, description, operationId, parameters, body, consumes, produces, answer, statuses } = operation;
+  const { tag, description, operationId, parameters, body, consumes, produces, response, statuses } = operation;
   return {
     tags: [tag],
     description,
@@ -183,7 +183,7 @@ function operationObject(operation: Operation): OpenApiObject {
         }),
     responses: {
       ...Object.fromEntries(
-        statuses.map((status) => [status, { description: statusTexts[status], content: content(produces, answer) }]),
+        statuses.map((status) => [status, { description: statusTexts[status], content: content(produces, response) }]),
       ),
       ...unauthorized,
     },

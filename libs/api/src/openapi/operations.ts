@@ -39,9 +39,9 @@ export interface Operation {
   readonly bodyRequired?: boolean;
   readonly consumes: readonly string[];
   readonly produces: readonly string[];
-  /** The definition name of the answer. Absent for text and streams. */
-  readonly answer?: string;
-  /** The status codes with this answer. */
+  /** The definition name of the response. Absent for text and streams. */
+  readonly response?: string;
+  /** The status codes with this response. */
   readonly statuses: readonly ('200' | '201' | '202')[];
 }
 
@@ -85,7 +85,7 @@ export function groupVersionPath(group: string, version: string): string {
 /**
  * Resources whose DELETE returns the object. The others return a Status, or the object if it is not removed immediately.
  */
-const answersDeletedObject: ReadonlySet<string> = new Set([
+const returnsDeletedObject: ReadonlySet<string> = new Set([
   '/persistentvolumeclaims',
   '/persistentvolumes',
   '/pods',
@@ -104,8 +104,8 @@ const answersDeletedObject: ReadonlySet<string> = new Set([
   'storage.k8s.io/volumeattributesclasses',
 ]);
 
-export function deleteAnswersObject(resource: ResourceDefinition): boolean {
-  return answersDeletedObject.has(`${resource.group}/${resource.plural}`);
+export function deleteReturnsObject(resource: ResourceDefinition): boolean {
+  return returnsDeletedObject.has(`${resource.group}/${resource.plural}`);
 }
 
 function capitalize(word: string): string {
@@ -163,7 +163,7 @@ function collectionOperations(resource: ResourceDefinition): Operation[] {
     action: 'list',
     description: `${watchable ? 'list or watch' : 'list'} objects of kind ${kind}`,
     produces: watchMedia,
-    answer: openApiDefinitionName({ ...common.kind, kind: resource.listKind }),
+    response: openApiDefinitionName({ ...common.kind, kind: resource.listKind }),
   };
   if (verbs.includes('list')) {
     operations.push({
@@ -192,7 +192,7 @@ function collectionOperations(resource: ResourceDefinition): Operation[] {
       parameters: [...writeParameters, ...scopeParameters],
       body: definition,
       bodyRequired: true,
-      answer: definition,
+      response: definition,
       statuses: ['200', '201', '202'],
     });
   }
@@ -206,7 +206,7 @@ function collectionOperations(resource: ResourceDefinition): Operation[] {
       description: `delete collection of ${kind}`,
       parameters: [...deleteCollectionParameters, ...scopeParameters],
       body: meta('DeleteOptions'),
-      answer: meta('Status'),
+      response: meta('Status'),
     });
   }
   return operations;
@@ -235,7 +235,7 @@ function objectOperations(resource: ResourceDefinition): Operation[] {
       description: `delete ${withArticle(kind)}`,
       parameters: [...deleteParameters, ...parameters],
       body: meta('DeleteOptions'),
-      answer: deleteAnswersObject(resource) ? definition : meta('Status'),
+      response: deleteReturnsObject(resource) ? definition : meta('Status'),
       statuses: ['200', '202'],
     });
   }
@@ -266,11 +266,11 @@ function modifyingOperations(
       operationId: `read${id}${suffix}`,
       description: `read ${what}`,
       parameters,
-      answer: definition,
+      response: definition,
     });
   }
-  const written: Pick<Operation, 'answer' | 'statuses' | 'bodyRequired'> = {
-    answer: definition,
+  const written: Pick<Operation, 'response' | 'statuses' | 'bodyRequired'> = {
+    response: definition,
     statuses: ['200', '201'],
     bodyRequired: true,
   };
@@ -347,7 +347,7 @@ function subresourceOperations(resource: ResourceDefinition, subresource: Subres
         parameters: [...writeParameters, ...parameters],
         body: definition,
         bodyRequired: true,
-        answer: definition,
+        response: definition,
         statuses: ['200', '201', '202'],
       },
     ];
@@ -414,7 +414,7 @@ function deprecatedWatches(resource: ResourceDefinition): Operation[] {
     ...common,
     method: 'get',
     produces: watchMedia,
-    answer: meta('WatchEvent'),
+    response: meta('WatchEvent'),
   };
   const list = {
     ...watch,

@@ -56,8 +56,8 @@ export interface PlainPath {
   readonly description: string;
   readonly tag: string;
   readonly media: readonly string[];
-  /** The definition name of the answer. Absent for text. */
-  readonly answer?: string;
+  /** The definition name of the response. Absent for text. */
+  readonly response?: string;
 }
 
 const documentMedia: readonly string[] = ['application/json', 'application/yaml'];
@@ -72,7 +72,7 @@ export function resourceListPath(group: string, version: string): PlainPath {
     description: 'get available resources',
     tag: `${groupTag(group)}_${version}`,
     media: documentMedia,
-    answer: meta('APIResourceList'),
+    response: meta('APIResourceList'),
   };
 }
 
@@ -86,7 +86,7 @@ export function groupPath(group: string): PlainPath {
         description: 'get available API versions',
         tag: 'core',
         media: documentMedia,
-        answer: meta('APIVersions'),
+        response: meta('APIVersions'),
       }
     : {
         path: `/apis/${group}/`,
@@ -95,7 +95,7 @@ export function groupPath(group: string): PlainPath {
         description: 'get information of a group',
         tag: groupTag(group),
         media: documentMedia,
-        answer: meta('APIGroup'),
+        response: meta('APIGroup'),
       };
 }
 
@@ -106,7 +106,7 @@ export const groupListPath: PlainPath = {
   description: 'get available API versions',
   tag: 'apis',
   media: documentMedia,
-  answer: meta('APIGroupList'),
+  response: meta('APIGroupList'),
 };
 
 export const versionPath: PlainPath = {
@@ -116,7 +116,7 @@ export const versionPath: PlainPath = {
   description: 'get the version information for this server',
   tag: 'version',
   media: ['application/json'],
-  answer: 'io.k8s.apimachinery.pkg.version.Info',
+  response: 'io.k8s.apimachinery.pkg.version.Info',
 };
 
 export const issuerPath: PlainPath = {

@@ -74,7 +74,7 @@ const opaqueFields: Readonly<Record<string, string>> = {
   'JSONSchemaProps.items': `${extensionsPackage}.JSONSchemaPropsOrArray`,
 };
 
-/** All built-in definitions by name. Those of `leaves` are undefined. */
+/** All built-in definitions by name. The definitions of `leaves` are undefined. */
 export function builtInDefinitions(): ReadonlyMap<string, StructSchema | undefined> {
   const all = new Map<string, StructSchema | undefined>(allSchemas());
   for (const name of Object.keys(leaves)) all.set(name, undefined);

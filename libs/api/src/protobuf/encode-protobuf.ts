@@ -23,7 +23,7 @@ const fieldsBySchema = new WeakMap<StructSchema, readonly WriteField[]>();
 const shared = new ReverseWriter();
 
 /**
- * Encodes an object as the Protobuf message of its kind. The bytes are those of upstream's generated code: fields in the order of
+ * Encodes an object as the Protobuf message of its kind. The bytes match upstream's generated code: fields in the order of
  * their numbers, maps sorted by key, and fields that Go holds by value even if they are zero.
  *
  * `field` is the number of a surrounding message's field: the result then begins with its tag and length.

@@ -35,7 +35,7 @@ function matching(text: Range, pattern: Range): Range {
 }
 
 /**
- * The cost of a function, as upstream estimates it. A change would change which definitions are accepted.
+ * The cost of a function, as upstream estimates it. A change would change which CRDs are accepted.
  * @param operands the target of a member function and the arguments
  */
 export function estimateCall(name: string, id: string, operands: readonly Operand[]): CallEstimate {
@@ -142,7 +142,7 @@ function joinEstimate({ size, items }: Operand, separator: Operand | undefined):
   return { cost: reading(length), size: length };
 }
 
-/** Functions that make lists, and those of sets. */
+/** Functions that make lists, and the functions of sets. */
 function listEstimate(name: string, id: string, [first, second, third]: readonly Operand[]): CallEstimate | undefined {
   const size = first?.size ?? unlimited;
   const making = (length: Range, factor = 1): CallEstimate => ({

@@ -3,7 +3,7 @@ import { Duration, inZone, Timestamp } from '../values/times';
 import { typeName, TypeValue } from '../values/values';
 import { type Functions } from './declarations';
 
-/** Functions that convert between types, and those of timestamps and durations. */
+/** Functions that convert between types, and the functions of timestamps and durations. */
 export function addConversions(functions: Functions): void {
   const same = (value: unknown): unknown => value;
   const text = (value: unknown): string => textOf(value);

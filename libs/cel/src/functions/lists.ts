@@ -8,7 +8,7 @@ type List = readonly unknown[];
 const comparable = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes'];
 const summable = { int: 0n, uint: new Uint(0n), double: 0, duration: new Duration(0n) };
 
-/** The functions of lists that Kubernetes adds, and those of cel-go's extensions for lists and sets. */
+/** The functions of lists that Kubernetes adds, and the functions of cel-go's extensions for lists and sets. */
 export function addLists(functions: Functions): void {
   for (const type of comparable) {
     functions

@@ -35,7 +35,7 @@ export function bridgedIpv6TableName(cluster: string): string {
   return `${policyTableName(cluster)}-ipv6`;
 }
 
-/** The name is different from that of any cluster's service rules, whose names have no slash. */
+/** The name is different from the table of any cluster's service rules, whose names have no slash. */
 export function policyTableName(cluster: string): string {
   return `${nftTableName(cluster)}/policies`;
 }

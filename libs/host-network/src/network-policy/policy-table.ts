@@ -22,7 +22,7 @@ export interface PolicyTableOptions {
   readonly addresses?: IpFamily;
   /** Whether the pod runs on this host. Only the traffic of such pods is filtered. */
   readonly isLocal: (pod: PodObject) => boolean;
-  /** Ports of the host that lead to other pods, as those of the ingress do. Egress policies apply to them, unlike to the host's other ports. */
+  /** Ports of the host that lead to other pods, as the ports of the ingress do. Egress policies apply to them, unlike to the host's other ports. */
   readonly proxyPorts?: readonly { readonly port?: number; readonly protocol?: string }[];
 }
 
@@ -55,7 +55,7 @@ const SLOTS = 4;
  * each state of the pod.
  *
  * A new connection of a pod to which policies apply passes the chains of these policies: the first map leads to the chain of the pod's
- * first policy, the second map to that of its second one, and so on. Pods with more than `SLOTS` policies have a single chain that leads
+ * first policy, the second map to the chain of its second one, and so on. Pods with more than `SLOTS` policies have a single chain that leads
  * to them. If none accepts the connection, it is dropped.
  *
  * A policy gets a chain when it first selects a pod of this host, since nft takes long to load many rules.
@@ -274,7 +274,7 @@ const neighbourDiscovery = 'nd-router-solicit, nd-router-advert, nd-neighbor-sol
 const verdicts = { kind: 'map', declaration: 'type ipv4_addr : verdict;' } as const;
 
 /**
- * The pods with an address of their own. For pods with `hostNetwork` policies have no effect: their traffic is that of the node. An address
+ * The pods with an address of their own. For pods with `hostNetwork` policies have no effect: their traffic counts as traffic of the node. An address
  * of a pod that has ended may already belong to another pod.
  */
 function newestByAddress(pods: readonly PodObject[], family: IpFamily): readonly PodObject[] {

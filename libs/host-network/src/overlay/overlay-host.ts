@@ -93,7 +93,7 @@ class LinuxOverlayHost implements OverlayHost {
     const state = await this.state(interfaces);
     const underlayMtu = this.interfaceWith(interfaces, this.options.localIp)?.mtu ?? DEFAULT_MTU;
     const errors = await this.execute(overlayChanges(state, plan, { name: this.name, underlayMtu }));
-    const isComplete = plan.routes.length === 0 || (await this.answerForRemotePods(interfaces));
+    const isComplete = plan.routes.length === 0 || (await this.proxyArpForRemotePods(interfaces));
     if (errors.length > 0) throw new Error(errors.join('\n'));
     return isComplete;
   }
@@ -164,11 +164,11 @@ class LinuxOverlayHost implements OverlayHost {
   }
 
   /**
-   * The subnet of the pods' bridge is the whole cluster CIDR, so pods send ARP requests even for pods of other hosts. Proxy ARP makes this host answer them
-   * and forward the packets (RFC 1027); `proxy_delay` 0 avoids Linux' delay before such answers.
+   * The subnet of the pods' bridge is the whole cluster CIDR, so pods send ARP requests even for pods of other hosts. Proxy ARP makes this host respond to them
+   * and forward the packets (RFC 1027); `proxy_delay` 0 avoids Linux' delay before such responses.
    * @returns whether the bridge exists
    */
-  private async answerForRemotePods(interfaces: readonly Interface[]): Promise<boolean> {
+  private async proxyArpForRemotePods(interfaces: readonly Interface[]): Promise<boolean> {
     const { clusterCidr, logger } = this.options;
     let hasBridge = false;
     for (const { ifname, addr_info: addresses } of interfaces) {

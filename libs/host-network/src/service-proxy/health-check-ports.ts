@@ -7,7 +7,7 @@ interface Open {
   check: HealthCheck;
 }
 
-/** Answers the health checks of external load balancers, as kube-proxy does: 200 if the host has endpoints of the Service, else 503. */
+/** Responds to the health checks of external load balancers, as kube-proxy does: 200 if the host has endpoints of the Service, else 503. */
 export class HealthCheckPorts {
   /** By port. */
   private readonly open = new Map<number, Open>();
@@ -41,7 +41,7 @@ export class HealthCheckPorts {
 
   /** @returns false if the port is in use */
   private async listen(check: HealthCheck): Promise<boolean> {
-    const server = http.createServer((_, response) => answer(response, one.check));
+    const server = http.createServer((_, response) => respond(response, one.check));
     const one: Open = { server, check };
     try {
       await new Promise<void>((resolve, reject) => {
@@ -58,7 +58,7 @@ export class HealthCheckPorts {
   }
 }
 
-function answer(response: http.ServerResponse, { namespace, name, localEndpoints }: HealthCheck): void {
+function respond(response: http.ServerResponse, { namespace, name, localEndpoints }: HealthCheck): void {
   response.writeHead(localEndpoints > 0 ? 200 : 503, {
     'content-type': 'application/json',
     'x-content-type-options': 'nosniff',

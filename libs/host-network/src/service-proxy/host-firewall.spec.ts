@@ -8,16 +8,16 @@ class FirewalldHost {
 
   readonly run = async ([program = '', ...argv]: readonly string[]) => {
     const [, zone = '', verb = '', cidr = ''] = /^(--zone=\w+) --(\w+)-source=(.*)$/.exec(argv.join(' ')) ?? [];
-    const answer = (code: number, stdout = '', stderr = '') => ({ code, stdout, stderr });
+    const respond = (code: number, stdout = '', stderr = '') => ({ code, stdout, stderr });
     if (program === 'iptables') throw Object.assign(new Error('no iptables'), { code: 'ENOENT' });
-    if (program === 'nft') return answer(0, 'table inet firewalld\n');
+    if (program === 'nft') return respond(0, 'table inet firewalld\n');
     if (program !== 'firewall-cmd' || zone !== '--zone=trusted')
       throw new Error(`unexpected: ${program} ${argv.join(' ')}`);
-    if (verb === 'query') return answer(this.sources.has(cidr) ? 0 : 1);
-    if (this.isBroken) return answer(13, '', 'ZONE_CONFLICT');
+    if (verb === 'query') return respond(this.sources.has(cidr) ? 0 : 1);
+    if (this.isBroken) return respond(13, '', 'ZONE_CONFLICT');
     if (verb === 'add') this.sources.add(cidr);
     else this.sources.delete(cidr);
-    return answer(0);
+    return respond(0);
   };
 }
 

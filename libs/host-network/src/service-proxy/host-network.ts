@@ -25,7 +25,7 @@ export interface HostNetwork {
   deleteStaleUdpFlows(ruleSet: RuleSet): Promise<void>;
   /** Deletes the conntrack entries of connections to a pod that has ended. Never rejects. */
   deletePodFlows(ip: string): Promise<void>;
-  /** Answers ARP requests and neighbour solicitations for exactly these addresses of load balancers, and announces them. */
+  /** Responds to ARP requests and neighbour solicitations for exactly these addresses of load balancers, and announces them. */
   ownAddresses(addresses: readonly string[]): Promise<void>;
 }
 
@@ -71,7 +71,7 @@ export function createHostNetwork(options: HostNetworkOptions): HostNetwork {
       const forwards = await ensureSysctl({ files, logger }, 'net/ipv4/ip_forward', '1');
       if (!forwards) logger.warn('net.ipv4.ip_forward is off and cannot be set: pods are not reachable');
       const filtersBridges = await ensureSysctl({ files, logger }, 'net/bridge/bridge-nf-call-iptables', '1');
-      // As kube-proxy. With the kernel's 60 s, a half-closed connection to a Service loses its translation while it waits for an answer.
+      // As kube-proxy. With the kernel's 60 s, a half-closed connection to a Service loses its translation while it waits for a response.
       await ensureSysctl({ files, logger }, 'net/netfilter/nf_conntrack_tcp_timeout_close_wait', '3600');
       for (const firewall of firewalls) await firewall.acceptPods();
       const isComplete =

@@ -8,9 +8,9 @@ const program = path.join(__dirname, 'stale-flows.pl');
 /**
  * Deletes the conntrack entries of connections to pods that have ended.
  *
- * Docker does that, too, when it removes a pod's network, but it also deletes others. It reads all entries and then deletes those of the pod by the
- * addresses that their clients used: those of Services. A client that connects to the Service from the same port meanwhile loses its new connection, and
- * gets no answer. Therefore Docker must not find any.
+ * Docker does that, too, when it removes a pod's network, but it also deletes others. It reads all entries and then deletes the entries of the pod by the
+ * addresses that their clients used: the addresses of Services. A client that connects to the Service from the same port meanwhile loses its new connection, and
+ * gets no response. Therefore Docker must not find any.
  */
 export class PodFlows {
   private readonly waiting = new Set<string>();

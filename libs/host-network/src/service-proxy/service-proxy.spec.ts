@@ -314,7 +314,7 @@ test('deletes the flows to pods that were endpoints before their network is remo
   expect(network.disconnected).toEqual(['10.244.0.1']);
 });
 
-test('answers health checks of load balancers with the number of endpoints on this host', async () => {
+test('responds to health checks of load balancers with the number of endpoints on this host', async () => {
   const { port } = await new Promise<AddressInfo>((resolve) => {
     const free = net.createServer().listen(0, () => {
       const address = free.address() as AddressInfo;
@@ -326,8 +326,8 @@ test('answers health checks of load balancers with the number of endpoints on th
   for (const endpoint of here.endpoints ?? []) endpoint.nodeName = 'here';
   const { clock, cluster, proxy } = await start({ ...web, spec }, here);
   const ask = async (): Promise<[number, unknown]> => {
-    const answer = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
-    return [answer.status, ((await answer.json()) as { localEndpoints: number }).localEndpoints];
+    const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { connection: 'close' } });
+    return [response.status, ((await response.json()) as { localEndpoints: number }).localEndpoints];
   };
   const passed = async (): Promise<void> => {
     // Opening a port takes real time.

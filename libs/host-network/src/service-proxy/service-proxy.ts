@@ -29,7 +29,7 @@ export interface ServiceProxyConfig {
   /** Nodes whose pods run on this host. */
   readonly nodeNames: readonly string[];
   readonly clusterCidr: string;
-  /** The first range of addresses of Services. Packets to unused addresses in it and in those of ServiceCIDRs are dropped. */
+  /** The first range of addresses of Services. Packets to unused addresses in it and in the ranges of ServiceCIDRs are dropped. */
   readonly serviceCidr?: string;
   /** The same addresses for IPv6, in a dual-stack cluster. */
   readonly ipv6?: { readonly clusterCidr: string; readonly serviceCidr: string; readonly gateway: string };
@@ -142,7 +142,7 @@ class NodeServiceProxy implements ServiceProxy {
   private settledFlows: string | undefined;
   private preparedAt = -Infinity;
   /**
-   * The load balancers' addresses that this host owns, and when it last announced them. At first it may still own those of
+   * The load balancers' addresses that this host owns, and when it last announced them. At first it may still own the addresses of
    * an earlier process, which it gives up after `VERIFY_MS`, so that the cluster starts faster.
    */
   private owned = { addresses: '', at: 0 };

@@ -4,7 +4,7 @@ import { type RunCommand } from '../host/command';
 
 export interface ServiceRouteOptions {
   readonly cluster: string;
-  /** Addresses of pods, of the same family as those of Services. */
+  /** Addresses of pods, of the same family as the addresses of Services. */
   readonly clusterCidr: string;
   readonly serviceCidr: string;
   readonly logger: Logger;

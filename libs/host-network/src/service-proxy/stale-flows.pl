@@ -2,7 +2,7 @@
 # Deletes conntrack entries that lead to a former endpoint of a Service. Speaks ctnetlink, so that no `conntrack` program is needed.
 #
 # Standard input has a line for each frontend whose UDP flows are deleted unless they lead to one of its endpoints: its address, its port, and
-# its endpoints, each as address and four hexadecimal digits of the port. A line with a single address is that of a pod to which no flows may lead any more, of any protocol. Addresses are hexadecimal
+# its endpoints, each as address and four hexadecimal digits of the port. A line with a single address is the address of a pod to which no flows may lead any more, of any protocol. Addresses are hexadecimal
 # digits, of IPv4 or IPv6. Prints how many entries were deleted.
 use strict;
 
@@ -50,15 +50,15 @@ sub stale_entries {
   request($kernel, CT_GET, NLM_F_DUMP, pack 'C x3', 0);
   my @found;
   while (1) {
-    defined recv $kernel, my $answer, 1 << 18, 0 or die "conntrack entries cannot be read: $!\n";
-    for (my $at = 0; $at + 16 <= length $answer;) {
-      my ($length, $type) = unpack 'L S', substr $answer, $at, 6;
+    defined recv $kernel, my $response, 1 << 18, 0 or die "conntrack entries cannot be read: $!\n";
+    for (my $at = 0; $at + 16 <= length $response;) {
+      my ($length, $type) = unpack 'L S', substr $response, $at, 6;
       if ($type == NLMSG_DONE) { return @found }
       if ($type == NLMSG_ERROR) {
-        $! = -unpack 'l', substr $answer, $at + 16, 4;
+        $! = -unpack 'l', substr $response, $at + 16, 4;
         die "conntrack entries cannot be listed: $!\n";
       }
-      my $payload = stale(substr $answer, $at + 16, $length - 16);
+      my $payload = stale(substr $response, $at + 16, $length - 16);
       push @found, $payload if defined $payload;
       $at += ($length + 3) & ~3;
     }
@@ -78,7 +78,7 @@ sub stale {
     my $endpoints = $frontends{$original->{destination} . $original->{port}};
     return if !defined $endpoints || $endpoints->{$reply->{source} . $reply->{source_port}};
   }
-  # By the addresses of its answers: the client may have begun a new flow to the Service from the same port meanwhile, and that one leads elsewhere. The
+  # By the addresses of its responses: the client may have begun a new flow to the Service from the same port meanwhile, and that one leads elsewhere. The
   # entry's identifier does not tell them apart, since the kernel derives it from the place in memory, which the new entry often gets.
   my $payload = pack('C x3', $family) . attribute(CTA_TUPLE_REPLY | NLA_F_NESTED, $entry->{+CTA_TUPLE_REPLY});
   $payload .= attribute(CTA_ZONE, $entry->{+CTA_ZONE}) if defined $entry->{+CTA_ZONE};
@@ -101,8 +101,8 @@ sub tuple {
 sub remove {
   my ($kernel, $payload) = @_;
   request($kernel, CT_DELETE, NLM_F_ACK, $payload);
-  defined recv $kernel, my $answer, 65536, 0 or die "no answer about a conntrack entry: $!\n";
-  my $error = -unpack 'x16 l', $answer;
+  defined recv $kernel, my $response, 65536, 0 or die "no response about a conntrack entry: $!\n";
+  my $error = -unpack 'x16 l', $response;
   return 1 if $error == 0;
   return 0 if $error == ENOENT;
   $! = $error;

@@ -3,7 +3,7 @@ import { type Backend } from '#network';
 import { type Logger } from '#telemetry';
 import { type ForwarderTarget } from './forwarder-target';
 
-/** Limit for concurrent client connections per port. Further ones are closed. */
+/** Limit for concurrent client connections per port. Additional ones are closed. */
 const MAX_CONNECTIONS = 1024;
 /** Endpoints are on this host or its network, and accept within milliseconds. */
 const CONNECT_TIMEOUT_MS = 1000;

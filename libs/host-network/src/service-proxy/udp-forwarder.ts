@@ -7,10 +7,10 @@ import { type ForwarderTarget } from './forwarder-target';
 
 /** Limit for clients per port. Beyond it, the client that was idle longest loses its session. */
 const MAX_SESSIONS = 512;
-/** Between conntrack's timeouts for UDP: 30 s without an answer and 120 s with answers. */
+/** Between conntrack's timeouts for UDP: 30 s without a response and 120 s with responses. */
 const IDLE_MS = 60_000;
 
-/** Limit for datagrams buffered while the socket of a new session connects (one turn of the event loop). Further ones are dropped. */
+/** Limit for datagrams buffered while the socket of a new session connects (one turn of the event loop). Additional ones are dropped. */
 const MAX_WAITING = 32;
 
 interface Session {
@@ -21,7 +21,7 @@ interface Session {
   lastUsed: number;
 }
 
-/** Forwards datagrams to endpoints and returns their answers. A client keeps its endpoint until its session is idle for a minute or the endpoint is removed. */
+/** Forwards datagrams to endpoints and returns their responses. A client keeps its endpoint until its session is idle for a minute or the endpoint is removed. */
 export class UdpForwarder {
   private readonly server: dgram.Socket;
   /** By client, least recently used first. */
@@ -106,7 +106,7 @@ export class UdpForwarder {
     const [oldest] = this.sessions.keys();
     if (this.sessions.size >= MAX_SESSIONS && oldest !== undefined) this.forget(oldest);
     const socket = dgram.createSocket('udp4');
-    socket.on('message', (answer) => this.server.send(answer, port, address));
+    socket.on('message', (response) => this.server.send(response, port, address));
     // The endpoint refuses. The next datagram may go to another one.
     socket.on('error', () => this.forget(client));
     const session: Session = { socket, endpoint: backend, waiting: [], lastUsed: 0 };

@@ -17,7 +17,7 @@ function port(of: net.Server | dgram.Socket): number {
   return address.port;
 }
 
-/** A server that answers with its name and the received data. */
+/** A server that responds with its name and the received data. */
 async function backend(name: string): Promise<Backend> {
   const server = net.createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => undefined);
@@ -69,8 +69,8 @@ async function connect(to: number): Promise<net.Socket> {
 
 async function ask(socket: net.Socket, question: string): Promise<string> {
   socket.write(question);
-  const [answer] = (await once(socket, 'data')) as [Buffer];
-  return answer.toString();
+  const [response] = (await once(socket, 'data')) as [Buffer];
+  return response.toString();
 }
 
 test('forwards data and half-closes in both directions', async () => {
@@ -88,9 +88,9 @@ test('balances connections over the endpoints', async () => {
   const nodePort = await freePort();
   let n = 0;
   await start(() => (n++ % 2) / 2).update(rules(nodePort, [await backend('a'), await backend('b')]));
-  const answers = [];
-  for (let i = 0; i < 4; i++) answers.push(await ask(await connect(nodePort), '?'));
-  expect(new Set(answers)).toEqual(new Set(['a:?', 'b:?']));
+  const responses = [];
+  for (let i = 0; i < 4; i++) responses.push(await ask(await connect(nodePort), '?'));
+  expect(new Set(responses)).toEqual(new Set(['a:?', 'b:?']));
 });
 
 test('tries the next endpoint when one refuses', async () => {
@@ -159,7 +159,7 @@ test('stop closes listeners and connections', async () => {
   await expect(connect(nodePort)).rejects.toThrow('ECONNREFUSED');
 });
 
-test('forwards datagrams and returns the answers', async () => {
+test('forwards datagrams and returns the responses', async () => {
   const server = dgram.createSocket('udp4');
   server.on('message', (message, from) => server.send(`echo:${message.toString()}`, from.port, from.address));
   server.bind(0, '127.0.0.1');
@@ -172,8 +172,8 @@ test('forwards datagrams and returns the answers', async () => {
   cleanups.push(() => client.close());
   for (const text of ['one', 'two']) {
     client.send(text, nodePort, '127.0.0.1');
-    const [answer] = (await once(client, 'message')) as [Buffer];
-    expect(answer.toString()).toBe(`echo:${text}`);
+    const [response] = (await once(client, 'message')) as [Buffer];
+    expect(response.toString()).toBe(`echo:${text}`);
   }
   await forwarder.update(rules(nodePort, []));
 });
@@ -195,8 +195,8 @@ test('moves a UDP client when its endpoint is removed', async () => {
   for (const server of servers) {
     await forwarder.update(rules(nodePort, [server], { protocol: 'udp' }));
     client.send('?', nodePort, '127.0.0.1');
-    const [answer] = (await once(client, 'message')) as [Buffer];
-    expect(answer.toString()).toBe(server.ip);
+    const [response] = (await once(client, 'message')) as [Buffer];
+    expect(response.toString()).toBe(server.ip);
   }
   await forwarder.update(rules(nodePort, []));
 });
@@ -215,17 +215,17 @@ test('serves cluster IPs on the port of the Service, with session affinity', asy
   const [servicePort, nodePort] = [await freePort(), await freePort()];
   const change = { clusterIp: '127.0.5.9', port: servicePort, affinitySeconds: 60 };
   expect(await forwarder.update(rules(nodePort, [one, other], change))).toEqual([]);
-  const answerTo = async (client: string): Promise<string> => {
+  const responseTo = async (client: string): Promise<string> => {
     const socket = net.connect({ host: '127.0.5.9', port: servicePort, localAddress: client });
     socket.write('x');
-    const [answer] = (await once(socket, 'data')) as [Buffer];
+    const [response] = (await once(socket, 'data')) as [Buffer];
     socket.destroy();
-    return answer.toString();
+    return response.toString();
   };
   for (const client of ['127.0.0.2', '127.0.0.3', '127.0.0.4', '127.0.0.5']) {
-    const first = await answerTo(client);
-    expect([await answerTo(client), await answerTo(client)]).toEqual([first, first]);
+    const first = await responseTo(client);
+    expect([await responseTo(client), await responseTo(client)]).toEqual([first, first]);
   }
   await forwarder.update({ rules: [] });
-  await expect(answerTo('127.0.0.2')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+  await expect(responseTo('127.0.0.2')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
 });

@@ -20,7 +20,7 @@ interface Common {
 export interface DirectoryNode extends Common {
   readonly kind: 'directory';
   readonly children: Map<string, LayerNode>;
-  /** Absent if the layer has no entry for the directory itself. It then inherits those of the lower layers. */
+  /** Absent if the layer has no entry for the directory itself. It then inherits the attributes of the lower layers. */
   attributes?: Attributes;
   /** Whether the directory hides the content of lower layers. */
   isOpaque: boolean;

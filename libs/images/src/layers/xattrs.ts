@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 
 /**
  * Whether to apply an extended attribute from an image: only file capabilities and `user.*`. Attributes of overlayfs would change
- * how layers are merged, and those of security modules and IMA are the business of the host.
+ * how layers are merged, and the attributes of security modules and IMA are the business of the host.
  */
 export function isWanted(name: string): boolean {
   if (!/^[\x21-\x7e]{1,255}$/.test(name) || /[=\\]/.test(name)) return false;

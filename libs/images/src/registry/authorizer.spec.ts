@@ -8,7 +8,7 @@ const scope = 'repository:app:pull';
 const [endpoint] = endpointsOf('registry.example', {});
 const access: Access = { endpoint: endpoint!, scope, credentials: { username: 'alice', password: 'secret' } };
 
-/** An authorizer whose token server answers with `body`, and the URLs of its token requests. */
+/** An authorizer whose token server responds with `body`, and the URLs of its token requests. */
 function authorizerWith(body: object) {
   const clock = new FakeClock();
   const requests: URL[] = [];
@@ -19,9 +19,9 @@ function authorizerWith(body: object) {
     return Promise.resolve({ status: 200, headers: {}, url, method: 'GET', body: content });
   });
   const authorizer = new Authorizer(http, clock);
-  const answer = (challenge: string) =>
-    authorizer.answer(access, challenge, { clock, random: () => 0, signal: new AbortController().signal });
-  return { authorizer, answer, clock, requests };
+  const meetChallenge = (challenge: string) =>
+    authorizer.meetChallenge(access, challenge, { clock, random: () => 0, signal: new AbortController().signal });
+  return { authorizer, meetChallenge, clock, requests };
 }
 
 test.each([
@@ -33,9 +33,9 @@ test.each([
   ['scope=""', [scope]],
   ['error="invalid_token"', [scope]],
 ])('a token request has the scopes of the challenge and of the request: %s', async (parameter, scopes) => {
-  const { answer, requests } = authorizerWith({ token: 't' });
+  const { meetChallenge, requests } = authorizerWith({ token: 't' });
   expect(
-    await answer(`Negotiate abc==, Bearer realm="https://auth.example/token?a=b",service="x, y",${parameter}`),
+    await meetChallenge(`Negotiate abc==, Bearer realm="https://auth.example/token?a=b",service="x, y",${parameter}`),
   ).toBe('Bearer t');
   expect(requests[0]?.searchParams.getAll('scope')).toEqual(scopes);
   expect(requests[0]?.searchParams.get('service')).toBe('x, y');
@@ -43,8 +43,8 @@ test.each([
 });
 
 test('a token request has no service if the challenge has none', async () => {
-  const { answer, requests } = authorizerWith({ access_token: 't' });
-  expect(await answer('Bearer realm="https://auth.example/token"')).toBe('Bearer t');
+  const { meetChallenge, requests } = authorizerWith({ access_token: 't' });
+  expect(await meetChallenge('Bearer realm="https://auth.example/token"')).toBe('Bearer t');
   expect(requests[0]?.searchParams.has('service')).toBe(false);
 });
 
@@ -59,8 +59,8 @@ test.each([
   ],
   ['a lifetime below the minimum', { expires_in: 1 }, 60],
 ])('a token with %s is cached until shortly before it expires', async (_, body, seconds) => {
-  const { authorizer, answer, clock } = authorizerWith({ token: 't', ...body });
-  await answer('Bearer realm="https://auth.example/token"');
+  const { authorizer, meetChallenge, clock } = authorizerWith({ token: 't', ...body });
+  await meetChallenge('Bearer realm="https://auth.example/token"');
   await clock.advance((seconds - 6) * 1000);
   expect(authorizer.known(access)).toBe('Bearer t');
   await clock.advance(2000);

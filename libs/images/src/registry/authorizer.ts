@@ -29,7 +29,7 @@ interface Token {
 }
 
 /**
- * Answers the authentication challenges of registries: Bearer tokens from distribution's token servers, and Basic.
+ * Meets the authentication challenges of registries: Bearer tokens from distribution's token servers, and Basic.
  * Caches `Authorization` headers by endpoint, scope and credentials until they expire.
  */
 export class Authorizer {
@@ -51,7 +51,7 @@ export class Authorizer {
    * A new header after a 401 response. Concurrent calls for the same access share one token request.
    * Rejects with `RegistryError` 401 if the credentials do not suit any challenge.
    */
-  async answer(access: Access, challengeHeader: string, context: RetryContext): Promise<string> {
+  async meetChallenge(access: Access, challengeHeader: string, context: RetryContext): Promise<string> {
     const key = keyOf(access);
     this.tokens.delete(key);
     const running = this.requests.get(key);
@@ -85,14 +85,14 @@ export class Authorizer {
     const url = tokenUrl(access, challenge);
     // The endpoint's TLS settings also apply to its token server, which usually has another origin.
     const realm: Endpoint = url.origin === new URL(endpoint.base).origin ? endpoint : { ...endpoint, base: url.origin };
-    const answer = await this.http.get(realm, url.href, {
+    const response = await this.http.get(realm, url.href, {
       headers: {},
       authorization: (origin) => (credentials !== undefined && origin === url.origin ? basic(credentials) : undefined),
       signal,
     });
-    if (answer.status !== 200) throw await this.http.errorOf(answer);
-    const body = JSON.parse((await readAtMost(answer, maxTokenBytes)).toString('utf8')) as Record<string, unknown>;
-    discard(answer);
+    if (response.status !== 200) throw await this.http.errorOf(response);
+    const body = JSON.parse((await readAtMost(response, maxTokenBytes)).toString('utf8')) as Record<string, unknown>;
+    discard(response);
     const token = body['token'] || body['access_token'];
     if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token)) {
       throw new ContentError(`${url.origin}${url.pathname} returned no token`);
@@ -103,7 +103,7 @@ export class Authorizer {
 }
 
 /**
- * The token request of a Bearer challenge. Like containerd it asks for the scopes of the challenge and for that of the request.
+ * The token request of a Bearer challenge. Like containerd it asks for the scopes of the challenge and for the scope of the request.
  */
 function tokenUrl({ endpoint, scope }: Access, { parameters }: Challenge): URL {
   const { realm, service = '', scope: demanded = '' } = parameters;

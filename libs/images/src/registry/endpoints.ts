@@ -6,7 +6,7 @@ export interface RegistryConfig {
   readonly plainHttp?: boolean;
   /** Accept any certificate. */
   readonly skipTlsVerify?: boolean;
-  /** PEM certificates of the authorities to trust instead of the default ones. */
+  /** PEM certificates of the CAs to trust instead of the default ones. */
   readonly ca?: string;
 }
 

@@ -5,7 +5,7 @@ import { type Access, Authorizer } from './authorizer';
 import { type Endpoint, endpointsOf, type RegistryConfigs } from './endpoints';
 import { acceptedManifests, maxManifestBytes } from './manifest';
 import { type Reference } from './reference';
-import { type Answer, discard, type GetOptions, readAtMost, RegistryHttp } from './registry-http';
+import { type RegistryResponse, discard, type GetOptions, readAtMost, RegistryHttp } from './registry-http';
 import { ContentError, RegistryError } from './registry-error';
 import { isRetryable, type RetryContext, withRetries } from './retry';
 
@@ -30,7 +30,7 @@ export interface Fetched {
 export interface BlobStream {
   /** The requested offset, or 0 if the registry does not support ranges. */
   readonly offset: number;
-  readonly body: Answer['body'];
+  readonly body: RegistryResponse['body'];
 }
 
 /**
@@ -51,11 +51,11 @@ export class RegistryClient {
     const path = `/v2/${source.reference.repository}/manifests/${which}`;
     const request = { method: 'HEAD', headers: { accept: acceptedManifests } } as const;
     try {
-      const answer = await this.fromAnyEndpoint(source, signal, (endpoint, context) =>
+      const response = await this.fromAnyEndpoint(source, signal, (endpoint, context) =>
         withRetries(context, () => this.get(endpoint, source, path, request, context)),
       );
-      await answer.body.dump();
-      const digest = String(answer.headers['docker-content-digest']);
+      await response.body.dump();
+      const digest = String(response.headers['docker-content-digest']);
       if (parseDigest(which) !== undefined) return which;
       return parseDigest(digest) === undefined ? undefined : digest;
     } catch (error) {
@@ -68,22 +68,22 @@ export class RegistryClient {
   /** Fetches the manifest of a tag or digest, and checks its digest. */
   async manifest(source: Source, which: string, signal: AbortSignal): Promise<Fetched> {
     const { repository } = source.reference;
-    const answer = await this.fromAnyEndpoint(source, signal, async (endpoint, context) =>
+    const response = await this.fromAnyEndpoint(source, signal, async (endpoint, context) =>
       withRetries(context, async () => {
         const headers = { accept: acceptedManifests };
         const found = await this.get(endpoint, source, `/v2/${repository}/manifests/${which}`, { headers }, context);
         return { found, body: await readAtMost(found, maxManifestBytes) };
       }),
     );
-    const told = [parseDigest(which) === undefined ? undefined : which, answer.found.headers['docker-content-digest']];
+    const told = [parseDigest(which) === undefined ? undefined : which, response.found.headers['docker-content-digest']];
     const expected = told.find((digest): digest is string => typeof digest === 'string');
-    const digest = digestOf(answer.body, parseDigest(expected ?? '')?.algorithm);
+    const digest = digestOf(response.body, parseDigest(expected ?? '')?.algorithm);
     for (const one of told) {
       if (one !== undefined && one !== digest) {
         throw new ContentError(`unexpected digest of the manifest ${which}: ${digest}, expected ${String(one)}`);
       }
     }
-    return { digest, body: answer.body };
+    return { digest, body: response.body };
   }
 
   /**
@@ -93,8 +93,8 @@ export class RegistryClient {
     const path = `/v2/${source.reference.repository}/blobs/${digest}`;
     const headers: Record<string, string> = offset === 0 ? {} : { range: `bytes=${offset}-` };
     return this.fromAnyEndpoint(source, signal, async (endpoint, context) => {
-      const answer = await this.get(endpoint, source, path, { headers }, context);
-      return { offset: startOf(answer, offset), body: answer.body };
+      const response = await this.get(endpoint, source, path, { headers }, context);
+      return { offset: startOf(response, offset), body: response.body };
     });
   }
 
@@ -132,7 +132,7 @@ export class RegistryClient {
     path: string,
     request: Pick<GetOptions, 'method' | 'headers'>,
     context: RetryContext,
-  ): Promise<Answer> {
+  ): Promise<RegistryResponse> {
     const { reference } = source;
     const credentials = endpoint.isMirror ? undefined : credentialsFor(source);
     const scope = `repository:${reference.repository}:pull`;
@@ -149,15 +149,15 @@ export class RegistryClient {
     const renewals = new Map<string, string>();
     const authorization = (origin: string) => renewals.get(origin) ?? this.authorizer.known(accessAt(origin));
     for (let attempt = 0; ; attempt++) {
-      const answer = await this.http.get(endpoint, url, { ...request, authorization, signal: context.signal });
-      if (answer.status === 200 || answer.status === 206) return answer;
+      const response = await this.http.get(endpoint, url, { ...request, authorization, signal: context.signal });
+      if (response.status === 200 || response.status === 206) return response;
       // The first 401 may be due to a missing or expired token, the second to one that was revoked. A third is final.
-      const isRefused = answer.status === 401 && attempt < 2;
-      if (!isRefused) throw await this.http.errorOf(answer);
-      const challenge = answer.headers['www-authenticate'] ?? '';
-      const { origin } = new URL(answer.url);
-      discard(answer);
-      const renewed = await this.authorizer.answer(accessAt(origin), String(challenge), context);
+      const isRefused = response.status === 401 && attempt < 2;
+      if (!isRefused) throw await this.http.errorOf(response);
+      const challenge = response.headers['www-authenticate'] ?? '';
+      const { origin } = new URL(response.url);
+      discard(response);
+      const renewed = await this.authorizer.meetChallenge(accessAt(origin), String(challenge), context);
       if (renewed === renewals.get(origin))
         throw new RegistryError(`authorization failed: ${origin} rejects the credentials`, 401);
       renewals.set(origin, renewed);
@@ -174,10 +174,10 @@ function credentialsFor({ reference, credentials }: Source): ImageCredentials | 
 }
 
 /** The offset at which the body of a response begins (RFC 9110, 14.4). */
-function startOf(answer: Answer, asked: number): number {
-  if (answer.status !== 206) return 0;
-  const [, start] = /^bytes (\d+)-/.exec(String(answer.headers['content-range'] ?? '')) ?? [];
+function startOf(response: RegistryResponse, asked: number): number {
+  if (response.status !== 206) return 0;
+  const [, start] = /^bytes (\d+)-/.exec(String(response.headers['content-range'] ?? '')) ?? [];
   if (Number(start) === asked) return asked;
-  discard(answer);
+  discard(response);
   throw new ContentError(`the registry sent another range of the blob than requested`);
 }

@@ -12,7 +12,7 @@ const maxErrorBytes = 64 * 1024;
 
 type Method = 'GET' | 'HEAD';
 
-export interface Answer {
+export interface RegistryResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   /** The caller must read it to its end or destroy it. */
@@ -37,23 +37,23 @@ export class RegistryHttp {
 
   constructor(private readonly clock: Clock) {}
 
-  async get(endpoint: Endpoint, url: string, options: GetOptions): Promise<Answer> {
+  async get(endpoint: Endpoint, url: string, options: GetOptions): Promise<RegistryResponse> {
     let target = new URL(url);
     const home = new URL(endpoint.base);
     for (let redirects = 0; redirects <= maxRedirects; redirects++) {
-      const answer = await this.send(target.origin === home.origin ? endpoint : undefined, target, options);
-      const { location } = answer.headers;
-      if (![301, 302, 303, 307, 308].includes(answer.status) || location === undefined) return answer;
-      discard(answer);
+      const response = await this.send(target.origin === home.origin ? endpoint : undefined, target, options);
+      const { location } = response.headers;
+      if (![301, 302, 303, 307, 308].includes(response.status) || location === undefined) return response;
+      discard(response);
       target = next(target, location, endpoint);
     }
     throw new ContentError(`GET "${displayUrl(new URL(url))}": stopped after ${maxRedirects} redirects`);
   }
 
   /** Converts an error response to a `RegistryError` with containerd's wording. */
-  async errorOf(answer: Answer): Promise<RegistryError> {
-    const { status, headers, url, method } = answer;
-    const { code, message } = firstError(await readSome(answer));
+  async errorOf(response: RegistryResponse): Promise<RegistryError> {
+    const { status, headers, url, method } = response;
+    const { code, message } = firstError(await readSome(response));
     const said = message === undefined ? '' : `: ${[code?.toLowerCase(), message].filter(Boolean).join(': ')}`;
     const text = `unexpected status from ${method} request to ${url}: ${status}${said}`;
     const after = headers['retry-after'];
@@ -69,7 +69,7 @@ export class RegistryHttp {
     endpoint: Endpoint | undefined,
     url: URL,
     { method = 'GET', headers, authorization, signal }: GetOptions,
-  ): Promise<Answer> {
+  ): Promise<RegistryResponse> {
     const dispatcher = await this.agentFor(endpoint);
     try {
       const response = await dispatcher.request({
@@ -120,24 +120,24 @@ export class RegistryHttp {
 }
 
 /** Reads a response body. Rejects with `ContentError` if it is larger than `most` bytes. */
-export async function readAtMost({ body, url }: Answer, most: number): Promise<Buffer> {
+export async function readAtMost({ body, url }: RegistryResponse, most: number): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let length = 0;
   try {
     for await (const chunk of body as AsyncIterable<Buffer>) {
       length += chunk.length;
-      if (length > most) throw new ContentError(`the answer of ${url} is larger than ${most} bytes`);
+      if (length > most) throw new ContentError(`the response of ${url} is larger than ${most} bytes`);
       chunks.push(chunk);
     }
   } catch (error) {
     if (error instanceof ContentError) throw error;
-    throw new RegistryError(`failed to read the answer of ${url}: ${messageOf(error)}`);
+    throw new RegistryError(`failed to read the response of ${url}: ${messageOf(error)}`);
   }
   return Buffer.concat(chunks);
 }
 
 /** Closes the connection of a response whose body is not needed. */
-export function discard({ body }: Answer): void {
+export function discard({ body }: RegistryResponse): void {
   body.destroy();
 }
 
@@ -165,9 +165,9 @@ function displayUrl(url: URL): string {
   return `${url.origin}${url.pathname}`;
 }
 
-async function readSome(answer: Answer): Promise<string> {
+async function readSome(response: RegistryResponse): Promise<string> {
   try {
-    return (await readAtMost(answer, maxErrorBytes)).toString('utf8');
+    return (await readAtMost(response, maxErrorBytes)).toString('utf8');
   } catch {
     // The error page is too large or truncated: the status is enough.
     return '';

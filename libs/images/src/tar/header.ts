@@ -51,7 +51,7 @@ export function parseHeader(block: Buffer): RawHeader | undefined {
   };
 }
 
-/** Parses a further block of the map in GNU's old format. */
+/** Parses an additional block of the map in GNU's old format. */
 export function parseSparseBlock(block: Buffer): { readonly map: readonly number[]; readonly hasMore: boolean } {
   return { map: sparseMap(block, 0, 21), hasMore: block[504] !== 0 };
 }
@@ -65,7 +65,7 @@ function sparseMap(block: Buffer, offset: number, count: number): number[] {
   return map;
 }
 
-/** Verifies the sum of all bytes, with those of the checksum as spaces. Some old programs summed signed bytes. */
+/** Verifies the sum of all bytes, with the bytes of the checksum as spaces. Some old programs summed signed bytes. */
 function hasChecksum(block: Buffer): boolean {
   const expected = number(block, 148, 8);
   let unsigned = 8 * 32;

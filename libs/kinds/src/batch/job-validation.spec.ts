@@ -9,7 +9,7 @@ describe('a new job is rejected if', () => {
   const indexed = { completionMode: 'Indexed', completions: 3 };
   it.each<[string, object, string[]]>([
     [
-      'its labels are those of another job',
+      'its labels are the labels of another job',
       { template: { ...template, metadata: { labels: { 'batch.kubernetes.io/controller-uid': 'x' } } } },
       [
         'spec.template.metadata.labels[batch.kubernetes.io/controller-uid]: Invalid value: {"batch.kubernetes.io/controller-uid":"x","batch.kubernetes.io/job-name":"j","controller-uid":"u","job-name":"j"}: must be \'u\'',

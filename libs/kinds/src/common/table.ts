@@ -75,7 +75,7 @@ function describe({ group, version, kind }: ResourceDefinition, path: string): s
     const field: FieldSchema | undefined = schema.type === 'struct' ? schema.fields[name] : undefined;
     if (field === undefined) throw new TypeError(`${kind} has no field ${path}`);
     schema = field.schema;
-    // Fields without a description have that of their type.
+    // Fields without a description have the description of their type.
     description = field.description || (schema.type === 'struct' ? schema.description : '');
   }
   return withLineBreaks(description);

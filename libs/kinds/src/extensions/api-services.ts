@@ -34,7 +34,7 @@ export const apiServices: ResourceStrategy<APIService> = {
     nameColumn,
     {
       name: 'Service',
-      about: 'The service that answers, or that it is this server.',
+      about: 'The service that serves it, or that it is this server.',
       cell: ({ spec }) =>
         spec?.service === undefined ? 'Local' : `${spec.service.namespace ?? ''}/${spec.service.name ?? ''}`,
     },

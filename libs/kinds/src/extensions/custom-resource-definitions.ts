@@ -5,15 +5,10 @@ import {
   resources,
 } from '#api';
 import { type ResourceStrategy } from '../strategy';
-import {
-  formatWarnings,
-  validateDefinition,
-  validateDefinitionStatus,
-  validateDefinitionUpdate,
-} from './definition-validation';
+import { formatWarnings, validateCrd, validateCrdStatus, validateCrdUpdate } from './crd-validation';
 
 const HTTPS_PORT = 443;
-/** Keeps a definition until all its custom resources are deleted. */
+/** Keeps a CRD until all its custom resources are deleted. */
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
 
 export const customResourceDefinitions: ResourceStrategy<CustomResourceDefinition> = {
@@ -36,26 +31,26 @@ export const customResourceDefinitions: ResourceStrategy<CustomResourceDefinitio
         .map(({ name }) => name);
   },
 
-  prepareForUpdate(definition) {
-    const { spec, status } = definition;
+  prepareForUpdate(crd) {
+    const { spec, status } = crd;
     const stored = versionsOf(spec).find(({ storage }) => storage)?.name;
     if (status === undefined || stored === undefined || status.storedVersions?.includes(stored) === true) return;
-    // The status belongs to the stored definition, which is frozen.
-    definition.status = { ...status, storedVersions: [...(status.storedVersions ?? []), stored] };
+    // The status belongs to the stored CRD, which is frozen.
+    crd.status = { ...status, storedVersions: [...(status.storedVersions ?? []), stored] };
   },
 
-  validateCreate: (definition) => validateDefinition(definition),
-  validateUpdate: validateDefinitionUpdate,
+  validateCreate: (crd) => validateCrd(crd),
+  validateUpdate: validateCrdUpdate,
   warningsOnCreate: formatWarnings,
   warningsOnUpdate: formatWarnings,
 
   heldDeletion: {
-    begin(definition) {
-      const meta = (definition.metadata ??= {});
+    begin(crd) {
+      const meta = (crd.metadata ??= {});
       meta.finalizers = [...new Set([...(meta.finalizers ?? []), cleanupFinalizer])];
-      const conditions = definition.status?.conditions ?? [];
-      if (definition.status === undefined || conditions.some(({ type }) => type === 'Terminating')) return;
-      definition.status.conditions = [
+      const conditions = crd.status?.conditions ?? [];
+      if (crd.status === undefined || conditions.some(({ type }) => type === 'Terminating')) return;
+      crd.status.conditions = [
         ...conditions,
         {
           type: 'Terminating',
@@ -69,7 +64,7 @@ export const customResourceDefinitions: ResourceStrategy<CustomResourceDefinitio
     isHeld: ({ metadata }) =>
       metadata?.deletionTimestamp === undefined || metadata.finalizers?.includes(cleanupFinalizer) === true,
   },
-  subresources: { status: { validateUpdate: validateDefinitionStatus } },
+  subresources: { status: { validateUpdate: validateCrdStatus } },
   resetFields: { '': ['status'], status: ['metadata', 'spec'] },
   allowUnconditionalUpdate: false,
 };

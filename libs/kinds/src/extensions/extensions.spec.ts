@@ -2,7 +2,7 @@ import { context, created, defaulted, row, updated } from '../common/strategy.fi
 import { apiServices } from './api-services';
 import { customResourceDefinitions } from './custom-resource-definitions';
 
-describe('custom resource definitions', () => {
+describe('CRDs', () => {
   const definition = {
     spec: {
       group: 'example.com',

@@ -79,7 +79,7 @@ it('refuses rules about changes of items that have no identity', () => {
   );
 });
 
-it('checks rules of an object although those of its parts do not compile', () => {
+it('checks rules of an object although the rules of its parts do not compile', () => {
   const inner = { ...text, 'x-kubernetes-validations': [{ rule: 'self.b' }] };
   const found = problems(spec([{ rule: 'self.c > 1' }], { a: inner }));
   expect(found).toHaveLength(2);

@@ -93,7 +93,7 @@ it.each<[Schema, JsonValue]>([
   expect(errorsOf(schema, value)).toEqual([]);
 });
 
-it('reports all values but those of its type, whatever they are', () => {
+it('reports all values but the values of its type, whatever they are', () => {
   const types = ['array', 'boolean', 'integer', 'object', 'string'] as const;
   fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(...types), (value, type) => {

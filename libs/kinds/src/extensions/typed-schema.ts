@@ -11,7 +11,7 @@ const objectFields: Readonly<Record<string, FieldSchema>> = {
   metadata: { schema: metadata, description: '' },
 };
 
-/** Converts the schema of a custom resource to that of the decoder and of server-side apply. */
+/** Converts the schema of a custom resource to the schema of the decoder and of server-side apply. */
 export function typedSchema(schema: Schema | undefined, name: string): StructSchema {
   const root = schema ?? { 'x-kubernetes-preserve-unknown-fields': true };
   return {

@@ -87,7 +87,7 @@ function compileNode(schema: Schema): RuleNode | undefined {
   return isEmpty ? undefined : node;
 }
 
-/** Definitions of older versions may have rules that cannot be compiled. They have no effect. */
+/** CRDs of older versions may have rules that cannot be compiled. They have no effect. */
 function compileRule(rule: DeepReadonly<ValidationRule>): readonly CompiledRule[] {
   const condition = tryCompile(rule.rule);
   const { messageExpression = '' } = rule;

@@ -9,7 +9,7 @@ const mirror = 'kubernetes.io/config.mirror';
 const deletionCost = 'controller.kubernetes.io/pod-deletion-cost';
 const MAXIMUM_BYTES = 256 * 1024;
 
-/** Validates annotations of a template. Those of objects are validated with their metadata. */
+/** Validates annotations of a template. The annotations of objects are validated with their metadata. */
 export function validateAnnotations(annotations: Annotations, path: FieldPath): FieldError[] {
   const errors: FieldError[] = [];
   let bytes = 0;

@@ -45,7 +45,7 @@ describe('validatePodCreate', () => {
       ['spec.containers[0].ports[0].containerPort: Invalid value: 70000: must be between 1 and 65535, inclusive'],
     ],
     [
-      'pod-level requests below those of a container with its sidecar',
+      'pod-level requests below the requests of a container with its sidecar',
       {
         initContainers: [
           { name: 'proxy', image: 'proxy:1', restartPolicy: 'Always', resources: { requests: { memory: '512Mi' } } },

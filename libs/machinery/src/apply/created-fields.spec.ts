@@ -44,7 +44,7 @@ describe('createdFields', () => {
       deployment,
       fc.record({ metadata, spec: fc.record({ replicas: fc.nat(1), template: fc.record({ spec }) }) }),
     ],
-  ])('are those of a comparison with the zero value, for %s', (_kind, schema, objects) => {
+  ])('are the results of a comparison with the zero value, for %s', (_kind, schema, objects) => {
     fc.assert(
       fc.property(fc.array(objects, { minLength: 1, maxLength: 20 }), (list) => {
         for (const object of list) {

@@ -65,13 +65,13 @@ const uncertain: readonly unknown[] = [
   status.ABORTED,
 ];
 
-/** Whether an error of `call` is the driver's answer that it did not do what was asked. */
+/** Whether an error of `call` is the driver's response that it did not do what was asked. */
 export function isRefusal(error: unknown): boolean {
   const code = codeOf(error);
   return code !== undefined && !uncertain.includes(code);
 }
 
-/** Whether an error of `call` is the driver's answer that the volume does not exist. */
+/** Whether an error of `call` is the driver's response that the volume does not exist. */
 export function isNotFound(error: unknown): boolean {
   return codeOf(error) === status.NOT_FOUND;
 }

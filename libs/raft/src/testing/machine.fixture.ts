@@ -149,7 +149,7 @@ export class Machine implements Observed {
       this.state = { index: entry.index, hash: hash(this.state.hash, entry), confState };
       this.environment.checker.applied(this, entry, this.state);
     }
-    for (const { context, index } of ready.readStates) this.environment.checker.readAnswered(this, context, index);
+    for (const { context, index } of ready.readStates) this.environment.checker.readServed(this, context, index);
   }
 
   private observe(): void {

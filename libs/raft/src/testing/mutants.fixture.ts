@@ -199,7 +199,7 @@ export const MUTANTS: readonly Mutant[] = [
   // Reads (dissertation, 6.4)
   mutant(
     'leader',
-    'answers reads without a majority',
+    'serves reads without a majority',
     `agreedValue(core.configuration, (id) =>
     id === core.id ? reads.round : (progress.get(id)?.readRound ?? 0),
   )`,
@@ -207,7 +207,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'leader',
-    'answers reads before it has committed in its term',
+    'serves reads before it has committed in its term',
     `if (log.term(log.commit) === core.term)`,
     `if (true)`,
   ),

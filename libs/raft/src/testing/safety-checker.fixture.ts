@@ -45,7 +45,7 @@ export class SafetyChecker {
   private maxCounted: number;
   /** The last index applied by any state machine, and so the last that a client may have seen acknowledged. */
   acknowledged: number;
-  readsAnswered = 0;
+  readsServed = 0;
 
   constructor(
     private readonly members: ReadonlyMap<bigint, Observed>,
@@ -203,11 +203,11 @@ export class SafetyChecker {
     this.readFloors.set(context, this.acknowledged);
   }
 
-  readAnswered(member: Observed, context: bigint, index: number): void {
+  readServed(member: Observed, context: bigint, index: number): void {
     const floor = this.readFloors.get(context);
-    if (floor === undefined) violated(`${member.id}: answers a read that was not requested`);
+    if (floor === undefined) violated(`${member.id}: serves a read that was not requested`);
     if (index < floor) violated(`${member.id}: reads at ${index}, but ${floor} was acknowledged before`);
-    this.readsAnswered++;
+    this.readsServed++;
   }
 
   /** Checks that a leader knows that it leads, tracks exactly the members, and never forgets their progress. */

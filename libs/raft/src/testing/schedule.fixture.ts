@@ -7,8 +7,8 @@ type Act = (world: World) => void;
 const MAX_SNAPSHOT_KEEP = 3;
 const MAX_FLOW_ROUNDS = 15;
 const HEALING_ROUNDS = 300;
-/** Proposals and reads are retried after this many rounds without an answer. */
-const ROUNDS_TO_ANSWER = 15;
+/** Proposals and reads are retried after this many rounds without a response. */
+const ROUNDS_TO_RESPOND = 15;
 
 /** Possible events with their relative frequencies. */
 const ACTS: readonly (readonly [weight: number, act: Act])[] = [
@@ -57,11 +57,11 @@ export function runSchedule(seed: number, createNode: NodeFactory): Outcome {
     chosen?.[1](world);
   }
   recover(world);
-  return { steps, committed: world.checker.acknowledged, reads: world.checker.readsAnswered };
+  return { steps, committed: world.checker.acknowledged, reads: world.checker.readsServed };
 }
 
 /**
- * Checks that without further faults a leader is elected, all members converge, and proposals and reads are answered.
+ * Checks that without further faults a leader is elected, all members converge, and proposals and reads are served.
  */
 function recover(world: World): void {
   world.heal();
@@ -71,15 +71,15 @@ function recover(world: World): void {
   }
   world.settle();
   const before = world.checker.acknowledged;
-  const reads = world.checker.readsAnswered;
+  const reads = world.checker.readsServed;
   for (let round = 0; round < HEALING_ROUNDS; round++) {
-    if (round % ROUNDS_TO_ANSWER === 0) {
+    if (round % ROUNDS_TO_RESPOND === 0) {
       world.propose();
       world.read();
     }
     for (const machine of world.machines.values()) machine.act((node) => node.tick());
     world.settle();
-    if (world.checker.acknowledged > before && world.checker.readsAnswered > reads && isConverged(world)) return;
+    if (world.checker.acknowledged > before && world.checker.readsServed > reads && isConverged(world)) return;
   }
   throw new Error(`no agreement after ${HEALING_ROUNDS} rounds: ${describeWorld(world)}`);
 }

@@ -54,7 +54,7 @@ function limitsV1(groups: Readonly<Record<string, string>>, { cpu, memory, pids 
     ...set('cpu', 'cpu.shares', cpu?.shares),
     ...set('cpu', 'cpu.cfs_period_us', cpu?.period),
     ...set('cpu', 'cpu.cfs_quota_us', cpu?.quota),
-    // The kernel rejects a memory limit above that of memory and swap. Writing the former before and after the latter works for
+    // The kernel rejects a memory limit above the limit of memory and swap. Writing the former before and after the latter works for
     // increases and decreases.
     ...set('memory', 'memory.limit_in_bytes', memory?.limit, 'try-write'),
     // Exists only if the kernel accounts for swap.

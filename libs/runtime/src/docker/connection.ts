@@ -2,7 +2,7 @@ import { ensureLocalImages, type LocalImageProgress } from '../local-image';
 import { Engine } from './engine';
 import { type Leftover, purgeCluster, removeLocalImages } from './purge-cluster';
 
-/** Work on an engine that belongs to no node. Rejects with `RuntimeError`: `unavailable` when the engine does not answer. */
+/** Work on an engine that belongs to no node. Rejects with `RuntimeError`: `unavailable` when the engine does not respond. */
 export interface DockerConnection {
   /** The engine's version. Cheap: does not load the client. */
   version(): Promise<string>;

@@ -123,7 +123,7 @@ export class DockerRuntime implements ContainerRuntime {
       hasSelinux: hasModule('selinux'),
       ...(hasModule('apparmor') ? { appArmor: 'default' } : {}),
       imageDirectory: info['DockerRootDir'],
-      // Names with dots are those of containerd's shims, and not valid in a RuntimeClass.
+      // Names with dots belong to containerd's shims, and not valid in a RuntimeClass.
       handlers: Object.keys(info.Runtimes ?? {}).filter((name) => !name.includes('.')),
       hasRecursiveReadOnlyMounts: engineSupportsRecursiveReadOnly(
         ApiVersion,
@@ -397,7 +397,7 @@ export class DockerRuntime implements ContainerRuntime {
       } catch (error) {
         if (statusOf(error) === 304) return;
         if (statusOf(error) === 404 && !/no such container/i.test(String(error))) {
-          // The engine also answers 404 when the container's executable does not exist.
+          // The engine also returns 404 when the container's executable does not exist.
           throw new RuntimeError('start-failed', `Error response from daemon: ${messageOf(error)}`);
         }
         if (statusOf(error) === 400)
@@ -443,7 +443,7 @@ export class DockerRuntime implements ContainerRuntime {
 
 /**
  * Creates a runtime on a Docker engine. Connects in the background. Calls reject with `unavailable` while the engine does not
- * answer.
+ * respond.
  */
 export function createDockerRuntime(options: DockerRuntimeOptions): DockerRuntime {
   return new DockerRuntime(options);

@@ -24,7 +24,7 @@ export interface Client {
   close(): void;
 }
 
-/** Loads dockerode on the first call, which takes a tenth of a second. Call it only when an engine answers. */
+/** Loads dockerode on the first call, which takes a tenth of a second. Call it only when an engine responds. */
 export async function connectDockerode(socketPath: string, apiVersion: string): Promise<Client> {
   const agent = new EngineAgent({ keepAlive: true, maxFreeSockets: 16 });
   const docker = await createClient({ socketPath, agent, protocol: 'http', version: `v${apiVersion}` });

@@ -39,7 +39,7 @@ export async function engineUsageOf(engine: Engine, id: string): Promise<GroupDe
   const response = (await engine.call((docker) => docker.containerStats(id))) as Response;
   const { cpu_usage: cpu = {}, throttling_data: throttling = {} } = response.cpu_stats ?? {};
   const { usage = 0, max_usage: maxUsage = 0, failcnt = 0, stats = {} } = response.memory_stats ?? {};
-  // The names are those of `memory.stat`, in cgroup v1 with the prefix `total_` for the whole hierarchy.
+  // The names come from `memory.stat`, in cgroup v1 with the prefix `total_` for the whole hierarchy.
   const memory = (v1: string, v2: string): number => stats[`total_${v1}`] ?? stats[v2] ?? 0;
   return {
     cgroup: '',

@@ -11,10 +11,10 @@ import { ImageStore } from './image-store';
 
 const directory = mkdtempSync(join(tmpdir(), 'nestor-engine-'));
 const socketPath = join(directory, 'docker.sock');
-let answer: RequestListener;
+let respond: RequestListener;
 const server = http.createServer((request, response) => {
   if (request.url === '/version') response.end('{"Version":"28.0.0","ApiVersion":"1.48"}');
-  else answer(request, response);
+  else respond(request, response);
 });
 const engine = new Engine(socketPath);
 
@@ -34,7 +34,7 @@ afterAll(async () => {
 test.each(['application/json', 'text/plain'])(
   'a %s response that is cut off ends the call with unavailable',
   async (type) => {
-    answer = (_request, response) => {
+    respond = (_request, response) => {
       response.writeHead(200, { 'Content-Type': type, 'Content-Length': 1000 });
       response.write('[{"Id":"a"', () => response.destroy());
     };
@@ -45,7 +45,7 @@ test.each(['application/json', 'text/plain'])(
 );
 
 test('a connection that closes without a response ends the call with unavailable', async () => {
-  answer = (request) => request.socket.destroy();
+  respond = (request) => request.socket.destroy();
   await expect(engine.call((docker) => docker.info())).rejects.toMatchObject({ code: 'unavailable' });
 });
 
@@ -59,7 +59,7 @@ test('ignores a DOCKER_HOST that names no socket', async () => {
   const { DOCKER_HOST: before } = process.env;
   process.env['DOCKER_HOST'] = 'tcp://[';
   try {
-    answer = (_request, response) => response.end('{"Driver":"overlay2"}');
+    respond = (_request, response) => response.end('{"Driver":"overlay2"}');
     const other = new Engine(socketPath);
     expect(await other.call((docker) => docker.info())).toEqual({ Driver: 'overlay2' });
     expect(process.env['DOCKER_HOST']).toBe('tcp://[');
@@ -71,7 +71,7 @@ test('ignores a DOCKER_HOST that names no socket', async () => {
 });
 
 test("an error has the engine's own message", async () => {
-  answer = (_request, response) => {
+  respond = (_request, response) => {
     response.writeHead(409, { 'Content-Type': 'application/json' });
     response.end('{"message":"Container a - b is not running"}');
   };
@@ -83,7 +83,7 @@ test("an error has the engine's own message", async () => {
 
 test('sends what a container is made of as the body only', async () => {
   let received: unknown;
-  answer = (request, response) => {
+  respond = (request, response) => {
     void json(request).then((body) => {
       received = { url: request.url, body };
       response.writeHead(201, { 'Content-Type': 'application/json' });
@@ -97,7 +97,7 @@ test('sends what a container is made of as the body only', async () => {
 
 test.each(['a', 'ab', 'abc', 'ü?>~'])('passes on credentials with the password "%s"', async (password) => {
   let header = '';
-  answer = (request, response) => {
+  respond = (request, response) => {
     if (request.method === 'POST') header = String(request.headers['x-registry-auth']);
     response.end('{"Id":"sha256:1","Size":1}');
   };
@@ -122,6 +122,6 @@ test.each([
 });
 
 test('a pull fails with the message in errorDetail', async () => {
-  answer = (_request, response) => response.end('{"status":"Pulling"}\n{"errorDetail":{"message":"no space left"}}\n');
+  respond = (_request, response) => response.end('{"status":"Pulling"}\n{"errorDetail":{"message":"no space left"}}\n');
   await expect(new ImageStore(engine, systemClock).pull('example.test/app:1')).rejects.toThrow('no space left');
 });

@@ -7,7 +7,7 @@ import { messageOf, toRuntimeError } from './errors';
 
 const defaultSocket = '/var/run/docker.sock';
 
-/** A Docker engine whose errors are `RuntimeError`s. Loads its client when the engine first answers a call. */
+/** A Docker engine whose errors are `RuntimeError`s. Loads its client when the engine first responds to a call. */
 export class Engine {
   private readonly socketPath: string;
   private docker: Promise<DockerApi> | undefined;

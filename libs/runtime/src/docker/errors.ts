@@ -9,7 +9,7 @@ interface Rule {
 }
 
 /**
- * Maps the engine's responses to codes; the first matching rule applies. The messages are those of moby and of distribution's
+ * Maps the engine's responses to codes; the first matching rule applies. The messages come from moby and from distribution's
  * error codes.
  */
 const rules: readonly Rule[] = [
@@ -25,7 +25,7 @@ const rules: readonly Rule[] = [
 ];
 
 /**
- * The same for pulls. Docker Hub also answers "denied" for repositories that do not exist, so those are `image-unauthorized` too.
+ * The same for pulls. Docker Hub also responds "denied" for repositories that do not exist, so those are `image-unauthorized` too.
  */
 const pullRules: readonly Rule[] = [
   {

@@ -15,7 +15,7 @@ const limitMs = 10_000;
 
 /*
  * The engine does not know the IPv6 addresses of pods. Version 20.10 assigns other ones than requested in ranges larger than /64,
- * and its routes make the whole cluster CIDR a network of neighbours. For IPv4 the host answers ARP requests for pods of other hosts,
+ * and its routes make the whole cluster CIDR a network of neighbours. For IPv4 the host responds to ARP requests for pods of other hosts,
  * but Linux has no such proxy for ranges of IPv6 addresses: pods send all packets to the bridge's address.
  */
 
@@ -43,7 +43,7 @@ export async function addPodAddress(
 }
 
 /**
- * Rejects unless the process belongs to the container. If the engine runs in a virtual machine or on another one, its PIDs are those of other
+ * Rejects unless the process belongs to the container. If the engine runs in a virtual machine or on another one, its PIDs belong to other
  * processes here, perhaps in the host's own network namespace.
  */
 export async function checkProcess(pid: number, containerId: string): Promise<void> {

@@ -12,7 +12,7 @@ const idle: Behaviour = {
 };
 
 /**
- * The behaviour of a container: that of its command, as far as the simulation knows it, overridden by the pod's annotations. An
+ * The behaviour of a container: the behaviour of its command, as far as the simulation knows it, overridden by the pod's annotations. An
  * init container whose command is unknown completes at once, since it would block its pod otherwise. With an invalid annotation the
  * container fails to start.
  */

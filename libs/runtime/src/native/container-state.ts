@@ -73,7 +73,7 @@ async function exitOf(layout: Layout, id: string): Promise<Exit | undefined> {
 
 async function ended(layout: Layout, id: string, startedAt: number, { code, at }: Exit): Promise<State> {
   const reason = (await isOutOfMemory(layout, id)) ? 'OOMKilled' : code === 0 ? 'Completed' : 'Error';
-  // File times have the resolution of a clock tick, so that of the exit file may be before the start.
+  // File times have the resolution of a clock tick, so the time of the exit file may be before the start.
   return { state: 'exited', startedAt, finishedAt: Math.max(at, startedAt), exitCode: code, reason };
 }
 

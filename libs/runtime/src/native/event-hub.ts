@@ -8,7 +8,7 @@ interface Listener {
 }
 
 /**
- * Publishes container events: those of the runtime's own actions, and exits, which it learns from the exit files that supervisors
+ * Publishes container events: the events of the runtime's own actions, and exits, which it learns from the exit files that supervisors
  * write.
  */
 export class EventHub {

@@ -69,7 +69,7 @@ export class NativeRuntime implements ContainerRuntime {
   /** Containers whose `exited` event has not been published yet. */
   private readonly running = new Set<string>();
   /**
-   * Limit concurrent starts, so that of a hundred new pods the first are ready early. Two queues, so that containers do not wait
+   * Limit concurrent starts, so that the first of a hundred new pods are ready early. Two queues, so that containers do not wait
    * for all sandboxes.
    */
   private readonly sandboxSlots = new Semaphore(maxConcurrentStarts);

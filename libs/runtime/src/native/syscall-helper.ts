@@ -43,7 +43,7 @@ const sealed = 100;
  */
 export class SyscallHelper {
   private child: ChildProcessWithoutNullStreams | undefined;
-  /** Whether the helper process has answered a request. */
+  /** Whether the helper process has responded to a request. */
   private isReady = false;
   private waiting: Request[] = [];
 
@@ -105,13 +105,13 @@ export class SyscallHelper {
       const lines = (said + text).split('\n');
       said = lines.pop() ?? '';
       this.isReady ||= lines.length > 0;
-      for (const line of lines) answer(requests.shift(), line);
+      for (const line of lines) respond(requests.shift(), line);
     });
     return child;
   }
 }
 
-function answer(request: Request | undefined, line: string): void {
+function respond(request: Request | undefined, line: string): void {
   if (line === 'done') return request?.resolve();
   const [, position, errno, words] = /^(\d+) (\d+) (.*)$/.exec(line) ?? [];
   request?.reject(new KernelError(Number(errno), `${words} (step ${position})`));

@@ -82,7 +82,7 @@ function isSupervisor(args: readonly string[]): boolean {
 function transient(runtime: string): (args: readonly string[]) => boolean {
   return (args) => {
     if (isSupervisor(args)) return false;
-    // The launcher is a script: its name follows that of the interpreter.
+    // The launcher is a script: its name follows the name of the interpreter.
     return args.slice(0, 3).some((arg) => path.basename(arg) === runtime) && !args.includes('exec');
   };
 }

@@ -6,7 +6,7 @@ export async function interfacesOf(pid: number): Promise<readonly InterfaceStats
   return parseInterfaces((await readKernelFile(`/proc/${pid}/net/dev`)) ?? '');
 }
 
-/** The machine's own interfaces, without those of pods and bridges of an engine. */
+/** The machine's own interfaces, without the interfaces of pods and bridges of an engine. */
 export async function interfacesOfMachine(): Promise<readonly InterfaceStats[]> {
   const all = parseInterfaces(
     (await readKernelFile('/proc/1/net/dev')) ?? (await readKernelFile('/proc/net/dev')) ?? '',

@@ -4,7 +4,7 @@ import { type MachineStats } from '../container-runtime';
 /** CPU times in /proc are in units of 10 ms on all architectures that Node supports (`USER_HZ`, proc(5)). */
 const nanosecondsPerTick = 1e7;
 
-/** The usage of this machine. In a container too it is that of the whole machine. */
+/** The usage of this machine. In a container too it covers the whole machine. */
 export async function machineStats(now: number): Promise<MachineStats> {
   const [stat, meminfo] = await Promise.all([readFile('/proc/stat', 'utf8'), readFile('/proc/meminfo', 'utf8')]);
   return parseMachineStats(stat, meminfo, now);

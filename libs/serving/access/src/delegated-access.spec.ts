@@ -50,12 +50,12 @@ test('admits users that may get the path', async () => {
   });
 });
 
-test.each([undefined, '', 'Basic cmVhZGVy', 'Bearer', 'Bearer wrong'])('answers 401 to %p', async (authorization) => {
+test.each([undefined, '', 'Basic cmVhZGVy', 'Bearer', 'Bearer wrong'])('returns 401 to %p', async (authorization) => {
   const { access } = setUp();
   await expect(access.admit(request(authorization))).rejects.toMatchObject({ code: 401, message: 'Unauthorized' });
 });
 
-test('keeps answers for the lifetimes of the kubelet', async () => {
+test('keeps responses for the lifetimes of the kubelet', async () => {
   const { access, api, clock } = setUp();
   await access.admit(request('Bearer reader'));
   await access.admit(request('Bearer other')).catch(() => undefined);

@@ -5,7 +5,7 @@ import { ApiError, type Clock, type DeepReadonly, goQuote, hasReason, unauthoriz
 import { type Logger } from '#telemetry';
 import { ReviewCache } from './review-cache';
 
-/** How long answers of the API are valid, in milliseconds. */
+/** How long responses of the API are valid, in milliseconds. */
 export interface AccessLifetimes {
   readonly tokenMs: number;
   readonly allowedMs: number;

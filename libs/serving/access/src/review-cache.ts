@@ -4,29 +4,29 @@ import { type Clock, tooManyRequests } from '#machinery';
 /** What a review depends on: JSON. Only its hash is kept. */
 type Question = string | object;
 
-interface Entry<Answer> {
-  readonly answer: Promise<Answer>;
-  /** By the monotonic clock; `Infinity` until there is an answer. */
+interface Entry<Result> {
+  readonly response: Promise<Result>;
+  /** By the monotonic clock; `Infinity` until there is a response. */
   expiresAt: number;
 }
 
-export interface ReviewCacheOptions<Answer> {
+export interface ReviewCacheOptions<Result> {
   readonly clock: Clock;
-  readonly lifetimeMs: (answer: Answer) => number;
-  /** How many answers are kept. The least recently used ones are dropped first. */
+  readonly lifetimeMs: (response: Result) => number;
+  /** How many responses are kept. The least recently used ones are dropped first. */
   readonly maxEntries: number;
   readonly maxPending: number;
 }
 
-/** Keeps answers of the API for a while. Callers with the same question share one request. Errors are not kept. */
-export class ReviewCache<Answer> {
-  private readonly entries = new Map<string, Entry<Answer>>();
+/** Keeps responses of the API for a while. Callers with the same question share one request. Errors are not kept. */
+export class ReviewCache<Result> {
+  private readonly entries = new Map<string, Entry<Result>>();
   private pending = 0;
 
-  constructor(private readonly options: ReviewCacheOptions<Answer>) {}
+  constructor(private readonly options: ReviewCacheOptions<Result>) {}
 
   /** Rejects with the error of `ask`, or with TooManyRequests if too many questions are pending. */
-  async get(question: Question, ask: () => Promise<Answer>): Promise<Answer> {
+  async get(question: Question, ask: () => Promise<Result>): Promise<Result> {
     const { clock, maxEntries, maxPending } = this.options;
     const key = createHash('sha256').update(JSON.stringify(question)).digest('base64');
     let entry = this.entries.get(key);
@@ -39,16 +39,16 @@ export class ReviewCache<Answer> {
     this.entries.set(key, entry);
     const [oldest] = this.entries.keys();
     if (this.entries.size > maxEntries && oldest !== undefined) this.entries.delete(oldest);
-    return entry.answer;
+    return entry.response;
   }
 
-  private ask(key: string, ask: () => Promise<Answer>): Entry<Answer> {
+  private ask(key: string, ask: () => Promise<Result>): Entry<Result> {
     const { clock, lifetimeMs } = this.options;
     this.pending++;
-    const entry: Entry<Answer> = { answer: ask(), expiresAt: Infinity };
-    entry.answer
+    const entry: Entry<Result> = { response: ask(), expiresAt: Infinity };
+    entry.response
       .then(
-        (answer) => (entry.expiresAt = clock.monotonic() + lifetimeMs(answer)),
+        (response) => (entry.expiresAt = clock.monotonic() + lifetimeMs(response)),
         () => this.entries.get(key) === entry && this.entries.delete(key),
       )
       .finally(() => this.pending--);

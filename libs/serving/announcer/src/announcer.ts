@@ -27,7 +27,7 @@ export interface AnnouncerDependencies {
 
 const NAMESPACE = 'kube-system';
 const ROUND_MS = 10_000;
-/** Between attempts of the first announcement, in addition to the time that the client itself waits for an answer. */
+/** Between attempts of the first announcement, in addition to the time that the client itself waits for a response. */
 const RETRY_MS = 1_000;
 /** A replica that has not renewed its Lease for this long loses its slice. Long enough to survive a pause of the process or of the API. */
 const EXPIRY_MS = 40_000;

@@ -3,7 +3,7 @@ import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { ApiError, errorMessage, genericServerResponse, internalError } from '#machinery';
 
-/** Answers errors as a Kubernetes API server does: with a `Status`, and unknown paths with plain text. */
+/** Reports errors as a Kubernetes API server does: with a `Status`, and unknown paths with plain text. */
 @Catch()
 export class ErrorFilter implements ExceptionFilter {
   constructor(@InjectDependencies() private readonly dependencies: ControllerDependencies) {}

@@ -1,12 +1,12 @@
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { type FastifyInstance } from 'fastify';
 import { type KeyPair } from '#pki';
-import { answerMalformedRequest, bufferPausedConnections } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections } from '#streaming';
 
 /** Longer than the gateway keeps idle connections, so that it closes first. */
 const keepAliveMs = 120_000;
 const headersMs = 30_000;
-/** Names of objects have up to 253 characters, those of metrics more. */
+/** Names of objects have up to 253 characters, the names of metrics more. */
 const maximumParameterLength = 2048;
 
 /** The HTTPS server of the application's controllers. Clients may show a certificate of `clientCaPem`. */
@@ -26,7 +26,7 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair, clientCaP
     },
     keepAliveTimeout: keepAliveMs,
     routerOptions: { maxParamLength: maximumParameterLength, ignoreTrailingSlash: true },
-    clientErrorHandler: answerMalformedRequest,
+    clientErrorHandler: rejectMalformedRequest,
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   } as never);
   bufferPausedConnections(adapter.getInstance<FastifyInstance>().server);

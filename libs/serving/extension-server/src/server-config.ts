@@ -11,7 +11,7 @@ export interface ExtensionService {
   readonly managedBy: string;
   /** `metrics server`: in logs. */
   readonly description: string;
-  /** The last replica removes the APIServices when it stops, since clients would complain about an API that does not answer. */
+  /** The last replica removes the APIServices when it stops, since clients would complain about an API that does not respond. */
   readonly isOptional?: boolean;
 }
 
@@ -27,7 +27,7 @@ export interface ServerConfig {
   readonly replica: string;
   /** For the names of the Service. */
   readonly keyPair: RenewedKeyPair;
-  /** Authority of the certificate. */
+  /** CA of the certificate. */
   readonly caPem: string;
   /** Publishes the server in the cluster. */
   readonly client: ObjectClient;

@@ -11,7 +11,7 @@ import { ApiRegistration, endpointName, publishEndpoint } from './registration';
 import { type ServerConfig } from './server-config';
 import { TrustedProxies } from './trusted-proxies';
 
-/** Between two reads of the gateways' authority. */
+/** Between two reads of the gateways' CA. */
 const caMs = 60_000;
 
 /**
@@ -82,7 +82,7 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
     for (const api of this.registry.all) if (api.isWanted?.() !== false) await registration.ensure(api);
   }
 
-  /** Gateways may get certificates of another authority. */
+  /** Gateways may get certificates of another CA. */
   private async updateCa(config: ServerConfig): Promise<void> {
     const now = this.dependencies.clock.monotonic();
     if (now < this.caUntil) return;
@@ -102,10 +102,10 @@ export class ServerService implements OnApplicationBootstrap, BeforeApplicationS
     return (this.server.address() as AddressInfo).port;
   }
 
-  /** New connections use the current certificate and authority. */
+  /** New connections use the current certificate and CA. */
   private renew({ keyPair, caPem }: ServerConfig): void {
     const { certificatePem: cert, keyPem: key } = keyPair;
-    // Without `ca`, certificates of all public authorities would be accepted.
+    // Without `ca`, certificates of all public CAs would be accepted.
     this.server.setSecureContext({ cert, key, ca: this.ca === '' ? caPem : this.ca });
   }
 

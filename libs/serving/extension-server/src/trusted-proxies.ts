@@ -29,7 +29,7 @@ export class TrustedProxies {
 
   /**
    * Reads the ConfigMap.
-   * @returns the authority of the certificates, '' if there is none
+   * @returns the CA of the certificates, '' if there is none
    */
   async read(client: ObjectClient): Promise<string> {
     const { data = {} } = await client.get<ConfigMap>(resources.configMaps, key);
@@ -39,14 +39,14 @@ export class TrustedProxies {
 
   /**
    * The user of a request, which has been authenticated and authorized by a gateway. Undefined for requests of other clients.
-   * The connection must have been verified with the authority that `read` returned.
+   * The connection must have been verified with the CA that `read` returned.
    */
   userOf(request: IncomingMessage): RequestUser | undefined {
     const socket = request.socket as TLSSocket;
     if (this.ca === '' || !socket.authorized) return undefined;
     const client = this.clientOf(socket);
     if (client === undefined) return undefined;
-    // As upstream, without names each certificate of the authority is accepted.
+    // As upstream, without names each certificate of the CA is accepted.
     if (this.names.length > 0 && !this.names.includes(client)) return undefined;
     const headers = request.headersDistinct;
     const name = textOf(headers['x-remote-user']?.[0] ?? '');

@@ -119,11 +119,11 @@ export class AuthorizedStore implements KeyValueStore {
   }
 
   /** Rejects if permissions have changed while the request was running. */
-  private async read<T>(check: () => void, answer: () => Promise<T>): Promise<T> {
+  private async read<T>(check: () => void, respond: () => Promise<T>): Promise<T> {
     check();
     const { auth } = this.machine;
     const { revision } = auth;
-    const result = await answer();
+    const result = await respond();
     if (auth.isEnabled && this.machine.auth.revision !== revision) throw authErrors.oldRevision();
     return result;
   }

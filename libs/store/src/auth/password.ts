@@ -16,7 +16,7 @@ const PARALLELISM = 1;
 const HASH_BYTES = 32;
 const SALT_BYTES = 16;
 
-/** Further requests are rejected with "too many requests". */
+/** Additional requests are rejected with "too many requests". */
 const MAX_WAITING = 100;
 
 /**

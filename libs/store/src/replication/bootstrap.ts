@@ -35,7 +35,7 @@ export interface ClusterOptions {
 }
 
 /** Limit for one member's response about the cluster's members. */
-const ANSWER_TIMEOUT_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 /**
  * How long a joining member keeps asking. The others may be starting too, or this member may not have been added yet.
  */
@@ -113,7 +113,7 @@ async function askMembers({ transport, peerUrls, initialCluster }: ClusterOption
   for (const { peerUrl } of initialCluster) {
     if (peerUrls.includes(peerUrl)) continue;
     try {
-      const description = decodeDescription(await transport.discover(peerUrl, ANSWER_TIMEOUT_MS));
+      const description = decodeDescription(await transport.discover(peerUrl, RESPONSE_TIMEOUT_MS));
       const self = description.membership.list().find((member) => isAt(member, peerUrls));
       if (self !== undefined) return { ...description, self };
       failures.push(`${peerUrl} knows of no member at ${peerUrls.join(', ')}`);

@@ -4,7 +4,7 @@ import { storeErrors } from '../errors';
 import { type StateMachine } from '../state-machine';
 import { clusterErrors } from './cluster-errors';
 import { decodeEntryData, encodeMemberChange, NO_REQUEST } from './entry-data';
-import { encodeAnswer, type LeaderRequests } from './leader-requests';
+import { encodeResponse, type LeaderRequests } from './leader-requests';
 import { type Member, type MemberChange } from './membership';
 import { type Replicator } from './replicator';
 
@@ -88,9 +88,9 @@ export class ReplicatedClusterAdministration implements ClusterAdministration {
     throw clusterErrors.leaderTransferTimeout();
   }
 
-  /** Answers a request forwarded by another member that takes this one for the leader. */
-  answer(body: Buffer): Promise<Buffer> {
-    return encodeAnswer(async () => {
+  /** Handles a request forwarded by another member that takes this one for the leader. */
+  handle(body: Buffer): Promise<Buffer> {
+    return encodeResponse(async () => {
       const { change } = decodeEntryData(body);
       if (change === undefined) throw storeErrors.invalid('the request is not a member change');
       await this.changeHere(change);

@@ -135,13 +135,13 @@ it('delays reads while a snapshot is being installed', async () => {
       snapshot: await store.snapshot(),
     };
   };
-  let answers: ReturnType<typeof meanwhile> | undefined;
+  let responses: ReturnType<typeof meanwhile> | undefined;
   away!.files.fault = (operation, file) => {
-    if (operation === 'open' && file.endsWith('.snap')) answers ??= meanwhile();
+    if (operation === 'open' && file.endsWith('.snap')) responses ??= meanwhile();
   };
   network.heal();
-  await cluster.until(() => answers !== undefined);
-  const { status, range, txn, hash, download } = await cluster.during(answers!);
+  await cluster.until(() => responses !== undefined);
+  const { status, range, txn, hash, download } = await cluster.during(responses!);
   download.close();
   expect(status).toMatchObject({ revision: before.revision, size: before.size });
   expect(range).toEqual(after);
@@ -170,8 +170,8 @@ it('stops when the disk fails while it receives a snapshot', async () => {
   };
   network.heal();
   await cluster.until(async () => {
-    const answer = away!.store!.range({ ...everything, serializable: true });
-    return answer.then(
+    const response = away!.store!.range({ ...everything, serializable: true });
+    return response.then(
       () => false,
       ({ code, message }: { code?: string; message: string }) => code === 'closed' && message.includes('EIO'),
     );

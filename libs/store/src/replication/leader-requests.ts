@@ -7,7 +7,7 @@ import { type PeerTransport } from './peer-transport';
 import { type Replicator } from './replicator';
 
 /**
- * Requests that only the leader can answer, as sent between members. The positions are part of the format: append,
+ * Requests that only the leader can serve, as sent between members. The positions are part of the format: append,
  * never reorder.
  */
 const KINDS = ['keep-alive', 'lease-status', 'administration'] as const;
@@ -56,7 +56,7 @@ export function decodeLeaseStatus(data: Buffer): LeaseStatus {
 }
 
 /** Encodes a response or a `StoreError`, so that clients get the same error from every member. */
-export async function encodeAnswer(work: () => Promise<Buffer>): Promise<Buffer> {
+export async function encodeResponse(work: () => Promise<Buffer>): Promise<Buffer> {
   try {
     return Buffer.concat([Buffer.of(OK), await work()]);
   } catch (error) {
@@ -70,7 +70,7 @@ export async function encodeAnswer(work: () => Promise<Buffer>): Promise<Buffer>
 }
 
 /** @throws StoreError the encoded error */
-function decodeAnswer(data: Buffer): Buffer {
+function decodeResponse(data: Buffer): Buffer {
   const reader = new ByteReader(data);
   if (reader.u8() === OK) return reader.rest();
   throw new StoreError(reader.key() as StoreErrorCode, reader.bytes().toString());
@@ -88,13 +88,13 @@ export class LeaderRequests {
   ) {}
 
   /**
-   * @param answerHere answers the request if this member leads; rejects with `not leader` if it has lost leadership
+   * @param handleHere handles the request if this member leads; rejects with `not leader` if it has lost leadership
    * @param mayRepeat whether to retry after an attempt with an unknown outcome
    */
   async ask<T>(
-    answerHere: () => Promise<T>,
+    handleHere: () => Promise<T>,
     request: LeaderRequest,
-    decode: (answer: Buffer) => T,
+    decode: (response: Buffer) => T,
     mayRepeat = true,
   ): Promise<T> {
     const deadline = this.clock.monotonic() + this.replicator.requestTimeoutMs;
@@ -105,9 +105,9 @@ export class LeaderRequests {
       if (failure !== undefined) throw failure;
       if (left <= 0) throw leader === 0n ? clusterErrors.noLeader() : clusterErrors.timeout();
       try {
-        if (isLeader || this.transport === undefined) return await answerHere();
+        if (isLeader || this.transport === undefined) return await handleHere();
         if (leader !== 0n)
-          return decode(decodeAnswer(await this.transport.request(leader, encodeRequest(request), left)));
+          return decode(decodeResponse(await this.transport.request(leader, encodeRequest(request), left)));
       } catch (error) {
         if (error instanceof StoreError && !isTransient(error)) throw error;
         if (!mayRepeat && !(error instanceof StoreError && error.message === NOT_LEADER)) throw clusterErrors.timeout();

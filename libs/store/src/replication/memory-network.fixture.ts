@@ -42,9 +42,9 @@ export class MemoryNetwork {
       request: async (to, body) => {
         const handler = this.reach(self, self.peers.get(to));
         await turn();
-        const answer = await handler.answer(self.id, body);
+        const response = await handler.handle(self.id, body);
         this.reach(self, self.peers.get(to));
-        return answer;
+        return response;
       },
       discover: async (to) => {
         const handler = this.reach(self, to);

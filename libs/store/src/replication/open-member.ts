@@ -52,7 +52,7 @@ export async function openMember(options: MemberOptions, onClosed: () => void): 
   );
   try {
     await found(wal, member, origin.founders);
-    // A member of a cluster answers requests at once based on this log. From now on damage to it is not an interrupted
+    // A member of a cluster responds to requests at once based on this log. From now on damage to it is not an interrupted
     // write.
     if (cluster !== undefined) await wal.seal();
   } catch (error) {
@@ -139,9 +139,9 @@ export async function openMember(options: MemberOptions, onClosed: () => void): 
       tickMs: cluster.tickMs ?? DEFAULT_TICK_MS,
       discovered: origin.discovered,
       hold: () => store.holdCompaction(),
-      answer: (body) => {
+      handle: (body) => {
         const request = decodeRequest(body);
-        return request.type === 'administration' ? administration.answer(request.body) : store.answerLease(request);
+        return request.type === 'administration' ? administration.handle(request.body) : store.handleLease(request);
       },
       onAdopted: (snapshot) => snapshotter.adopted(snapshot, (index) => wal.release(index)),
     });

@@ -41,9 +41,9 @@ export interface PeerHandler {
    * received at a time. Rejects if the snapshot cannot be stored or is not needed.
    */
   receiveSnapshot(message: SnapshotMessage, body: AsyncIterable<Buffer>): Promise<void>;
-  /** Answers `PeerTransport.request`. A rejection means that the request failed, not that it was refused. */
-  answer(from: bigint, body: Buffer): Promise<Buffer>;
-  /** Answers `PeerTransport.discover`. */
+  /** Handles `PeerTransport.request`. A rejection means that the request failed, not that it was refused. */
+  handle(from: bigint, body: Buffer): Promise<Buffer>;
+  /** Handles `PeerTransport.discover`. */
   describeCluster(): Buffer;
   /** Called when a message to this member was certainly lost. */
   unreachable(id: bigint): void;

@@ -33,7 +33,7 @@ export interface PeersOptions {
   readonly discovered: readonly Member[];
   /** Pauses compaction while the captured state is in use; returns the function that resumes it. */
   readonly hold: () => () => void;
-  readonly answer: (body: Buffer) => Promise<Buffer>;
+  readonly handle: (body: Buffer) => Promise<Buffer>;
   /** Called when another member's snapshot has replaced the state. */
   readonly onAdopted: (snapshot: ReceivedSnapshot) => void;
 }
@@ -135,8 +135,8 @@ export class Peers implements PeerHandler {
     onAdopted(received);
   }
 
-  answer(_from: bigint, body: Buffer): Promise<Buffer> {
-    return this.options.answer(body);
+  handle(_from: bigint, body: Buffer): Promise<Buffer> {
+    return this.options.handle(body);
   }
 
   describeCluster(): Buffer {

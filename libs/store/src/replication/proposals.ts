@@ -13,7 +13,7 @@ import { RequestIds } from './request-ids';
 /** Limits for one round, so that applying it takes a few milliseconds. */
 const MAX_ROUND_ENTRIES = 1_000;
 const MAX_ROUND_BYTES = 4 * 1024 * 1024;
-/** Limit for all proposals in progress. Further ones are rejected with "too many requests". */
+/** Limit for all proposals in progress. Additional ones are rejected with "too many requests". */
 const MAX_BYTES = 64 * 1024 * 1024;
 
 interface Proposal {

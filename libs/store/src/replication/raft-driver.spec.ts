@@ -72,7 +72,7 @@ it.each<[string, (driver: RaftDriver) => unknown]>([
   expect(gather).not.toHaveBeenCalled();
 });
 
-it('fails once and ignores further input after Raft has thrown', async () => {
+it('fails once and ignores more input after Raft has thrown', async () => {
   const failures: unknown[] = [];
   const driver = createDriver(new MemoryJournal(), { ...idleHost, onFailure: (error) => failures.push(error) });
   driver.update((node) => node.campaign());

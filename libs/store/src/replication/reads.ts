@@ -58,7 +58,7 @@ export class Reads {
     for (const { waiters } of ready) for (const waiter of waiters) waiter.resolve();
   }
 
-  /** Repeats the request in progress, because its receiver may not answer any more. */
+  /** Repeats the request in progress, because its receiver may not respond any more. */
   askAgain(): void {
     if (this.asked === undefined) return;
     this.gathering = [...this.asked.waiters, ...this.gathering];

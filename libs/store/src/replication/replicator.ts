@@ -69,7 +69,7 @@ export class Replicator implements RaftDriverHost {
     this.electionMs = tickMs * electionTicks;
     this.leadership = new LeaderWatch(clock, this.electionMs);
     this.requestTimeoutMs = REQUEST_TIMEOUT_MS + 2 * this.electionMs;
-    // Random, so that request numbers differ from those before a restart, and read contexts from those of other
+    // Random, so that request numbers differ from those before a restart, and read contexts from the contexts of other
     // members.
     const sequence = Math.floor(random() * 2 ** 50);
     const context = BigInt(Math.floor(random() * 2 ** 50)) << 13n;

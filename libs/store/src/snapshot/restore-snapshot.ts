@@ -41,7 +41,7 @@ export interface RestoredMember extends Identity {
 const SEGMENT_BYTES = 64 * 1024;
 
 /**
- * Creates the directory of a member of a new cluster whose state is that of a snapshot. Members restored from different
+ * Creates the directory of a member of a new cluster whose state is the state of a snapshot. Members restored from different
  * snapshots, or with different revision bumps, have different cluster ids and reject each other.
  *
  * The revision is advanced and history is compacted. So a watch from a revision of the old cluster ends with

@@ -85,7 +85,7 @@ export class LogReader {
   }
 
   private takeMark(mark: SnapshotMark): void {
-    // The mark of an own snapshot may follow that of a newer one from another member.
+    // The mark of an own snapshot may follow the mark of a newer one from another member.
     if (mark.index > (this.mark?.index ?? 0)) this.mark = mark;
     // A snapshot from another member that this log does not lead to: it replaces all entries before.
     const isForeign = mark.index > this.lastIndex || (this.termOf(mark.index) ?? mark.term) !== mark.term;

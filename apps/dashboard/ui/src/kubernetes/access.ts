@@ -22,12 +22,12 @@ interface Review extends KubernetesObject {
   status?: { allowed?: boolean; reason?: string };
 }
 
-/** Answers are used again for so long. Permissions that change meanwhile are enforced by the API server anyway. */
+/** Responses are used again for so long. Permissions that change meanwhile are enforced by the API server anyway. */
 const validMs = 60_000;
 
 /** Asks the API server what the user may do (SelfSubjectAccessReview), each question once. */
 export class AccessReviews {
-  private readonly answers = new Map<string, { until: number; access: Promise<Access> }>();
+  private readonly cache = new Map<string, { until: number; access: Promise<Access> }>();
 
   constructor(private readonly client: Pick<KubernetesClient, 'request' | 'environment'>) {}
 
@@ -37,14 +37,14 @@ export class AccessReviews {
     const attributes = { verb, group, resource, subresource, namespace, name };
     const key = JSON.stringify(Object.values(attributes));
     const now = this.client.environment.clock.now();
-    const known = this.answers.get(key);
+    const known = this.cache.get(key);
     if (known !== undefined && known.until > now) return known.access;
-    for (const [old, { until }] of this.answers) if (until <= now) this.answers.delete(old);
+    for (const [old, { until }] of this.cache) if (until <= now) this.cache.delete(old);
     const access = this.review(attributes).catch(() => {
-      this.answers.delete(key);
+      this.cache.delete(key);
       return { isAllowed: true };
     });
-    this.answers.set(key, { until: now + validMs, access });
+    this.cache.set(key, { until: now + validMs, access });
     return access;
   }
 

@@ -25,7 +25,7 @@ describe('KubernetesClient', () => {
     expect(await failure(new FakeBrowser(() => status))).toMatchObject({ code: 422, reason: 'Invalid', causes });
   });
 
-  it('reports answers of proxies as text', async () => {
+  it('reports responses of proxies as text', async () => {
     const browser = new FakeBrowser(() => new Response('<h1>Bad Gateway</h1>', { status: 502 }));
     expect(await failure(browser)).toMatchObject({ code: 502, message: '<h1>Bad Gateway</h1>' });
   });

@@ -1,8 +1,8 @@
 import { Command, type CommandEnd } from './command';
 import { FakeBrowser, settled } from './environment.fixture';
 
-function start(answer = {}) {
-  const browser = new FakeBrowser(() => answer);
+function start(response = {}) {
+  const browser = new FakeBrowser(() => response);
   const output: string[] = [];
   const ends: CommandEnd[] = [];
   const options = {

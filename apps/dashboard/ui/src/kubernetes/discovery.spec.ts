@@ -43,7 +43,7 @@ describe('Discovery', () => {
     expect(discovery.forObject({ apiVersion: 'v1', kind: 'Cat' })).toBeUndefined();
   });
 
-  it('names the groups whose server does not answer', () => {
+  it('names the groups whose server does not respond', () => {
     expect(discovery.unavailable).toEqual(['metrics.k8s.io/v1beta1']);
   });
 });

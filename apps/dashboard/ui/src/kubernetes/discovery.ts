@@ -8,7 +8,7 @@ export class Discovery {
 
   constructor(
     readonly types: readonly ResourceType[],
-    /** API groups whose extension API server does not answer, as `group/version`. */
+    /** API groups whose extension API server does not respond, as `group/version`. */
     readonly unavailable: readonly string[] = [],
   ) {
     for (const type of types) {

@@ -108,11 +108,11 @@ export class FakeBrowser implements Environment {
   async fetch(url: string, init: RequestInit): Promise<Response> {
     const request = { url: new URL(url, 'http://dashboard'), init };
     this.requests.push(request);
-    const answer = this.respond(request);
-    if (answer instanceof Error) throw answer;
-    if (answer instanceof Response) return answer;
-    const code = (answer as { kind?: string }).kind === 'Status' ? ((answer as { code?: number }).code ?? 200) : 200;
-    return Response.json(answer, { status: code });
+    const response = this.respond(request);
+    if (response instanceof Error) throw response;
+    if (response instanceof Response) return response;
+    const code = (response as { kind?: string }).kind === 'Status' ? ((response as { code?: number }).code ?? 200) : 200;
+    return Response.json(response, { status: code });
   }
 
   openSocket(path: string, protocols: readonly string[]): FakeSocket {

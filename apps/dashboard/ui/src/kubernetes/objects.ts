@@ -42,7 +42,7 @@ export interface ObjectList<T extends KubernetesObject = KubernetesObject> {
   items: T[];
 }
 
-/** A column of `kubectl get`. Columns with a priority above 0 are those of `-o wide`. */
+/** A column of `kubectl get`. Columns with a priority above 0 are the columns of `-o wide`. */
 export interface TableColumn {
   name: string;
   type: string;

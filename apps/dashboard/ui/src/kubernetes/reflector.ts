@@ -16,7 +16,7 @@ export interface Selection {
 
 /**
  * - `loading`: the first list is not complete.
- * - `live`: the items are those of the server.
+ * - `live`: the items match the server.
  * - `reconnecting`: the connection is lost, so the items may be out of date.
  * - `failed`: the server refuses the request. It is repeated every 30 seconds, because permissions may change.
  */

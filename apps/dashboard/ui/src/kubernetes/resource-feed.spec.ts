@@ -7,9 +7,9 @@ const list = (resourceVersion: string, ...items: unknown[]) => ({
   items,
 });
 
-/** A feed of the pods in `shop`, whose lists come from `answer`. */
-function start(answer: (request: FakeRequest) => unknown, maximumItems?: number) {
-  const browser = new FakeBrowser(answer);
+/** A feed of the pods in `shop`, whose lists come from `response`. */
+function start(response: (request: FakeRequest) => unknown, maximumItems?: number) {
+  const browser = new FakeBrowser(response);
   const feed = new Feeds(browser.client).objects(podType, { namespace: 'shop', maximumItems });
   const listener = jest.fn();
   const unsubscribe = feed.subscribe(listener);

@@ -19,7 +19,7 @@ export function apiVersionOf({ group, version }: Pick<ResourceType, 'group' | 'v
 }
 
 export interface ObjectPath {
-  /** Without it, the path of a namespaced type is that of all namespaces. */
+  /** Without it, the path of a namespaced type covers all namespaces. */
   namespace?: string;
   name?: string;
   subresource?: string;

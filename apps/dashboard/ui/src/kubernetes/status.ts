@@ -52,7 +52,7 @@ export function isStatus(value: unknown): value is Status {
   return typeof value === 'object' && value !== null && (value as Status).kind === 'Status';
 }
 
-/** The error that a response describes. Proxies on the way may answer with text or markup instead of a Status. */
+/** The error that a response describes. Proxies on the way may respond with text or markup instead of a Status. */
 export function errorOf(code: number, body: string): ApiError {
   try {
     const value: unknown = JSON.parse(body);

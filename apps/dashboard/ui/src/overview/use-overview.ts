@@ -14,7 +14,7 @@ export interface Capacity {
   limits: Resources;
   pods: number;
   hasMetrics: boolean;
-  /** Absent without a metrics service, and until it has answered. */
+  /** Absent without a metrics service, and until it has responded. */
   usage?: Resources | undefined;
 }
 

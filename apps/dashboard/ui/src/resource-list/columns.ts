@@ -1,7 +1,7 @@
 import { type TableColumn, type TableRow } from '../kubernetes';
 import { cellText } from './sort-key';
 
-/** A column as the page shows it. `index` is that of the cell; the namespace is not among the cells. */
+/** A column as the page shows it. `index` is the index of the cell; the namespace is not among the cells. */
 export interface ShownColumn {
   name: string;
   index: number;

@@ -15,7 +15,7 @@ const step = 4;
 
 /**
  * Which rows of a long list are in sight. All rows have the same height, so this takes the same time for any number of them.
- * `headHeight` is that of the part that stays on top.
+ * `headHeight` is the height of the part that stays on top.
  */
 export function useVisibleRows(
   scroller: RefObject<HTMLElement | null>,

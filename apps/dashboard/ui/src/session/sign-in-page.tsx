@@ -17,7 +17,7 @@ const messages = defineMessages({
     tooMany: 'Too many attempts. Wait a minute, then try again.',
     failed: 'Signing in failed',
     empty: 'Paste a token or a kubeconfig first',
-    issuerAnswer: (code: string) => `Answer of the issuer: ${code}`,
+    issuerResponse: (code: string) => `Response of the issuer: ${code}`,
   },
   zh: {
     title: '登录 Nestor',
@@ -32,7 +32,7 @@ const messages = defineMessages({
     tooMany: '尝试次数过多，请稍候一分钟再试。',
     failed: '登录失败',
     empty: '请先粘贴令牌或 kubeconfig',
-    issuerAnswer: (code) => `身份提供方的回复：${code}`,
+    issuerResponse: (code) => `身份提供方的回复：${code}`,
   },
 });
 
@@ -111,7 +111,7 @@ export function SignInPage({ options, onSignedIn }: SignInPageProps) {
         <p className="muted">{t.lead}</p>
         {oidcFailure && (
           <Notice kind="error" isAlert title={oidc[oidcFailure.reason]}>
-            {oidcFailure.code && t.issuerAnswer(oidcFailure.code)}
+            {oidcFailure.code && t.issuerResponse(oidcFailure.code)}
           </Notice>
         )}
         {error && (

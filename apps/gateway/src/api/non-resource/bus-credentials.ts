@@ -60,7 +60,7 @@ export function gatewayPermissions(user: string): BusPermissions {
   return {
     publish: ['nestor.event.>', processReportSubject(user)],
     subscribe: ['nestor.api.> gateway', 'nestor.event.>', processMetricsSubject, `${inboxPrefix(user)}.>`],
-    answersWithinMs: 60_000,
+    respondsWithinMs: 60_000,
   };
 }
 
@@ -98,7 +98,7 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
     publish.push(logReadySubject);
   }
   return {
-    ...(receivesLogs ? { answersWithinMs: 60_000 } : {}),
+    ...(receivesLogs ? { respondsWithinMs: 60_000 } : {}),
     publish,
     subscribe: [`${inboxPrefix(user.name)}.>`, ...new Set(streams)],
   };

@@ -1,4 +1,4 @@
-import { answerHealth } from '#telemetry';
+import { healthResponse } from '#telemetry';
 import { type ApiRequest } from '../../core/request/api-request';
 import { type RawResult } from '../../core/request/api-result';
 import { healthChecks, healthRoute, type HealthSources } from './health';
@@ -6,7 +6,7 @@ import { healthChecks, healthRoute, type HealthSources } from './health';
 const healthy = { storeCheck: () => Promise.resolve(), problems: () => [], isStopping: () => false };
 
 async function status(path: string, sources: Partial<HealthSources>, query = ''): Promise<number | undefined> {
-  return (await answerHealth(healthChecks({ ...healthy, ...sources }), path, new URLSearchParams(query)))?.status;
+  return (await healthResponse(healthChecks({ ...healthy, ...sources }), path, new URLSearchParams(query)))?.status;
 }
 
 it('is not ready without the store, unless its checks are excluded', async () => {

@@ -1,5 +1,5 @@
 import { Counter, Gauge, Registry } from 'prom-client';
-import { type HealthCheck, answerHealth } from '#telemetry';
+import { type HealthCheck, healthResponse } from '#telemetry';
 import { type PathRoute } from '../../core/request/path-route';
 import { textResult } from '../../core/request/api-result';
 
@@ -119,7 +119,7 @@ export function healthRoute(checks: readonly HealthCheck[]): PathRoute {
       const headers = { 'content-type': registry.contentType };
       return { type: 'raw', status: 200, headers, body: Buffer.from(await registry.metrics()) };
     }
-    const answer = await answerHealth(byEndpoint.get(path.split('/')[1] ?? '') ?? [], path, query);
+    const answer = await healthResponse(byEndpoint.get(path.split('/')[1] ?? '') ?? [], path, query);
     return answer === undefined ? undefined : textResult(answer.status, answer.text);
   };
 }

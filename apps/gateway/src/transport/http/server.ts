@@ -3,7 +3,7 @@ import { createServer, type Server, type ServerOptions } from 'node:https';
 import { type Socket } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
-import { answerMalformedRequest, bufferPausedConnections, rememberDeletion } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections, rememberDeletion } from '#streaming';
 import { type GatewayConfig } from '../../config';
 
 /** Longer than the idle timeout of Go clients (90 s), so that the client closes first. */
@@ -41,7 +41,7 @@ export function createAdapter(config: GatewayConfig, onRequest: RequestListener)
   return new FastifyAdapter({
     serverFactory: () => createServer(options, (request, response) => void onRequest(request, response)),
     forceCloseConnections: false,
-    clientErrorHandler: answerMalformedRequest,
+    clientErrorHandler: rejectMalformedRequest,
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   } as never);
 }

@@ -97,9 +97,9 @@ describe('a UDP port', () => {
     await send(1);
   });
 
-  it('does not answer clients without a port', async () => {
+  it('does not respond to clients without a port', async () => {
     const port = await send(0);
-    await new Promise((resolve) => backend.send('answer', port, loopback, resolve));
+    await new Promise((resolve) => backend.send('response', port, loopback, resolve));
     await pollSockets();
     expect(await send(0)).toBe(port);
   });

@@ -20,12 +20,12 @@ export interface DatagramOptions {
   readonly choose: () => Endpoint | undefined;
   /** How long a client and its backend may be silent before the client is forgotten. */
   readonly idleMs: () => number;
-  /** Datagrams of further clients are dropped. Default: 1,024. */
+  /** Datagrams of additional clients are dropped. Default: 1,024. */
   readonly maximumClients?: number;
   readonly onError: (error: Error) => void;
 }
 
-/** Forwards the datagrams of each client to one endpoint, and those of the endpoint back to the client. */
+/** Forwards the datagrams of each client to one endpoint, and the datagrams of the endpoint back to the client. */
 export class DatagramServer {
   private readonly socket: Socket;
   private readonly clients = new Map<string, Client>();
@@ -80,8 +80,8 @@ export class DatagramServer {
     const client = new Client(endpoint, {
       deadlines: this.options.deadlines,
       idleMs: this.options.idleMs(),
-      // Port 0 stands for a client that expects no answer (RFC 768). Sending to it would throw an error.
-      answer: (data) => (port === 0 ? undefined : this.socket.send(data, port, address)),
+      // Port 0 stands for a client that expects no response (RFC 768). Sending to it would throw an error.
+      respond: (data) => (port === 0 ? undefined : this.socket.send(data, port, address)),
       onClosed: () => this.clients.delete(key),
     });
     this.clients.set(key, client);
@@ -104,7 +104,7 @@ export class DatagramServer {
 interface ClientOptions {
   readonly deadlines: Deadlines;
   readonly idleMs: number;
-  readonly answer: (data: Buffer) => void;
+  readonly respond: (data: Buffer) => void;
   readonly onClosed: () => void;
 }
 
@@ -120,14 +120,14 @@ class Client implements Expiring {
     endpoint: Endpoint,
     private readonly options: ClientOptions,
   ) {
-    const { deadlines, idleMs, answer } = options;
+    const { deadlines, idleMs, respond } = options;
     this.endpoint = endpointKey(endpoint);
     this.deadline = deadlines.after(idleMs);
     deadlines.add(this);
     this.socket = createSocket(isIPv6(endpoint.address) ? 'udp6' : 'udp4');
     this.socket.on('message', (data) => {
       this.deadline = deadlines.after(idleMs);
-      answer(data);
+      respond(data);
     });
     // The endpoint cannot be reached, or has refused a datagram. The next one goes to another endpoint.
     this.socket.on('error', () => this.expire());

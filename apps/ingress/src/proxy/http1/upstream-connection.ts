@@ -105,7 +105,9 @@ export class UpstreamConnection implements Expiring, UpstreamExchange {
 
   expire(): void {
     if (this.listener === undefined) return this.close();
-    this.fail(this.isReady ? 'no answer in time' : 'no connection in time', 'timeout');
+    const { readMs = 0, connectMs = 0 } = this.request?.limits ?? {};
+    const [action, ms] = this.isReady ? ['waiting for', readMs] : ['connecting to', connectMs];
+    this.fail(`${action} ${this.key} timed out after ${ms / 1000} s`, 'timeout');
   }
 
   close(): void {

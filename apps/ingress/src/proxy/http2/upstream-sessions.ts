@@ -142,7 +142,7 @@ class Http2UpstreamExchange implements UpstreamExchange, Expiring {
   }
 
   expire(): void {
-    this.failure = 'no answer in time';
+    this.failure = 'waiting for the backend timed out';
     this.fail('timeout');
     this.stream.close(constants.NGHTTP2_CANCEL);
   }

@@ -1,5 +1,5 @@
 import { type BasicAuth, type ExternalAuth } from '../../table/routing-table';
-import { type Answer } from '../answer';
+import { type LocalResponse } from '../local-response';
 import { type Fields, valuesOf } from '../exchange';
 import { type RoutedRequest } from '../routed-request';
 import { type AuthResponse } from './auth-exchange';
@@ -7,7 +7,7 @@ import { challenge, PasswordChecker } from './basic-auth';
 
 export interface Verdict {
   /** Absent: the request may pass. */
-  readonly refusal?: Answer;
+  readonly refusal?: LocalResponse;
   /** Why the credentials could not be checked, for the log. */
   readonly error?: unknown;
   /** Fields of the authentication service for the backend. */

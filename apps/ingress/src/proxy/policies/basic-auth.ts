@@ -16,7 +16,7 @@ export class PasswordChecker {
   private readonly semaphore = new Semaphore(concurrent);
   private waiting = 0;
 
-  /** Answers at once if the same credentials were checked before. Rejects if too many others are waiting. */
+  /** Responds at once if the same credentials were checked before. Rejects if too many others are waiting. */
   check(fields: Fields, { users }: BasicAuth): boolean | Promise<boolean> {
     const credentials = credentialsOf(fields);
     const hash =

@@ -33,7 +33,7 @@ export function isForCanary(canary: Canary, pattern: Expression | undefined, fie
 }
 
 /**
- * A number from 0 to 1 for a decision about a request. Each purpose has its own, so that the choice of a mirror does not depend on that of the
+ * A number from 0 to 1 for a decision about a request. Each purpose has its own, so that the choice of a mirror does not depend on the choice of the
  * backend.
  */
 export function spread(count: number, purpose: keyof typeof steps): number {

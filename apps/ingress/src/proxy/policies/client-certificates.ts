@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { type DetailedPeerCertificate, type TLSSocket } from 'node:tls';
 import { asBytes } from '../../table/field-values';
 import { type ClientCa, type ClientCertificateRule } from '../../table/routing-table';
-import { type Answer, misdirected } from '../answer';
+import { type LocalResponse, misdirected } from '../local-response';
 import { type ClientVerification, type Fields } from '../exchange';
 import { type RoutedRequest } from '../routed-request';
 
@@ -35,7 +35,7 @@ function distinguishedName(lines: string | undefined): string {
 }
 
 /** The response to a client whose certificate the route does not accept. Undefined if it does. */
-export function certificateRefusal(routed: RoutedRequest): Answer | undefined {
+export function certificateRefusal(routed: RoutedRequest): LocalResponse | undefined {
   const rule = routed.route.clientCertificate;
   if (rule === undefined) return undefined;
   const { isTls, verification } = routed.request.origin;

@@ -135,7 +135,7 @@ describe('a route', () => {
     expect((await lab.get('/')).status).toBe(403);
   });
 
-  it('answers browsers that ask for another origin', async () => {
+  it('responds to browsers that ask for another origin', async () => {
     const cors = { methods: 'GET', headers: 'X-A', exposedHeaders: 'X-B', allowsCredentials: true, maxAgeSeconds: 9 };
     await serve({ cors: { ...cors, origins: ['https://*.example.com'] } });
     const origin = 'https://shop.example.com';
@@ -159,9 +159,9 @@ describe('a route', () => {
     await serve({ cors: { ...cors, origins: ['https://*', 'http://*.b.com'], matchesSubdomains: true } });
     const ask = async (origin: string) => {
       const headers = { origin, 'access-control-request-method': 'PUT' };
-      const answer = await lab.get('/', { method: 'OPTIONS', headers });
-      const field = (name: string) => answer.headers[`access-control-${name}`];
-      return [answer.status, field('allow-origin'), field('allow-methods'), field('allow-headers')];
+      const response = await lab.get('/', { method: 'OPTIONS', headers });
+      const field = (name: string) => response.headers[`access-control-${name}`];
+      return [response.status, field('allow-origin'), field('allow-methods'), field('allow-headers')];
     };
     expect(await ask('https://a.com:81')).toEqual([204, 'https://a.com:81', 'PUT', undefined]);
     expect(await ask('http://x.a.b.com')).toEqual([204, 'http://x.a.b.com', 'PUT', undefined]);
@@ -180,7 +180,7 @@ describe('a route', () => {
     expect((await lab.get('/')).headers.location).toBe('http://b.com/');
   });
 
-  it('copies requests with their body to other backends, and ignores what these answer', async () => {
+  it('copies requests with their body to other backends, and ignores what these return', async () => {
     let onCopy: ((text: string) => void) | undefined;
     const copy = new Promise<string>((resolve) => (onCopy = resolve));
     const mirror = await lab.backend((received, response) => {
@@ -195,8 +195,8 @@ describe('a route', () => {
         mirror: { protocol: 'http', endpoints: [mirror] },
       },
     });
-    const answer = await lab.get('/x?y', { method: 'POST', body: 'tea' });
-    expect([answer.status, (JSON.parse(answer.body) as Echo).body]).toEqual([200, 'tea']);
+    const reply = await lab.get('/x?y', { method: 'POST', body: 'tea' });
+    expect([reply.status, (JSON.parse(reply.body) as Echo).body]).toEqual([200, 'tea']);
     expect(await copy).toBe('POST /x?y tea');
   });
 });

@@ -1,11 +1,11 @@
 import { type Clock } from '#machinery';
-import { type Answer } from '../answer';
+import { type LocalResponse } from '../local-response';
 import { type RoutedRequest } from '../routed-request';
 
 /** About as many as nginx keeps in a zone of 5 MB. Beyond this, the bucket that was used least recently is forgotten. */
 const maximumBuckets = 50_000;
 /** The status of ingress-nginx. */
-const refusal: Answer = { status: 503, message: 'too many requests from this address' };
+const refusal: LocalResponse = { status: 503, message: 'too many requests from this address' };
 
 interface Bucket {
   /** Requests beyond the rate. */
@@ -21,7 +21,7 @@ export class RateLimiter {
   constructor(private readonly clock: Clock) {}
 
   /** Counts a request until it is released, or returns the response that refuses it. A refused request does not count. */
-  admit(routed: RoutedRequest): Answer | undefined {
+  admit(routed: RoutedRequest): LocalResponse | undefined {
     const { rateLimits, owner } = routed.route;
     const { clientAddress } = routed.request.origin;
     if (rateLimits === undefined || routed.compiled.isUnlimited?.(clientAddress) === true) return undefined;

@@ -7,7 +7,7 @@ import { rewrittenTarget, rewrittenUrl } from './rewrites';
 const defaultPorts = { http: 80, https: 443 } as const;
 
 /**
- * The URL of a redirect. Without a port, it has that of the scheme, or the one that the client has used.
+ * The URL of a redirect. Without a port, it has the port of the scheme, or the one that the client has used.
  * @param httpsPort where clients reach the ingress with TLS
  */
 export function redirectUrl(redirect: Redirect, routed: RoutedRequest, httpsPort: number): string {

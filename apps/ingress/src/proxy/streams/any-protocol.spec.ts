@@ -89,7 +89,7 @@ describe('datagrams', () => {
     return socket;
   }
 
-  it('reach one endpoint for each client, and its answers reach the client', async () => {
+  it('reach one endpoint for each client, and its responses reach the client', async () => {
     const lab = new ProxyLab();
     const backends = await Promise.all(
       ['a', 'b'].map(async (name) => {
@@ -109,16 +109,16 @@ describe('datagrams', () => {
       backends: { dns: { protocol: 'http', endpoints: backends } },
     });
     expect([...failed]).toEqual([]);
-    const answers: string[][] = [];
+    const responses: string[][] = [];
     for (const client of [await open(), await open()]) {
       const own: string[] = [];
       for (const text of ['1', '2']) {
         client.send(text, port, loopback);
         own.push(String((await once(client, 'message'))[0]));
       }
-      answers.push(own);
+      responses.push(own);
     }
-    expect(answers).toEqual([
+    expect(responses).toEqual([
       ['a 1', 'a 2'],
       ['b 1', 'b 2'],
     ]);

@@ -5,7 +5,7 @@ import { readServerName } from './client-hello';
 
 const patienceMs = 10_000;
 
-/** Waits for the name that a client asks for, without answering. Clients that send something else are disconnected. */
+/** Waits for the name that a client asks for, without responding. Clients that send something else are disconnected. */
 export class PeekedSocket implements Expiring {
   readonly deadline: number;
   private received: Buffer = Buffer.alloc(0);

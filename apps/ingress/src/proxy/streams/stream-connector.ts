@@ -4,6 +4,7 @@ import { type Endpoint, type Limits } from '../../table/routing-table';
 import { backendTlsOptions } from '../backend-tls';
 import { type Deadlines, type Expiring } from '../deadlines';
 import { type Tunnel } from '../exchange';
+import { endpointAuthority } from '../upstream';
 
 const maximumAttempts = 3;
 
@@ -24,6 +25,7 @@ export interface StreamOptions {
 export class StreamConnector implements Expiring {
   deadline = Infinity;
   private attempts = 0;
+  private target = '';
   private upstream: Socket | undefined;
 
   constructor(private readonly options: StreamOptions) {
@@ -33,7 +35,9 @@ export class StreamConnector implements Expiring {
   }
 
   expire(): void {
-    this.upstream?.destroy(new Error('no connection in time'));
+    this.upstream?.destroy(
+      new Error(`connecting to ${this.target} timed out after ${this.options.limits.connectMs / 1000} s`),
+    );
   }
 
   private next(reason: Error): void {
@@ -50,6 +54,7 @@ export class StreamConnector implements Expiring {
     const encrypts = usesTls && endpoint.tls !== undefined;
     const upstream = encrypts ? connectTls({ ...options, ...backendTlsOptions(endpoint) }) : connect(options);
     this.upstream = upstream;
+    this.target = endpointAuthority(endpoint);
     this.deadline = deadlines.after(limits.connectMs);
     const retry = (error: Error): void => this.next(error);
     upstream.once('error', retry).once(encrypts ? 'secureConnect' : 'connect', () => {

@@ -54,7 +54,7 @@ function destinationOf(
   givenPort: string | undefined,
 ): Destination | undefined {
   const protocol = scheme === 'https' || scheme === 'http' ? scheme : undefined;
-  // Another namespace could otherwise answer for an external service, with an Ingress for its name.
+  // Another namespace could otherwise respond for an external service, with an Ingress for its name.
   if (host.startsWith('$') || (ownsHost(host) && givenPort === undefined)) return { scheme: protocol };
   if (protocol === undefined) return reader.invalid('auth-url', 'its scheme must be http or https');
   const port = Number(givenPort ?? (protocol === 'https' ? 443 : 80));

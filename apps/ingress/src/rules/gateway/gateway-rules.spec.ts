@@ -101,7 +101,7 @@ describe('Gateways that share a port', () => {
     expect(rules.table.listeners[0]?.connections).toBeUndefined();
   });
 
-  it('do not serve hosts whose authorities for clients are missing', () => {
+  it('do not serve hosts whose CAs for clients are missing', () => {
     const gateways = [https('open.com'), strict(other(https('strict.com')), 'missing')];
     const routes = [route({}), route({ parentRefs: [{ name: 'other' }] }, toOther)];
     expect(compute(gateways, routes, [], new Map(), { secret }).hosts).toEqual(['open.com:443']);
@@ -167,7 +167,7 @@ describe('routes', () => {
     ['BackendNotFound', { name: 'web', port: 81 }],
     ['InvalidKind', { name: 'web', kind: 'Bucket' }],
     ['RefNotPermitted', { name: 'web', port: 80, namespace: 'other' }],
-  ])('answer 500 for backends with the problem %s', (reason, reference) => {
+  ])('return 500 for backends with the problem %s', (reason, reference) => {
     const { route: conditions, rules } = compute([gateway({})], [route({ rules: [{ backendRefs: [reference] }] })]);
     expect(conditions).toEqual({ Accepted: 'True Accepted', ResolvedRefs: `False ${reason}` });
     const [backend] = rules.table.listeners[0]?.hosts[0]?.routes[0]?.backends ?? [];

@@ -59,7 +59,7 @@ export interface GatewayObjects {
 
 export interface GatewaySettings {
   readonly limits: Limits;
-  /** Those of the ingress, which Gateways without an address of their own share. */
+  /** The addresses of the ingress, which Gateways without an address of their own share. */
   readonly addresses: GatewayStatus['addresses'];
   /** Its addresses belong to this machine, and each Gateway gets one of them. */
   readonly network?: string;

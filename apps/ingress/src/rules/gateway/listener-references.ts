@@ -151,7 +151,7 @@ export function wantedGatewaySecrets(
   ];
 }
 
-/** The ConfigMaps with the authorities of clients' certificates, as `namespace/name`. */
+/** The ConfigMaps with the CAs of clients' certificates, as `namespace/name`. */
 export function wantedGatewayConfigMaps(
   gateways: readonly DeepReadonly<Gateway>[],
   grants: ReferenceGrants,

@@ -60,7 +60,7 @@ export function gatewayStatus(gateway: DeepReadonly<Gateway>, facts: GatewayStat
     addresses: own.length > 0 ? own.map((value) => ({ type: 'IPAddress', value })) : isUsable ? shared : [],
     conditions: observed(gateway, conditions),
     listeners: listenerStatuses(gateway, states),
-    // Older definitions do not have the field.
+    // Older CRDs do not have the field.
     ...(listenerSets === 0 ? {} : { attachedListenerSets: listenerSets }),
   };
 }

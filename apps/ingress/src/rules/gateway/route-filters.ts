@@ -101,7 +101,7 @@ function corsOf({
   allowCredentials: allowsCredentials = false,
   maxAge: maxAgeSeconds = 5,
 }: NonNullable<RouteFilter['cors']>): Cors {
-  // Browsers refuse credentials with `*`, so that the answer has to name the origin.
+  // Browsers refuse credentials with `*`, so that the response has to name the origin.
   const isAny = allowOrigins.includes('*') && allowsCredentials;
   return {
     origins: isAny ? ['http://*', 'https://*'] : allowOrigins.map(withoutDefaultPort),
@@ -114,7 +114,7 @@ function corsOf({
   };
 }
 
-/** Browsers omit the port if it is that of the scheme. */
+/** Browsers omit the port if it is the default port of the scheme. */
 function withoutDefaultPort(origin: string): string {
   return origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2');
 }

@@ -26,7 +26,7 @@ describe('an invalid rule', () => {
     [{ matches: [admin], filters: [injection] }, { path: { type: 'prefix', value: '/admin' } }],
     [{ matches: [{ path: lookahead }] }, { path: { type: 'expression', value: '/admin' } }],
     [{ matches: [{ headers: [{ name: 'A', ...lookahead }] }] }, { conditions: { fields: [{ value: '(?s:.*)' }] } }],
-  ])('keeps its requests from other rules, and answers 500: %j', (rule, match) => {
+  ])('keeps its requests from other rules, and returns 500: %j', (rule, match) => {
     const alone = compute([gateway({})], [route({ rules: [{ ...rule, backendRefs }] })]);
     const refusing = { ...match, backends: [{ name: 'invalid' }] };
     expect(alone.rules.table.listeners[0]?.hosts[0]?.routes).toMatchObject([refusing]);

@@ -13,7 +13,7 @@ import { type GrpcMatch, type HttpMatch, type NamedValue, type RouteObject } fro
 
 type Rule = NonNullable<DeepReadonly<RouteObject>['spec']['rules']>[number];
 
-/** The backend that answers 500. */
+/** The backend that returns 500. */
 export const invalidBackend = 'invalid';
 /** 25 days. nginx refuses longer times. */
 const longestMs = 2 ** 31 - 1;
@@ -23,7 +23,7 @@ const ignoredRuleFields = ['retry', 'sessionPersistence'];
 
 export interface CompiledRules {
   readonly routes: readonly Route[];
-  /** What is wrong with each rule that answers 500 instead of doing what it says. */
+  /** What is wrong with each rule that returns 500 instead of doing what it says. */
   readonly invalidRules: readonly string[];
   /** Paths of the fields that have no effect. */
   readonly ignoredFields: readonly string[];
@@ -33,7 +33,7 @@ type Match = Pick<Route, 'path' | 'conditions'>;
 /** Notes what is wrong with a rule. */
 type Reject = (why: string) => void;
 
-/** An invalid rule keeps its requests and answers them with 500. Otherwise a less specific rule, which may be public, would serve them. */
+/** An invalid rule keeps its requests and responds to them with 500. Otherwise a less specific rule, which may be public, would serve them. */
 export function routeRules(route: DeepReadonly<RouteObject>, limits: Limits, resolve: ResolveBackend): CompiledRules {
   const { rules = [] } = route.spec;
   const invalidRules: string[] = [];

@@ -1,4 +1,4 @@
-// The parts of the Gateway API v1 that have effect. Its definitions are custom resources, so `#api` has no types for them.
+// The parts of the Gateway API v1 that have effect. Its kinds are CRDs, so `#api` has no types for them.
 import { type KubernetesObject } from '#machinery';
 
 export const gatewayGroup = 'gateway.networking.k8s.io';
@@ -73,7 +73,7 @@ export interface Gateway extends KubernetesObject {
   status?: { addresses?: { readonly value: string }[] };
 }
 
-/** Further listeners for a Gateway. */
+/** Additional listeners for a Gateway. */
 export interface ListenerSet extends KubernetesObject {
   spec: { parentRef: ObjectReference; listeners: GatewayListener[] };
 }

@@ -28,7 +28,7 @@ interface Interface {
 }
 
 /**
- * Makes this host the owner of load balancers' addresses in its network. With a local route the kernel answers ARP requests for an address; for
+ * Makes this host the owner of load balancers' addresses in its network. With a local route the kernel responds to ARP requests for an address; for
  * IPv6 it also needs an entry of its neighbour discovery proxy. In contrast to an address of an interface, programs that look for the host's own addresses do not find it.
  */
 export class AnnouncedAddresses {

@@ -117,7 +117,7 @@ export class NativeNetwork {
     return turn;
   }
 
-  /** Closes the host ports that this process holds open: only those of a node without root. */
+  /** Closes the host ports that this process holds open: only the ports of a node without root. */
   close(): void {
     this.hostPorts?.close();
   }

@@ -54,8 +54,8 @@ export class Supervisor {
       ...(stdin ? ['--stdin', ...(stdinOnce ? [] : ['--leave-stdin-open'])] : []),
       ...this.moreArgs,
     ];
-    const answer = await this.ask(args, bundle);
-    const { pid = -1, message = '' } = JSON.parse(answer) as { pid?: number; message?: string };
+    const response = await this.ask(args, bundle);
+    const { pid = -1, message = '' } = JSON.parse(response) as { pid?: number; message?: string };
     if (pid <= 0) {
       throw new RuntimeError(
         'start-failed',
@@ -87,7 +87,7 @@ export class Supervisor {
     });
     let problem = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (problem += text));
-    const answer = await new Promise<string>((resolve, reject) => {
+    const response = await new Promise<string>((resolve, reject) => {
       let text = '';
       child.once('error', (error) =>
         reject(new RuntimeError('unavailable', `cannot run ${this.program}: ${error.message}`)),
@@ -105,7 +105,7 @@ export class Supervisor {
       });
       pipe.once('close', finish);
     });
-    if (answer !== '') return answer;
+    if (response !== '') return response;
     throw new RuntimeError('start-failed', `the supervisor of the container did not start: ${problem}`);
   }
 

@@ -42,7 +42,7 @@ test('bind-mounts devices from the host', () => {
   expect(inUserNamespace(bound, alone, facts).mounts).toEqual(bound.mounts);
 });
 
-test('drops unmapped groups of the image, and rejects those of the pod', () => {
+test('drops unmapped groups of the image, and rejects the groups of the pod', () => {
   expect(inUserNamespace(spec, many, facts).process.user).toEqual({ uid: 0, gid: 0, additionalGids: [0, 10] });
   expect(inUserNamespace(spec, alone, facts).process.user).toEqual({ uid: 0, gid: 0 });
   expect(() => inUserNamespace(spec, alone, { ...facts, asked: [10] })).toThrow(
@@ -56,7 +56,7 @@ test('rejects an unmapped user, with a remedy', () => {
   expect(inUserNamespace(other, many, facts).process.user.uid).toBe(1000);
 });
 
-test('keeps the tty group only if it is mapped, and raises the OOM score to that of the agent', () => {
+test('keeps the tty group only if it is mapped, and raises the OOM score to the score of the agent', () => {
   expect(mountAt(inUserNamespace(spec, alone, facts), '/dev/pts')?.options).toEqual(['newinstance']);
   expect(mountAt(inUserNamespace(spec, many, facts), '/dev/pts')?.options).toContain('gid=5');
   expect(inUserNamespace(spec, many, facts).process.oomScoreAdj).toBe(200);

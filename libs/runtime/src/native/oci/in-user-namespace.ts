@@ -18,7 +18,7 @@ const ttyGroup = 5;
  * Adapts a container's configuration to what is possible without root, in a user namespace:
  * - Devices are bind-mounted from the host, because mknod(2) is not permitted.
  * - With the host's PID namespace, /proc is a bind mount of the host's.
- * - `oom_score_adj` is at least that of the node agent.
+ * - `oom_score_adj` is at least the score of the node agent.
  *
  * Throws `RuntimeError` if the user, or a group that the pod names, is not mapped into the namespace.
  * @param asked the groups that the pod names. Unmapped groups of the image are dropped silently.

@@ -10,7 +10,7 @@ const mount = (destination: string, type: string, source: string, options: strin
 });
 
 /**
- * The default mounts of a container, which are those of Docker, in the order of mounting. @param shm the pod's /dev/shm on the
+ * The default mounts of a container, which are the mounts of Docker, in the order of mounting. @param shm the pod's /dev/shm on the
  * host
  */
 export function systemMounts(isPrivileged: boolean, shm: string): OciMount[] {
@@ -50,13 +50,13 @@ export function withVolumes(system: readonly OciMount[], mounts: readonly Mount[
   return [...system.filter((one) => !isReplaced(one)), ...volumes];
 }
 
-/** The propagation of the container's root mount, which limits that of all mounts below it. */
+/** The propagation of the container's root mount, which limits the propagation of all mounts below it. */
 export function rootPropagation(mounts: readonly Mount[]): 'rshared' | 'rslave' | undefined {
   if (mounts.some(({ propagation }) => propagation === 'bidirectional')) return 'rshared';
   return mounts.some(({ propagation }) => propagation === 'host-to-container') ? 'rslave' : undefined;
 }
 
-/** Files that reveal too much about the host. The list is that of Docker and containerd. */
+/** Files that reveal too much about the host. The list comes from Docker and containerd. */
 export const maskedPaths: readonly string[] = [
   '/proc/acpi',
   '/proc/asound',
@@ -71,7 +71,7 @@ export const maskedPaths: readonly string[] = [
   '/sys/devices/virtual/powercap',
   '/sys/firmware',
 ];
-/** Files through which a container could change the host. The list is that of Docker and containerd. */
+/** Files through which a container could change the host. The list comes from Docker and containerd. */
 export const readonlyPaths: readonly string[] = [
   '/proc/bus',
   '/proc/fs',

@@ -71,7 +71,7 @@ test("command and args override the image's entrypoint and cmd", () => {
   expect(() => specOf({}, { image: { env: [], labels: {}, volumes: [] } })).toThrow('no command specified');
 });
 
-test("the pod's environment overrides the image's, and HOME is that of the user", () => {
+test("the pod's environment overrides the image's, and HOME is the home of the user", () => {
   const { env } = specOf({ env: [{ name: 'B', value: 'pod' }], security: { ...security, user: 'web' } }).process;
   expect(env).toEqual(expect.arrayContaining(['A=image', 'B=pod', 'HOME=/srv', 'HOSTNAME=web']));
   expect(env).not.toContain('B=image');

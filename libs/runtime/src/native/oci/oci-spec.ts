@@ -16,7 +16,7 @@ import { type OciNamespace, type OciResources, type OciSpec } from './spec-types
 const ociVersion = '1.0.2';
 const defaultPath = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Privileges and limits of this process, which bound those of the containers that it starts. */
+/** Privileges and limits of this process, which bound the privileges of the containers that it starts. */
 export interface HostPrivileges {
   readonly cgroupVersion: 1 | 2;
   /** The available cgroup controllers. Containers get no limits that need another one. */
@@ -173,7 +173,7 @@ function commandOf({ command = [], args = [] }: ContainerConfig, { entrypoint = 
   return all;
 }
 
-/** Variables of the pod override those of the image, which override the defaults (PATH, HOME, HOSTNAME, TERM). */
+/** Variables of the pod override the variables of the image, which override the defaults (PATH, HOME, HOSTNAME, TERM). */
 function environmentOf({ config, image, sandbox }: ContainerInput, home: string): string[] {
   const hostname = `HOSTNAME=${sandbox.hostNetwork ? os.hostname() : sandbox.hostname}`;
   const given = config.env.map(({ name, value }) => `${name}=${value}`);

@@ -32,11 +32,11 @@ export class Relay {
   async open(protocol: RelayedProtocol, { ip, port }: SocketPlace, target: SocketPlace): Promise<RelayedPort> {
     const connection = connect(this.socket);
     const request = `listen ${protocol} ${socketAddress(ip, port)} ${socketAddress(target.ip, target.port)}\n`;
-    const answer = await firstLine(connection, request);
-    const [, number] = /^ok (\d+)$/.exec(answer) ?? [];
+    const response = await firstLine(connection, request);
+    const [, number] = /^ok (\d+)$/.exec(response) ?? [];
     if (number !== undefined) return { port: Number(number), close: () => connection.destroy() };
     connection.destroy();
-    const code = getSystemErrorName(-Number(/^error (\d+)$/.exec(answer)?.[1] ?? 5));
+    const code = getSystemErrorName(-Number(/^error (\d+)$/.exec(response)?.[1] ?? 5));
     throw Object.assign(new Error(`${code}: ${protocol} ${ip}:${port}`), { code, address: ip, port });
   }
 }

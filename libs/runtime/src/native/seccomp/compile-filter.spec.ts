@@ -96,22 +96,22 @@ test('a compiled filter gives the same results as its profile', () => {
 describe('the default profile', () => {
   const usual = defaultProfile(['CAP_CHOWN', 'CAP_SYS_CHROOT']);
   const program = compileFilter(usual, x64);
-  const answer = (name: string, ...args: bigint[]): number =>
+  const respond = (name: string, ...args: bigint[]): number =>
     run(program, { number: x64.numbers.get(name) ?? -1, args });
 
   test.each(['read', 'execve', 'openat', 'statx', 'chroot', 'futex', 'mseal'])('allows %s', (name) => {
-    expect(answer(name)).toBe(allowed);
+    expect(respond(name)).toBe(allowed);
   });
   test.each(['mount', 'unshare', 'setns', 'bpf', 'kexec_load', 'add_key', 'io_uring_setup', 'reboot', 'init_module'])(
     'refuses %s',
     (name) => {
-      expect(answer(name)).toBe(refused(1));
+      expect(respond(name)).toBe(refused(1));
     },
   );
   test('refuses to create namespaces with clone and clone3', () => {
-    expect(answer('clone', 0x11n)).toBe(allowed);
-    expect(answer('clone', 0x1000_0011n)).toBe(refused(1));
-    expect(answer('clone3')).toBe(refused(38));
+    expect(respond('clone', 0x11n)).toBe(allowed);
+    expect(respond('clone', 0x1000_0011n)).toBe(refused(1));
+    expect(respond('clone3')).toBe(refused(38));
   });
   test('allows the system calls that a capability needs', () => {
     const administrator = compileFilter(defaultProfile(['CAP_SYS_ADMIN']), x64);

@@ -38,7 +38,7 @@ const EPERM = 1;
 export function compileFilter(profile: SeccompProfile, { auditArch, numbers }: SyscallArchitecture): Instruction[] {
   const { defaultAction, defaultErrnoRet, syscalls = [], flags = [] } = profile;
   if (flags.length > 0) throw new Error(`flags are not supported: ${flags.join(', ')}`);
-  const otherwise = answerOf(defaultAction, defaultErrnoRet);
+  const otherwise = returnValueOf(defaultAction, defaultErrnoRet);
   const rules = new Map<number, SeccompRule[]>();
   for (const rule of syscalls) {
     for (const name of rule.names) {
@@ -118,12 +118,12 @@ function blockOf(rules: readonly SeccompRule[], otherwise: number): Instruction[
   const conditional = unconditional === undefined ? rules : [];
   return [
     ...conditional.flatMap(ruleBlock),
-    [RETURN, 0, 0, unconditional === undefined ? otherwise : answerOf(unconditional.action, unconditional.errnoRet)],
+    [RETURN, 0, 0, unconditional === undefined ? otherwise : returnValueOf(unconditional.action, unconditional.errnoRet)],
   ];
 }
 
 function ruleBlock({ args = [], action, errnoRet }: SeccompRule): Instruction[] {
-  let block: Instruction[] = [[RETURN, 0, 0, answerOf(action, errnoRet)]];
+  let block: Instruction[] = [[RETURN, 0, 0, returnValueOf(action, errnoRet)]];
   for (const argument of [...args].reverse()) block = [...condition(argument, block.length), ...block];
   return block;
 }
@@ -172,8 +172,8 @@ function halves(value: number): [high: number, low: number] {
   return [Number(bits >> 32n), Number(bits & 0xffff_ffffn)];
 }
 
-function answerOf(action: string, errno = EPERM): number {
-  const answer = actions[action];
-  if (answer === undefined) throw new Error(`unknown action: ${action}`);
-  return action === 'SCMP_ACT_ERRNO' || action === 'SCMP_ACT_TRACE' ? answer | (errno & 0xffff) : answer;
+function returnValueOf(action: string, errno = EPERM): number {
+  const response = actions[action];
+  if (response === undefined) throw new Error(`unknown action: ${action}`);
+  return action === 'SCMP_ACT_ERRNO' || action === 'SCMP_ACT_TRACE' ? response | (errno & 0xffff) : response;
 }

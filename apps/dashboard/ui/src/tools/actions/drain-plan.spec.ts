@@ -25,7 +25,7 @@ const lose = { deleteEmptyDirData: true, deleteUncontrolled: true };
 const outcomes = (pods: Pod[], options = keep) => planDrain(pods, [], options).map(({ outcome }) => outcome);
 
 describe('planDrain', () => {
-  it('evicts pods that a controller creates again, and leaves those of DaemonSets and static pods', () => {
+  it('evicts pods that a controller creates again, and leaves the pods of DaemonSets and static pods', () => {
     const mirror = pod('static', undefined, { metadata: { annotations: { 'kubernetes.io/config.mirror': 'x' } } });
     expect(outcomes([pod('a', 'ReplicaSet'), pod('b', 'DaemonSet'), mirror])).toEqual(['evict', 'stay', 'stay']);
   });

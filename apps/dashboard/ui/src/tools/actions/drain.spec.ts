@@ -49,9 +49,9 @@ describe('evictPods', () => {
   });
 
   it('reports a refusal and goes on with the others', async () => {
-    const answer = (name: string) =>
+    const response = (name: string) =>
       name === 'a' ? { kind: 'Status', code: 403, message: 'forbidden' } : { kind: 'Status', code: 404 };
-    const { browser, log, isDone } = start(answer, ['a', 'b']);
+    const { browser, log, isDone } = start(response, ['a', 'b']);
     await browser.clock.advance(1000);
     expect(log).toEqual(expect.arrayContaining(['a failed forbidden', 'b gone']));
     expect(isDone()).toBe(true);

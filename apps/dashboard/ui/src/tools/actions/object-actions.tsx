@@ -154,9 +154,9 @@ interface ActionButtonProps {
 /** Without permission it stays in reach of the keyboard, and says what is missing. */
 function ActionButton({ label, access, isDanger, isBusy, run }: ActionButtonProps) {
   const t = useMessages(messages);
-  const answer = useAccess(access);
+  const response = useAccess(access);
   const [isExplained, setExplained] = useState(false);
-  const isForbidden = answer?.isAllowed === false;
+  const isForbidden = response?.isAllowed === false;
   const resource = [access.resource, access.subresource].filter(Boolean).join('/');
   return (
     <>
@@ -178,7 +178,7 @@ function ActionButton({ label, access, isDanger, isBusy, run }: ActionButtonProp
           actions={<Button onClick={() => setExplained(false)}>{t.close}</Button>}
         >
           <p>{t.needed(access.verb, resource, access.namespace ?? '')}</p>
-          {answer?.reason && <p className="muted small">{answer.reason}</p>}
+          {response?.reason && <p className="muted small">{response.reason}</p>}
         </Dialog>
       )}
     </>

@@ -12,7 +12,7 @@ const workload = {
 };
 
 describe('revisionsOf', () => {
-  it('reads those of a Deployment from its ReplicaSets', () => {
+  it('reads the revisions of a Deployment from its ReplicaSets', () => {
     const replicaSet = (revision: string, uid = 'web') => ({
       metadata: {
         ownerReferences: [{ ...owner, uid }],
@@ -36,7 +36,7 @@ describe('revisionsOf', () => {
     ]);
   });
 
-  it('reads those of a StatefulSet from its ControllerRevisions', () => {
+  it('reads the revisions of a StatefulSet from its ControllerRevisions', () => {
     const data = { spec: { template: { $patch: 'replace', spec: { containers: [] } } } };
     const items = [{ metadata: { ownerReferences: [owner] }, revision: 2, data }];
     const [revision] = revisionsOf(workload, items);

@@ -42,7 +42,7 @@ interface BulkActionsProps {
 /** What can be done with the selected rows of a table. */
 export function BulkActions({ type, rows, columns, onDone, onClear }: BulkActionsProps) {
   const t = useMessages(messages);
-  /** The objects are those of the moment when the dialog opens, so that the confirmed ones do not change. */
+  /** The objects date from the moment when the dialog opens, so that the confirmed ones do not change. */
   const [open, setOpen] = useState<{ id: BulkActionId; rows: readonly TableRow[] }>();
   return (
     <>

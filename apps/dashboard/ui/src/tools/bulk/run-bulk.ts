@@ -5,7 +5,7 @@ const parallelRequests = 5;
 
 /**
  * Runs an action for each item, several at a time, and says how each one ended. A refusal does not stop the others. After
- * `signal` is aborted, no further ones begin. Never rejects.
+ * `signal` is aborted, no more ones begin. Never rejects.
  */
 export async function runBulk<T>(
   items: readonly T[],

@@ -3,7 +3,7 @@ import { type DependencyList, useEffect, useState } from 'react';
 export type Loaded<T> =
   { value?: undefined; error?: undefined } | { value: T; error?: undefined } | { error: Error; value?: undefined };
 
-/** What `load` returns, which is called again when a dependency changes. Empty until it has answered. */
+/** What `load` returns, which is called again when a dependency changes. Empty until it has responded. */
 export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, dependencies: DependencyList): Loaded<T> {
   const [state, setState] = useState<Loaded<T>>({});
   useEffect(() => {

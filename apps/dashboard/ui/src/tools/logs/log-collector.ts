@@ -63,7 +63,7 @@ export class LogCollector {
     for (const { key, pod, container, state } of wanted) {
       if (this.logs.has(key) || this.logs.size < maximumLogs) this.logOf(key, pod, container).update(state);
     }
-    // A node that does not answer never ends its logs.
+    // A node that does not respond never ends its logs.
     for (const log of this.ending) {
       if (this.ending.size <= maximumEnding) break;
       log.stop();

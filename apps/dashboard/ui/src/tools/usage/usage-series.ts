@@ -211,7 +211,7 @@ export class UsageSeries {
   }
 }
 
-/** The usage of all pods at each second. Traffic that is known for some of them only counts as that of all. */
+/** The usage of all pods at each second. Traffic that is known for some of them only counts as the metric of all. */
 function sumBySecond(items: readonly StoredSample[]): Map<number, Sample> {
   const sums = new Map<number, Sample>();
   for (const { time, cpu, memory, received, sent } of items) {

@@ -6,8 +6,8 @@ import { parseManifests } from './manifests';
 const manifest = (name: string, kind = 'Pod') => `apiVersion: v1\nkind: ${kind}\nmetadata:\n  name: ${name}\n`;
 const namespaceType = { ...podType, plural: 'namespaces', kind: 'Namespace', isNamespaced: false };
 
-function apply(text: string, answer: (request: FakeRequest) => unknown, isDryRun = true) {
-  const browser = new FakeBrowser(answer);
+function apply(text: string, response: (request: FakeRequest) => unknown, isDryRun = true) {
+  const browser = new FakeBrowser(response);
   const discovery = new Discovery([podType, namespaceType]);
   const options = { namespace: 'shop', unknownKind: 'unknown kind' };
   return { browser, result: applyManifests(browser.client, discovery, parseManifests(text), options, isDryRun) };
@@ -17,9 +17,9 @@ const echo = ({ init }: FakeRequest): unknown => (init.method === 'GET' ? missin
 
 describe('applyManifests', () => {
   it('tells new objects from changed ones', async () => {
-    const answer = (request: FakeRequest) =>
+    const response = (request: FakeRequest) =>
       request.init.method === 'GET' && request.url.pathname.endsWith('/b') ? pod('b', '1') : echo(request);
-    const { browser, result } = apply(`${manifest('a')}---\n${manifest('b')}`, answer);
+    const { browser, result } = apply(`${manifest('a')}---\n${manifest('b')}`, response);
     const { changes, refusals } = await result;
     expect(changes.map(({ before, after }) => [before?.metadata.name, after?.metadata.name])).toEqual([
       [undefined, 'a'],

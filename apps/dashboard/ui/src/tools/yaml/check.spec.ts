@@ -47,7 +47,7 @@ describe('checkObject', () => {
 });
 
 describe('SchemaSet', () => {
-  it('prefers the description of the field to that of its type', () => {
+  it('prefers the description of the field to the description of its type', () => {
     expect(set.at(root, ['spec'])?.description).toBe('How it should be.');
     expect(typeName(set, set.at(root, ['spec', 'labels'])!)).toBe('map of string');
     expect(set.at(root, ['spec', 'items', 3, 'name'])).toEqual({ type: 'string' });

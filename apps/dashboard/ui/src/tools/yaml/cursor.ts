@@ -65,7 +65,7 @@ function parents(before: Iterable<Line>, current: Line): { path: Path; siblings:
   const path: (string | number)[] = [];
   const siblings: string[] = [];
   let { column } = current;
-  /** Whether the column is that of a dash. Its list may be indented as little as the key that it belongs to. */
+  /** Whether the column is the column of a dash. Its list may be indented as little as the key that it belongs to. */
   let isItem = false;
   const enterItems = (dashes: readonly number[]): void => {
     for (const dash of [...dashes].reverse()) {

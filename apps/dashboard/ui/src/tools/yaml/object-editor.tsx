@@ -75,7 +75,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
   const [refusals, setRefusals] = useState<readonly Refusal[]>([]);
   const [error, setError] = useState<Error>();
   const [isSaved, setSaved] = useState(false);
-  const [answer, setAnswer] = useState<Review | Conflict>();
+  const [response, setResponse] = useState<Review | Conflict>();
   if (loaded.error) return <RequestError error={loaded.error} />;
   if (!loaded.value) return <Spinner label={t.loading} isPage />;
   const edit = loaded.value;
@@ -99,7 +99,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
     try {
       await action(manifest.value as Fields);
     } catch (reason) {
-      setAnswer(undefined);
+      setResponse(undefined);
       const isRefused = reason instanceof ApiError && [400, 409, 422].includes(reason.code);
       if (isRefused) show(refusalsOf(reason, manifest));
       else setError(reason as Error);
@@ -107,13 +107,13 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
       setBusy(false);
     }
   };
-  const review = () => send(async (object) => setAnswer(await edit.review(object)));
+  const review = () => send(async (object) => setResponse(await edit.review(object)));
   const save = () =>
     send(async (object) => {
       const result = await edit.save(object);
-      if (result.type === 'conflict') return setAnswer(result);
+      if (result.type === 'conflict') return setResponse(result);
       writeToText(result.after);
-      setAnswer(undefined);
+      setResponse(undefined);
       setChanged(false);
       setSaved(true);
       onSaved?.(result.after);
@@ -128,7 +128,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
   const merge = (conflict: Conflict): void => {
     edit.accept(conflict);
     writeToText(conflict.merged.value);
-    setAnswer(undefined);
+    setResponse(undefined);
   };
   const reset = (): void => {
     area.current?.setText(toYaml(edit.original));
@@ -140,7 +140,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
   return (
     <div className="stack yaml-editor">
       <div className="action-buttons">
-        <Button kind="primary" isBusy={isBusy && !answer} disabled={!isChanged} onClick={() => void review()}>
+        <Button kind="primary" isBusy={isBusy && !response} disabled={!isChanged} onClick={() => void review()}>
           {t.review}
         </Button>
         <Button disabled={!isChanged} onClick={reset}>
@@ -163,29 +163,29 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
           setRefusals(area.current?.refusals() ?? []);
         }}
       />
-      {answer?.type === 'review' && (
+      {response?.type === 'review' && (
         <Dialog
           size="large"
           title={t.reviewTitle(name)}
-          onClose={() => setAnswer(undefined)}
+          onClose={() => setResponse(undefined)}
           actions={
             <>
-              <Button onClick={() => setAnswer(undefined)}>{t.cancel}</Button>
+              <Button onClick={() => setResponse(undefined)}>{t.cancel}</Button>
               <Button kind="primary" isBusy={isBusy} onClick={() => void save()}>
                 {t.apply}
               </Button>
             </>
           }
         >
-          <TextDiff label={t.difference} before={toYaml(answer.before)} after={toYaml(answer.after)} />
+          <TextDiff label={t.difference} before={toYaml(response.before)} after={toYaml(response.after)} />
         </Dialog>
       )}
-      {answer?.type === 'conflict' && (
+      {response?.type === 'conflict' && (
         <ConflictDialog
-          conflict={answer}
+          conflict={response}
           before={edit.original}
-          onMerge={() => merge(answer)}
-          onClose={() => setAnswer(undefined)}
+          onMerge={() => merge(response)}
+          onClose={() => setResponse(undefined)}
         />
       )}
     </div>

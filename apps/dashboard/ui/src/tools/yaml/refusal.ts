@@ -13,7 +13,7 @@ export function refusalsOf(error: ApiError, manifest: Manifest): Refusal[] {
   if (causes.length > 0) {
     return causes.map(({ field = '', message }) => ({ ...at(field), field, message: message ?? error.message }));
   }
-  // Strict field validation answers with text alone: `strict decoding error: unknown field "spec.replica"`.
+  // Strict field validation responds with text alone: `strict decoding error: unknown field "spec.replica"`.
   const fields = [...error.message.matchAll(/((?:unknown|duplicate) field) "([^"]+)"/g)];
   if (fields.length > 0) {
     return fields.map(([, problem = '', field = '']) => ({ ...at(field), field, message: problem }));

@@ -31,7 +31,7 @@ export class SchemaSet {
     );
   }
 
-  /** Follows references. The description beside a reference is more precise than that of its target. */
+  /** Follows references. The description beside a reference is more precise than the description of its target. */
   resolve(schema: Schema): Schema {
     const target = schema.$ref ?? (schema.allOf?.length === 1 ? schema.allOf[0]?.$ref : undefined);
     if (target === undefined) return schema;

@@ -20,5 +20,5 @@ Kernel::call('unshare', CLONE_NEWNS);
 # Private, so that the unmount does not propagate to the host (mount_namespaces(7)).
 Kernel::call('mount', 'none', '/sys/fs/cgroup', '', MS_PRIVATE, '');
 Kernel::call('umount2', '/sys/fs/cgroup/unified', MNT_DETACH);
-# The process name stays that of this program, by which a restarted agent finds unfinished commands (unfinished.ts).
+# The process name stays the name of this program, by which a restarted agent finds unfinished commands (unfinished.ts).
 exec { 'crun' } $0, @ARGV or die "cannot run crun: $!\n";

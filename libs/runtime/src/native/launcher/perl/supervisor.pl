@@ -37,8 +37,8 @@ while (defined(my $word = shift @ARGV)) {
 if ($given{version}) { print "supervisor version 1.0.0\n"; exit 0 }
 
 my ($bundle, $id) = @given{qw(bundle cid)};
-open my $answer, '>&=', $ENV{_OCI_SYNCPIPE} or die "_OCI_SYNCPIPE is not an open file descriptor\n";
-fcntl $answer, 2, 1;    # FD_CLOEXEC
+open my $response, '>&=', $ENV{_OCI_SYNCPIPE} or die "_OCI_SYNCPIPE is not an open file descriptor\n";
+fcntl $response, 2, 1;    # FD_CLOEXEC
 chdir $bundle or die "$bundle: $!\n";
 
 # Detach from the agent, and adopt the container's first process when the OCI runtime exits.
@@ -53,7 +53,7 @@ if (!defined $main) {
   my $message = $@;
   $message =~ s/[^\x20-\x7e]/ /g;
   $message =~ s/(["\\])/\\$1/g;
-  syswrite $answer, qq({"pid":-1,"message":"$message"}\n);
+  syswrite $response, qq({"pid":-1,"message":"$message"}\n);
   exit 1;
 }
 # An empty handler, so that the signal interrupts `select`.
@@ -64,8 +64,8 @@ my $log = Log->open($given{'log-path'} =~ s/^k8s-file://r, @given{qw(log-max-byt
 my $attach = Attach->open;
 my $control = control_pipe();
 my $memory = memory_events($main);
-syswrite $answer, qq({"pid":$main}\n);
-close $answer;
+syswrite $response, qq({"pid":$main}\n);
+close $response;
 open STDERR, '>', '/dev/null' or die "/dev/null: $!\n";
 
 my $isRunning = 1;
@@ -128,7 +128,7 @@ sub create {
       if (defined $theirInput) { open STDIN, '<&', $theirInput or die } else { open STDIN, '<', '/dev/null' or die }
       if (defined $theirOutput) { open STDOUT, '>&', $theirOutput or die } else { open STDOUT, '>&', $theirErrors or die }
       open STDERR, '>&', $theirErrors or die;
-      close $_ for grep { defined } $answer, $console, $input, $output, $errors, $theirInput, $theirOutput, $theirErrors;
+      close $_ for grep { defined } $response, $console, $input, $output, $errors, $theirInput, $theirOutput, $theirErrors;
       become($given{runtime}, @{ $isList{'runtime-arg'} }, 'create', @more, $id);
     };
     print STDERR $@;

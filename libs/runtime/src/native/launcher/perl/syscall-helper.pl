@@ -16,7 +16,7 @@
 #   send MESSAGE OFFSET NAME             the same, after writing the index of the named interface at an offset
 #   filter MESSAGES                      sends a batch of outwards-filter.ts to nftables
 #
-# Answers each request with one line: `done`, or the position of the first step that failed, the errno and a message. Exits at the
+# Responds to each request with one line: `done`, or the position of the first step that failed, the errno and a message. Exits at the
 # end of standard input, after the last request.
 #
 # File descriptor SEALED is a sealed copy of Perl, from which the agent runs supervisors and the launcher (sealed.pl).
@@ -52,9 +52,9 @@ my $kernel = $here;
 
 $SIG{PIPE} = 'IGNORE';
 while (defined(my $request = read_request())) {
-  my $answer = carry_out(map { [unpack '(N/a*)*', $_] } unpack '(N/a*)*', $request);
+  my $response = carry_out(map { [unpack '(N/a*)*', $_] } unpack '(N/a*)*', $request);
   # Fails if the agent has died. Its remaining requests are still executed.
-  syswrite STDOUT, "$answer\n";
+  syswrite STDOUT, "$response\n";
 }
 
 sub carry_out {
@@ -117,9 +117,9 @@ sub filter {
 
 sub acknowledged {
   my ($socket) = @_;
-  defined recv $socket, my $answer, 65536, 0 or fail($!);
-  my ($type, $error) = unpack 'x4 S x10 l', $answer;
-  die "unexpected answer: $type\n" if $type != NLMSG_ERROR;
+  defined recv $socket, my $response, 65536, 0 or fail($!);
+  my ($type, $error) = unpack 'x4 S x10 l', $response;
+  die "unexpected response: $type\n" if $type != NLMSG_ERROR;
   fail(-$error) if $error != 0;
 }
 

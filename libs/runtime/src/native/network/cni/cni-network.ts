@@ -167,7 +167,7 @@ export class CniNetwork {
   }
 }
 
-/** The first address of each IP family of the pod's own interface. A result may also have those of a bridge or further interfaces. */
+/** The first address of each IP family of the pod's own interface. A result may also have the addresses of a bridge or additional interfaces. */
 export function addressesOf({ result }: CniAttachment): { readonly ip?: string; readonly ipv6?: string } {
   const { interfaces = [], ips = [], ip4, ip6 } = result ?? {};
   const own = ips.filter(({ interface: index = -1 }) => (interfaces[index]?.name ?? podInterface) === podInterface);

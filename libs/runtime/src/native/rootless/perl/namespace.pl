@@ -3,7 +3,7 @@
 #
 #   namespace.pl DIRECTORY UIDS GIDS RELAY RESOLVER
 #
-# UIDS and GIDS are ID maps like those of newuidmap(1): triples of inner ID, outer ID and count. RELAY and RESOLVER are socket
+# UIDS and GIDS are ID maps like the maps of newuidmap(1): triples of inner ID, outer ID and count. RELAY and RESOLVER are socket
 # addresses in hexadecimal.
 #
 # This program forks. The parent stays in the host's network namespace and opens sockets there (sockets.pl). The child creates new
@@ -79,7 +79,7 @@ sub hold {
   Kernel::try('setgroups', 0, 0);
   # Mounts of the host still propagate here. Mounts made here propagate to containers that ask for it, but not to the host.
   Kernel::call('mount', 'none', '/', '', MS_REC | MS_SHARED, '');
-  # A sysfs of the new network namespace. If this mount fails, so will those of the pods, which report the error.
+  # A sysfs of the new network namespace. If this mount fails, so will the mounts of the pods, which report the error.
   Kernel::try('mount', 'sysfs', '/sys', 'sysfs', MS_NOSUID | MS_NODEV | MS_NOEXEC, '');
   Kernel::try('mount', "$directory/resolv.conf", '/etc/resolv.conf', '', MS_BIND, '');
   my $files = most_files();

@@ -13,7 +13,7 @@ use warnings;
 use constant { AF_UNIX => 1, AF_INET => 2, SOCK_STREAM => 1, SOCK_DGRAM => 2, SHUT_WR => 1, SOL_IP => 0, IP_FREEBIND => 15 };
 use constant { SOL_SOCKET => 1, SO_REUSEADDR => 2, SO_ERROR => 4, SO_KEEPALIVE => 9, SO_LINGER => 13, SO_ORIGINAL_DST => 80 };
 use constant { EINTR => 4, EAGAIN => 11, EINPROGRESS => 115, CHUNK => 64 * 1024 };
-# Limits for UDP flows. The timeout is that of the kernel's connection tracking.
+# Limits for UDP flows. The timeout matches the kernel's connection tracking.
 use constant { IDLE_SECONDS => 60, MOST_FLOWS => 1024, SWEEP_SECONDS => 10 };
 
 sub new {

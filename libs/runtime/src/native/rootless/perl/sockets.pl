@@ -19,7 +19,7 @@ my %kinds = (tcp => SOCK_STREAM, udp => SOCK_DGRAM);
 sub serve {
   my ($channel) = @_;
   while ((my $request = receive($channel)) ne '') {
-    my $socket = eval { answer(split / /, $request) };
+    my $socket = eval { handle(split / /, $request) };
     if (defined $socket) { Kernel::send_descriptor(fileno $channel, fileno $socket) }
     else { send $channel, 0 + ($@ =~ /^(\d+)/ ? $1 : EINVAL), 0 }
   }
@@ -44,7 +44,7 @@ sub receive {
   }
 }
 
-sub answer {
+sub handle {
   my ($what, @more) = @_;
   if ($what eq 'dial') {
     my ($address) = map { pack 'H*', $_ } @more;

@@ -4,23 +4,23 @@ import { customResourceDefinitions } from './custom-resource-definitions';
 const schema = { openAPIV3Schema: { type: 'object' } };
 const version = { name: 'v1', served: true, storage: true, schema };
 const names = { plural: 'widgets', kind: 'Widget' };
-const definition = (spec: object, name = 'widgets.example.com'): object => ({
+const crd = (spec: object, name = 'widgets.example.com'): object => ({
   metadata: { name },
   spec: { group: 'example.com', scope: 'Namespaced', names, versions: [version], ...spec },
 });
 const label = expect.stringContaining('a DNS-1035 label must consist of') as string;
 
-describe('validation of custom resource definitions', () => {
+describe('validation of CRDs', () => {
   it.each<[string, object, string[]]>([
-    ['a valid definition', definition({}), []],
+    ['a valid definition', crd({}), []],
     [
       'another name',
-      definition({}, 'gadgets.example.com'),
+      crd({}, 'gadgets.example.com'),
       ['metadata.name: Invalid value: "gadgets.example.com": must be spec.names.plural+"."+spec.group'],
     ],
     [
       'no versions',
-      definition({ versions: [] }),
+      crd({ versions: [] }),
       [
         'spec.versions: Invalid value: []: must have exactly one version marked as storage version',
         'status.storedVersions: Invalid value: null: must have at least one stored version',
@@ -28,18 +28,18 @@ describe('validation of custom resource definitions', () => {
     ],
     [
       'no schema',
-      definition({ versions: [{ ...version, schema: undefined }] }),
+      crd({ versions: [{ ...version, schema: undefined }] }),
       ['spec.versions[0].schema.openAPIV3Schema: Required value'],
     ],
-    ['an invalid version name', definition({ versions: [{ ...version, name: 'Bad' }] }), [label, label]],
+    ['an invalid version name', crd({ versions: [{ ...version, name: 'Bad' }] }), [label, label]],
     [
       'an unknown scope',
-      definition({ scope: 'Odd' }),
+      crd({ scope: 'Odd' }),
       ['spec.scope: Unsupported value: "Odd": supported values: "Cluster", "Namespaced"'],
     ],
     [
       'a webhook without its parts',
-      definition({ conversion: { strategy: 'Webhook' } }),
+      crd({ conversion: { strategy: 'Webhook' } }),
       [
         'spec.conversion.webhookClientConfig: Required value: required when strategy is set to Webhook',
         'spec.conversion.conversionReviewVersions: Required value',
@@ -47,12 +47,12 @@ describe('validation of custom resource definitions', () => {
     ],
     [
       'a webhook client without webhook conversion',
-      definition({ conversion: { strategy: 'None', webhook: { clientConfig: { url: 'https://x' } } } }),
+      crd({ conversion: { strategy: 'None', webhook: { clientConfig: { url: 'https://x' } } } }),
       ['spec.conversion.webhookClientConfig: Forbidden: should not be set when strategy is not set to Webhook'],
     ],
     [
       'an invalid schema in one of several versions',
-      definition({
+      crd({
         versions: [
           version,
           { ...version, name: 'v2', storage: false, schema: { openAPIV3Schema: { type: 'string' } } },
@@ -62,12 +62,12 @@ describe('validation of custom resource definitions', () => {
     ],
     [
       'a warning for a version that is not deprecated',
-      definition({ versions: [{ ...version, deprecationWarning: 'old' }] }),
+      crd({ versions: [{ ...version, deprecationWarning: 'old' }] }),
       ['spec.versions[0].deprecationWarning: Invalid value: "old": can only be set for deprecated versions'],
     ],
     [
       'an unknown column type',
-      definition({ versions: [{ ...version, additionalPrinterColumns: [{ name: 'A', type: 'x', jsonPath: 'a' }] }] }),
+      crd({ versions: [{ ...version, additionalPrinterColumns: [{ name: 'A', type: 'x', jsonPath: 'a' }] }] }),
       [
         'spec.additionalPrinterColumns[0].type: Invalid value: "x": must be one of boolean,date,integer,number,string',
         'spec.additionalPrinterColumns[0].JSONPath: Invalid value: "a": must be a simple json path starting with .',
@@ -75,7 +75,7 @@ describe('validation of custom resource definitions', () => {
     ],
     [
       'replicas outside of spec',
-      definition({
+      crd({
         versions: [
           { ...version, subresources: { scale: { specReplicasPath: '.a', statusReplicasPath: '.status.replicas' } } },
         ],
@@ -84,14 +84,14 @@ describe('validation of custom resource definitions', () => {
     ],
     [
       'an unknown selectable field',
-      definition({ versions: [{ ...version, selectableFields: [{ jsonPath: '.spec.a' }] }] }),
+      crd({ versions: [{ ...version, selectableFields: [{ jsonPath: '.spec.a' }] }] }),
       [
         'spec.selectableFields[0].jsonPath: Invalid value: ".spec.a": is an invalid path: does not refer to a valid field',
       ],
     ],
     [
       'a protected group without approval',
-      definition({ group: 'x.k8s.io' }, 'widgets.x.k8s.io'),
+      crd({ group: 'x.k8s.io' }, 'widgets.x.k8s.io'),
       [
         'metadata.annotations[api-approved.kubernetes.io]: Required value: protected groups must have approval annotation "api-approved.kubernetes.io", see https://github.com/kubernetes/enhancements/pull/1111',
       ],
@@ -99,18 +99,18 @@ describe('validation of custom resource definitions', () => {
   ])('%s', (_name, body, problems) => expect(problemsOf(customResourceDefinitions, body)).toEqual(problems));
 
   it('shows versions as upstream holds them', () => {
-    const [problem] = problemsOf(customResourceDefinitions, definition({ versions: [{ ...version, storage: false }] }));
+    const [problem] = problemsOf(customResourceDefinitions, crd({ versions: [{ ...version, storage: false }] }));
     expect(problem).toContain(
       '[{"Name":"v1","Served":true,"Storage":false,"Deprecated":false,"DeprecationWarning":null,"Schema":null,',
     );
   });
 
   const stored = (established: string): object => ({
-    ...definition({}),
+    ...crd({}),
     status: { storedVersions: ['v1'], conditions: [{ type: 'Established', status: established }] },
   });
   const updated = (spec: object, established = 'True'): string[] =>
-    updateProblemsOf(customResourceDefinitions, stored(established), { ...stored(established), ...definition(spec) });
+    updateProblemsOf(customResourceDefinitions, stored(established), { ...stored(established), ...crd(spec) });
 
   it('keeps the scope and the kind once the CRD is established', () => {
     const change = { scope: 'Cluster', names: { ...names, kind: 'Gadget' } };
@@ -128,7 +128,7 @@ describe('validation of custom resource definitions', () => {
   });
 
   const withField = (field: object): object =>
-    definition({
+    crd({
       versions: [{ ...version, schema: { openAPIV3Schema: { type: 'object', properties: { a: field } } } }],
     });
   const nested = (depth: number): object =>

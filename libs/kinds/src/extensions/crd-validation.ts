@@ -23,7 +23,7 @@ import { allSchemas } from './schema';
 import type * as schemaValidation from './schema-validation';
 import { validateColumns, validateDeprecation, validateScale, validateSelectableFields } from './version-validation';
 
-type Definition = DeepReadonly<CustomResourceDefinition>;
+type Crd = DeepReadonly<CustomResourceDefinition>;
 type Version = DeepReadonly<CustomResourceDefinitionVersion>;
 
 const spec = FieldPath.of('spec');
@@ -32,7 +32,7 @@ const spec = FieldPath.of('spec');
  * `ValidateCustomResourceDefinition`.
  * @param old the CRD before an update. Its schemas may stay as they are
  */
-export function validateDefinition({ metadata, spec: own, status }: Definition, old?: Definition): FieldError[] {
+export function validateCrd({ metadata, spec: own, status }: Crd, old?: Crd): FieldError[] {
   const name = metadata?.name ?? '';
   const errors: FieldError[] = [];
   if (old === undefined && name !== '' && name !== `${own.names.plural}.${own.group}`) {
@@ -58,11 +58,11 @@ export function validateDefinition({ metadata, spec: own, status }: Definition, 
   return [...errors, ...validateStoredVersions(status?.storedVersions, own.versions)];
 }
 
-export function validateDefinitionUpdate(definition: Definition, old: Definition): FieldError[] {
-  const [own, before] = [definition.spec, old.spec];
+export function validateCrdUpdate(crd: Crd, old: Crd): FieldError[] {
+  const [own, before] = [crd.spec, old.spec];
   const isEstablished = isConditionTrue(old.status, 'Established');
   return [
-    ...validateDefinition(definition, old),
+    ...validateCrd(crd, old),
     // Stored objects depend on these.
     ...(isEstablished === true
       ? [
@@ -76,20 +76,20 @@ export function validateDefinitionUpdate(definition: Definition, old: Definition
   ];
 }
 
-export function validateDefinitionStatus({ status }: Definition): FieldError[] {
+export function validateCrdStatus({ status }: Crd): FieldError[] {
   return status?.acceptedNames === undefined
     ? []
     : validateNameForms(status.acceptedNames, FieldPath.of('status', 'acceptedNames'));
 }
 
 /** Warns about formats that have no effect, unless the CRD already had them. */
-export function formatWarnings(definition: Definition, old?: Definition): string[] {
+export function formatWarnings(crd: Crd, old?: Crd): string[] {
   const unknownIn = (versions: List<Version>): string[] =>
     (versions ?? [])
       .flatMap(({ schema }) => [...allSchemas(schema?.openAPIV3Schema ?? {})])
       .filter((schema) => !isKnownFormat(schema))
       .map(({ format = '' }) => format);
-  const found = new Set(unknownIn(definition.spec.versions));
+  const found = new Set(unknownIn(crd.spec.versions));
   if (found.size > 0) for (const format of unknownIn(old?.spec.versions)) found.delete(format);
   return [...found].map((format) => `unrecognized format ${goQuote(format)}`);
 }
@@ -111,7 +111,7 @@ function validateStoredVersions(stored: List<string>, versions: List<Version>): 
 }
 
 /** Installers create CRDs with a placeholder, so only a change from a usable bundle to an unusable one is an error. */
-function validateCaBundle(own: Definition['spec'], before: Definition['spec']): FieldError[] {
+function validateCaBundle(own: Crd['spec'], before: Crd['spec']): FieldError[] {
   const [bundle = '', old = ''] = [own, before].map(({ conversion }) => conversion?.webhook?.clientConfig?.caBundle);
   const isUsable = (text: string): boolean => text === '' || atob(text).includes('-----BEGIN CERTIFICATE-----');
   if (isUsable(bundle) || !isUsable(old)) return [];
@@ -141,7 +141,7 @@ function validateApproval(group: string, annotations: Readonly<Record<string, st
   return [field.invalid(path, approval, `${text} with either a URL or a reason starting with "unapproved", ${link}`)];
 }
 
-function validateVersions(given: readonly Version[] | null, old: Definition | undefined): FieldError[] {
+function validateVersions(given: readonly Version[] | null, old: Crd | undefined): FieldError[] {
   const path = spec.child('versions');
   const versions = given ?? [];
   const errors = each(versions, path, ({ schema }, place) =>
@@ -169,7 +169,7 @@ function validateVersions(given: readonly Version[] | null, old: Definition | un
 const parts = ['schema', 'subresources', 'additionalPrinterColumns', 'selectableFields'] as const;
 type Part = (typeof parts)[number];
 
-type PartCheck = (version: Version, path: FieldPath, old: Definition | undefined) => FieldError[];
+type PartCheck = (version: Version, path: FieldPath, old: Crd | undefined) => FieldError[];
 
 const partChecks: Readonly<Record<Part, PartCheck>> = {
   schema({ schema, subresources }, path, old) {
@@ -195,7 +195,7 @@ function isShared(part: Part, versions: readonly Version[]): boolean {
   return versions.every((version) => jsonEquals(version[part] ?? null, versions[0]?.[part] ?? null));
 }
 
-function validateParts(versions: readonly Version[], path: FieldPath, old: Definition | undefined): FieldError[] {
+function validateParts(versions: readonly Version[], path: FieldPath, old: Crd | undefined): FieldError[] {
   return parts.flatMap((part) => {
     const check = partChecks[part];
     if (!isShared(part, versions))

@@ -1,4 +1,4 @@
-import { type Answer } from './answer';
+import { type LocalResponse } from './local-response';
 import { fieldOf } from './exchange';
 import { certificateRefusal } from './policies/client-certificates';
 import { corsFields, preflightFields } from './policies/cors';
@@ -7,10 +7,10 @@ import { authorityOn } from './request-path';
 import { type RoutedRequest } from './routed-request';
 
 /**
- * What the rules of a route answer before they check limits and credentials, in the order of ingress-nginx.
+ * What the rules of a route return before they check limits and credentials, in the order of ingress-nginx.
  * @param httpsPort where clients reach the ingress with TLS
  */
-export function earlyAnswer(routed: RoutedRequest, httpsPort: number): Answer | undefined {
+export function earlyResponse(routed: RoutedRequest, httpsPort: number): LocalResponse | undefined {
   const { isDenied, redirectsToHttps, keepsTrailingSlash, redirect, applicationRoot, cors } = routed.route;
   const { authority, target, origin, fields, method, isAuthRequest } = routed.request;
   if (isDenied === true) return { status: 503, message: 'the rule for this path is incomplete' };
@@ -23,7 +23,7 @@ export function earlyAnswer(routed: RoutedRequest, httpsPort: number): Answer | 
   }
   if (cors !== undefined && method === 'OPTIONS' && isAuthRequest !== true) {
     if (corsFields(cors, fields) !== undefined) return { status: 204, fields: preflightFields(cors, fields) };
-    // Without `Access-Control-Allow-Origin` in the answer, the browser does not send the actual request.
+    // Without `Access-Control-Allow-Origin` in the response, the browser does not send the actual request.
     if (fieldOf(fields, 'access-control-request-method') !== undefined) return { status: 204 };
   }
   if (redirect !== undefined) {

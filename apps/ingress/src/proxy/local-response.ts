@@ -1,16 +1,16 @@
 import { type Exchange, type Fields, fieldOf } from './exchange';
 
 /** A response of the proxy itself. */
-export interface Answer {
+export interface LocalResponse {
   readonly status: number;
   readonly message?: string;
   readonly fields?: Fields;
 }
 
 /** Makes HTTP/2 clients repeat the request on a new connection. */
-export const misdirected: Answer = { status: 421, message: 'this host needs a connection of its own' };
+export const misdirected: LocalResponse = { status: 421, message: 'this host needs a connection of its own' };
 
-export function sendAnswer(exchange: Exchange, { status, message, fields = [] }: Answer): void {
+export function sendLocalResponse(exchange: Exchange, { status, message, fields = [] }: LocalResponse): void {
   if (message === undefined) {
     exchange.respond(status, fields, 0);
     return exchange.end();
