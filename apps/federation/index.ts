@@ -1,7 +1,7 @@
 import { type ControllerDependencies, startController } from '#controller';
 import { type RunningComponent } from '#telemetry';
-import { definitions } from './src/api/definitions';
-import { installDefinitions } from './src/api/install-definitions';
+import { crds } from './src/api/crds';
+import { installCrds } from './src/api/install-crds';
 import { type FederationConfig } from './src/config';
 import { FederationModule } from './src/federation.module';
 
@@ -12,6 +12,6 @@ export async function createFederation(
   config: FederationConfig,
   dependencies: ControllerDependencies,
 ): Promise<RunningComponent> {
-  await installDefinitions(dependencies.client, dependencies.clock, definitions);
+  await installCrds(dependencies.client, dependencies.clock, crds);
   return startController({ name: 'federation', module: FederationModule, config, dependencies });
 }

@@ -1,7 +1,7 @@
 import { type Bus } from '#bus';
 import { type ObjectClient } from '#client';
 import { type Registry } from '#telemetry';
-import { type ComponentAddress } from './monitoring/targets';
+import { type ComponentAddress } from './monitoring/component-addresses';
 import { type PrometheusConfig } from './prometheus/prometheus-config';
 import { type ServerConfig } from '#serving/extension-server';
 

@@ -131,9 +131,9 @@ describe('a CronJob', () => {
     const { cluster, settled, advance, minute, finish, jobs } = setUp(cronJob({ successfulJobsHistoryLimit: 0 }));
     await settled();
     await advance(61);
-    cluster.failNext('delete', resources.jobs, apiError(500, 'InternalError', 'etcd is away'));
+    cluster.failNext('delete', resources.jobs, apiError(500, 'InternalError', 'etcd is down'));
     finish(minute(1));
-    await expect(advance(60)).rejects.toThrow('etcd is away');
+    await expect(advance(60)).rejects.toThrow('etcd is down');
     expect(jobs()).toEqual([minute(1), minute(2)]);
   });
 

@@ -2,7 +2,7 @@ import { isPodAvailable, isPodReady, isPodTerminal } from '#pods';
 import { type DaemonNode } from './daemon-nodes';
 import { type PodView } from './daemon-pod';
 
-/** Facts about the DaemonSet that decide about its pods. */
+/** Properties of the DaemonSet that decide about its pods. */
 export interface SetRules {
   /** Whether an update starts new pods before it deletes old ones. */
   readonly allowsSurge: boolean;

@@ -1,7 +1,6 @@
-import { type PodTemplateSpec } from '#api';
+import { type Deployment, type PodTemplateSpec, type ReplicaSet } from '#api';
 import { deepEqualSemantic } from '#controller';
 import { type DeepReadonly } from '#machinery';
-import { type DeploymentView, type SetView } from './rollout';
 
 /** Label that distinguishes the pods of different revisions. */
 export const hashLabel = 'pod-template-hash';
@@ -14,7 +13,10 @@ export function isSameTemplate(a: Template, b: Template): boolean {
 }
 
 /** The oldest set with the Deployment's template, as upstream. There can only be several after an adoption. */
-export function findNewReplicaSet(deployment: DeploymentView, oldestFirst: readonly SetView[]): SetView | undefined {
+export function findNewReplicaSet(
+  deployment: DeepReadonly<Deployment>,
+  oldestFirst: readonly DeepReadonly<ReplicaSet>[],
+): DeepReadonly<ReplicaSet> | undefined {
   return oldestFirst.find((set) => isSameTemplate(set.spec?.template, deployment.spec?.template));
 }
 

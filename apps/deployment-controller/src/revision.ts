@@ -36,7 +36,7 @@ export function countIn(set: SetView, annotation: string): number | undefined {
 }
 
 /**
- * Annotations of the newest set: those of the Deployment, and the revision. After a rollback the set gets a new revision, and its previous one
+ * Annotations of the newest set: the Deployment's annotations, and the revision. After a rollback the set gets a new revision, and its previous one
  * is added to its history. A revision never decreases, even if sets with higher ones have been deleted.
  */
 export function newSetAnnotations(

@@ -25,7 +25,7 @@ export function isRecreate({ spec }: DeploymentView): boolean {
 }
 
 /**
- * How many pods a rolling update may add to or take from the desired size. Percentages of `maxSurge` round up, those of `maxUnavailable`
+ * How many pods a rolling update may add to or take from the desired size. Percentages of `maxSurge` round up, percentages of `maxUnavailable`
  * down. If both are zero `maxUnavailable` becomes 1, or the rollout could not proceed.
  */
 export function rollingUpdateLimits(deployment: DeploymentView): {

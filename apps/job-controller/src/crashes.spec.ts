@@ -17,7 +17,7 @@ class Lab {
   readonly results = new Map<string, 'Succeeded' | 'Failed' | 'Deleted'>();
   private writesLeft = Infinity;
   private isLastWritten = false;
-  private losesAnswer = false;
+  private losesResponse = false;
   private run = this.startController();
 
   constructor(spec: Partial<JobSpec>) {
@@ -52,8 +52,8 @@ class Lab {
   }
 
   /** The next write takes effect, but the controller gets an error. */
-  loseAnswer(): void {
-    this.losesAnswer = true;
+  loseResponse(): void {
+    this.losesResponse = true;
   }
 
   /** The controller works until it is done or killed. Then another process starts. */
@@ -106,10 +106,10 @@ class Lab {
       (async (...args: Parameters<F>): Promise<unknown> => {
         this.writesLeft--;
         if (this.writesLeft < 0 || (this.writesLeft === 0 && !this.isLastWritten)) throw new Error('killed');
-        const answer = await write(...args);
+        const response = await write(...args);
         if (this.writesLeft === 0) throw new Error('killed');
-        if (!this.losesAnswer) return answer;
-        this.losesAnswer = false;
+        if (!this.losesResponse) return response;
+        this.losesResponse = false;
         throw apiError(504, 'Timeout');
       }) as F;
     const mortal: ObjectClient = {
@@ -146,7 +146,7 @@ const event: fc.Arbitrary<Event> = fc.oneof(
       (lab) =>
         lab.edit(change),
   ),
-  fc.constant<Event>((lab) => lab.loseAnswer()),
+  fc.constant<Event>((lab) => lab.loseResponse()),
   fc.constant<Event>((lab) => lab.removeDeleted()),
   fc.constant<Event>((lab) => lab.cluster.hold()),
   fc.constant<Event>((lab) => lab.cluster.release()),

@@ -64,7 +64,7 @@ function pendingIndexes(view: JobView, count: number): number[] {
 
 /**
  * At least `count` pods, and all whose result would not count: without a finalizer, because their deletion was interrupted, without a valid
- * index, with that of another pod, or with one that has a result.
+ * index, with the index of another pod, or with one that has a result.
  */
 function surplusPods(view: JobView, count: number): PodView[] {
   const { spec, active, completedIndexes = IndexSet.empty, failedIndexes = IndexSet.empty } = view;

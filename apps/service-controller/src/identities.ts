@@ -12,6 +12,6 @@ export interface ServiceControllerConfig {
   readonly maxEndpointsPerSlice?: number;
   /** Whether Services of type LoadBalancer get the addresses of the nodes. False if another controller assigns addresses. Default true. */
   readonly assignsNodeAddresses?: boolean;
-  /** Addresses for Services of type LoadBalancer, instead of those of the nodes. */
+  /** Addresses for Services of type LoadBalancer, instead of the nodes' addresses. */
   readonly addressPool?: AddressPool;
 }

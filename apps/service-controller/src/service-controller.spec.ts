@@ -187,7 +187,7 @@ describe('EndpointSlices', () => {
     expect(cluster.takeWrites()).toEqual([]);
   });
 
-  test('restores changed or deleted slices, and leaves those of a deleted Service to the garbage collector', async () => {
+  test('restores changed or deleted slices, and leaves the slices of a deleted Service to the garbage collector', async () => {
     const cluster = new FakeCluster().add(service('web'), web(1));
     await start(cluster, EndpointSliceReconciler);
     cluster.edit(resources.endpointSlices, 'default/web-00001', (one) => (one.endpoints = []));

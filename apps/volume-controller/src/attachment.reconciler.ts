@@ -30,7 +30,7 @@ type PodView = Stored<Pod>;
 type AttachmentView = Stored<VolumeAttachment>;
 type NodeView = DeepReadonly<Node>;
 
-/** Upstream's limit for a node that does not answer to unmount a volume. */
+/** Upstream's limit for a node that does not respond to unmount a volume. */
 const UNMOUNT_MS = 6 * 60_000;
 /** Upstream's limit for a driver to attach a volume. */
 const ATTACH_MS = 2 * 60_000;

@@ -7,7 +7,7 @@ import { isLocalVolume } from './local-path/local-volume';
 import { type VolumeView } from './volume-binder';
 
 /**
- * Expands volumes when their claims ask for more storage. Those of `local-path` have the size of the node's disk, so only the objects change. All
+ * Expands volumes when their claims ask for more storage. Volumes of `local-path` have the size of the node's disk, so only the objects change. All
  * others are left to external controllers.
  */
 @Reconciler({

@@ -76,7 +76,7 @@ export class VolumeBinder {
 function claimStatus(claim: ClaimView, phase: string, volume: VolumeView | undefined): ClaimView['status'] {
   const { accessModes: _modes, capacity, currentVolumeAttributesClassName: attributes, ...rest } = claim.status ?? {};
   if (volume === undefined) return { ...rest, phase };
-  // The size of a bound claim can differ from that of its volume while the volume is resized.
+  // The size of a bound claim can differ from the size of its volume while the volume is resized.
   const isNew = claim.status?.phase !== phase;
   const attributesClass = isNew ? volume.spec?.volumeAttributesClassName : attributes;
   return {

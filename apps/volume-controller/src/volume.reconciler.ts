@@ -34,7 +34,7 @@ export class VolumeReconciler implements Reconciler<PersistentVolume> {
     watches.mapped(resources.persistentVolumeClaims, ({ metadata }) =>
       this.volumes.lister.byIndex('claim', `${metadata.namespace}/${metadata.name}`).map(keyOf),
     );
-    // A node that answers, or leaves the cluster.
+    // A node that responds, or leaves the cluster.
     watches.mapped(resources.nodes, (node) => removedVolumes(node));
   }
 

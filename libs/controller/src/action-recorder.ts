@@ -15,7 +15,7 @@ export interface Action {
 }
 
 /**
- * Records events of `events.k8s.io/v1`, as upstream's scheduler does; an `EventRecorder` records those of the core API.
+ * Records events of `events.k8s.io/v1`, as upstream's scheduler does; an `EventRecorder` records events of the core API.
  * Repetitions for the same version of an object are counted in a series. Never rejects, never blocks.
  */
 export interface ActionRecorder {

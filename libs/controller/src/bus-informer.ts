@@ -209,17 +209,17 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   }
 
   private async replay(): Promise<void> {
-    // A watch request over the bus is answered with the events since its resourceVersion.
+    // A watch request over the bus gets as its response the events since its resourceVersion.
     const path = withQuery(collectionPath(this.resource), {
       watch: 'true',
       resourceVersion: this.stream.revision,
       fieldSelector: this.fieldSelector,
     });
     try {
-      const answer = (await this.options.client.raw({ method: 'GET', path })) as unknown as EventMessage;
+      const response = (await this.options.client.raw({ method: 'GET', path })) as unknown as EventMessage;
       if (this.stopping.signal.aborted) return;
-      this.apply(this.stream.replayed(answer).events);
-      if (answer.more === true) this.hasGap = true;
+      this.apply(this.stream.replayed(response).events);
+      if (response.more === true) this.hasGap = true;
     } catch (error) {
       if (!hasReason(error, 'Expired')) throw error;
       // The gateway no longer has this history.

@@ -56,9 +56,9 @@ export class EventStream {
     return true;
   }
 
-  /** The reader received the answer to a replay from `revision`. */
+  /** The reader received the response to a replay from `revision`. */
   replayed(message: EventMessage): StreamStep {
-    // An answer that starts later than requested would leave a gap.
+    // A response that starts later than requested would leave a gap.
     if (message.prev > this.revision) return nothing;
     this.pending = 'nothing';
     return this.advance(message);

@@ -27,13 +27,13 @@ export class Expectations {
     private readonly ttlMs = 300_000,
   ) {}
 
-  /** An object was written. @param resourceVersion from the API's answer */
+  /** An object was written. @param resourceVersion from the API's response */
   wrote(key: string, resourceVersion: string | undefined): void {
     const expectation = this.of(key);
     expectation.revision = Math.max(expectation.revision, Number(resourceVersion ?? 0));
   }
 
-  /** An object is about to be deleted. Call this before the request, because the event may arrive before the answer. */
+  /** An object is about to be deleted. Call this before the request, because the event may arrive before the response. */
   deleting(key: string, uid: string): void {
     this.of(key).deleting.add(uid);
   }
@@ -57,11 +57,6 @@ export class Expectations {
   /** Drops the expectations of a deleted object. */
   forget(key: string): void {
     this.byKey.delete(key);
-  }
-
-  /** The revision at which the cache shows all writes for the key. */
-  revisionOf(key: string): number {
-    return this.byKey.get(key)?.revision ?? 0;
   }
 
   private of(key: string): Expectation {

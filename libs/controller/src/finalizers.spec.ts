@@ -8,7 +8,7 @@ describe.each(['patch', 'update'] as const)('finalizers, written by %s', (verb) 
     return { cluster, client: cluster.client, stored: cluster.get(resources.pods, 'default/a')! };
   };
 
-  it('are added and removed once, and leave those of others', async () => {
+  it('are added and removed once, and leave other finalizers', async () => {
     const { cluster, client, stored } = setUp();
     const added = await addFinalizer(client, resources.pods, stored, 'mine', verb);
     expect(added.metadata?.finalizers).toEqual(['other', 'mine']);

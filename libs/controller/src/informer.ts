@@ -5,7 +5,7 @@ import { type Projection } from './projection';
 /** Reads an informer's cache synchronously. Objects may be out of date and must not be modified. */
 export interface Lister<T> {
   get(namespace: string, name: string): Stored<T> | undefined;
-  /** All objects, or those of one namespace. Order is unspecified. */
+  /** All objects, or the objects of one namespace. Order is unspecified. */
   list(namespace?: string): readonly Stored<T>[];
   /** Objects for which the named index function returned `value`. */
   byIndex(index: string, value: string): readonly Stored<T>[];

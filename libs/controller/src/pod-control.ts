@@ -112,7 +112,7 @@ export function isNamespaceTerminating(error: unknown): boolean {
   return causes.some(({ reason }) => reason === 'NamespaceTerminating');
 }
 
-/** The server has answered that it did not create the object. After other errors it may exist. */
+/** The server has responded that it did not create the object. After other errors it may exist. */
 function isRejection(error: unknown): boolean {
   return error instanceof ApiError && error.code < 500;
 }

@@ -147,7 +147,7 @@ function findReconcilers(context: INestApplicationContext): { type: Type<unknown
     });
 }
 
-/** Tracks the informers that this controller uses, so that it does not wait for those of other controllers in the process. */
+/** Tracks the informers that this controller uses, so that it does not wait for the informers of other controllers in the process. */
 class TrackedInformers implements InformerFactory {
   private readonly used = new Set<Informer<KubernetesObject>>();
 

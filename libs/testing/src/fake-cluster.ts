@@ -71,7 +71,7 @@ export class FakeCluster {
     this.client = this.createClient();
   }
 
-  /** Adds objects with their status, or replaces those of the same name, without recording a write. */
+  /** Adds objects with their status, or replaces objects of the same name, without recording a write. */
   add(...objects: (Stored | Buildable)[]): this {
     for (const given of objects) {
       const object: Stored = 'build' in given ? given.build() : given;
@@ -263,7 +263,7 @@ export class FakeCluster {
           return body as never;
         }),
       raw: async ({ method, path }) => {
-        throw new Error(`FakeCluster does not answer ${method} ${path}`);
+        throw new Error(`FakeCluster does not serve ${method} ${path}`);
       },
     };
   }

@@ -33,7 +33,7 @@ interface Read {
   readonly monitoring: Promise<Monitoring>;
 }
 
-/** Reads the monitors of the Prometheus operator when metrics are requested. Without their definitions there are none. */
+/** Reads the monitors of the Prometheus operator when metrics are requested. Without their CRDs there are none. */
 export class MonitorReader {
   private readonly known = new Map<string, Read>();
 

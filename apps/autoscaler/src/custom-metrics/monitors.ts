@@ -36,7 +36,7 @@ export interface Monitor extends KubernetesObject {
   };
 }
 
-/** The monitors of the Prometheus operator, and what connects those of Services to the pods of a namespace. */
+/** The monitors of the Prometheus operator, and what connects the monitors of Services to the pods of a namespace. */
 export interface Monitoring {
   readonly podMonitors: readonly DeepReadonly<Monitor>[];
   readonly serviceMonitors: readonly DeepReadonly<Monitor>[];
@@ -124,7 +124,7 @@ function target(
   };
 }
 
-/** Adds the labels of the target. As in Prometheus, those of the series are renamed if they have the same name. */
+/** Adds the labels of the target. As in Prometheus, labels of the series are renamed if they have the same name. */
 function withLabels(series: Series, known: Readonly<Record<string, string>>, honorsOwn: boolean): Series {
   if (honorsOwn) return { ...series, labels: { ...known, ...series.labels } };
   const own = Object.entries(series.labels).map(([name, value]) => [

@@ -8,7 +8,7 @@ import { type PrometheusService } from '../prometheus/prometheus.service';
 import { sumsBy } from '../prometheus/series';
 import { type MetricSource, type ObjectMetric, type ObjectMetricQuery } from './metric-source';
 
-/** Names of objects in a query, which repeats them. For more objects, it asks for all of the namespace and filters the answer. */
+/** Names of objects in a query, which repeats them. For more objects, it asks for all of the namespace and filters the response. */
 const maximumNames = 500;
 
 /** Metrics of objects that the labels of series in Prometheus name: `namespace`, `pod`, `service`, `deployment` … */

@@ -20,7 +20,7 @@ export interface PageLocation {
   readonly query?: string;
 }
 
-/** Addresses that are never those of a pod: the machine itself, its link, and groups of machines. */
+/** Addresses that a pod never has: the machine itself, its link, and groups of machines. */
 const forbidden = new Set(['unspecified', 'loopback', 'linkLocal', 'multicast', 'broadcast']);
 
 /** Where a pod serves its metrics, by its `prometheus.io/…` annotations. Undefined if it has none, or is not running. */

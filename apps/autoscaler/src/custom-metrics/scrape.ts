@@ -13,10 +13,10 @@ export async function scrape(url: URL): Promise<string> {
   // Pods have certificates of their own, if any.
   const request =
     url.protocol === 'https:' ? https.get(url, { ...options, rejectUnauthorized: false }) : http.get(url, options);
-  const [answer] = (await once(request, 'response')) as [IncomingMessage];
-  if (answer.statusCode !== 200) {
-    answer.destroy();
-    throw new Error(`${url.href} answers ${answer.statusCode}`);
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  if (response.statusCode !== 200) {
+    response.destroy();
+    throw new Error(`${url.href} responds with ${response.statusCode}`);
   }
-  return boundedText(answer, maximumBytes);
+  return boundedText(response, maximumBytes);
 }

@@ -13,7 +13,7 @@ import { FakeCluster, ObjectBuilder, apiError, deployment, pod, startReconciler 
 import { UsageService } from '../usage/usage.service';
 import { HorizontalReconciler } from './horizontal.reconciler';
 
-type Answer = JsonValue | object | undefined;
+type ApiResponse = JsonValue | object | undefined;
 
 /** The pods of a Deployment, their metrics, and an autoscaler. Metrics APIs whose values are undefined are not served. */
 export class AutoscalingLab {
@@ -23,23 +23,23 @@ export class AutoscalingLab {
   /** By resource and name of the metric: `pods/hits`, `services/hits`, `metrics/hits` (of the namespace). */
   custom: Record<string, string | Record<string, string>> | undefined;
   external: Record<string, string[]> | undefined;
-  /** Answers requests for custom and external metrics instead. */
-  metricsServer: ((path: string) => Promise<Answer>) | undefined;
+  /** Serves requests for custom and external metrics instead. */
+  metricsServer: ((path: string) => Promise<ApiResponse>) | undefined;
   /** For the reports of node agents. */
   readonly ownUsage = new UsageService(this.cluster.clock);
   /** Requests for metrics, in order. */
   readonly requests: string[] = [];
   private run = this.start();
 
-  /** The client's answers to requests by path. */
+  /** The client's responses to requests by path. */
   readonly raw = async ({ method, path, body }: RawCall): Promise<never> => {
     const isForServer = /^\/apis\/(?:custom|external)\./.test(path);
     if (isForServer && this.metricsServer !== undefined) return (await this.metricsServer(path)) as never;
     const [place = '', query = ''] = decodeURI(path).split('?');
-    const answer =
+    const response =
       method === 'PUT' ? this.setScale(place, body as { spec: { replicas: number } }) : this.read(place, query);
-    if (answer === undefined) throw genericServerResponse(404);
-    return answer as never;
+    if (response === undefined) throw genericServerResponse(404);
+    return response as never;
   };
 
   constructor(spec: Partial<V2HorizontalPodAutoscalerSpec> = {}) {
@@ -105,7 +105,7 @@ export class AutoscalingLab {
     });
   }
 
-  private read(path: string, query: string): Answer {
+  private read(path: string, query: string): ApiResponse {
     const [, , group = '', version = '', , namespace = '', resource = '', name = '', last = ''] = path.split('/');
     if (group.endsWith('metrics.k8s.io')) this.requests.push(query === '' ? path : `${path}?${query}`);
     if (group === 'metrics.k8s.io') return this.podUsage(namespace, query);
@@ -124,7 +124,7 @@ export class AutoscalingLab {
       : this.scaleOf(`${namespace}/${name}`);
   }
 
-  private scaleOf(key: string): Answer {
+  private scaleOf(key: string): ApiResponse {
     const found = this.cluster.get(resources.deployments, key);
     if (found === undefined) throw apiError(404, 'NotFound', `deployments.apps "${parseKey(key).name}" not found`);
     const selector = Object.entries(found.spec?.selector.matchLabels ?? {}).map((pair) => pair.join('='));
@@ -135,14 +135,14 @@ export class AutoscalingLab {
     };
   }
 
-  private setScale(path: string, { spec }: { spec: { replicas: number } }): Answer {
+  private setScale(path: string, { spec }: { spec: { replicas: number } }): ApiResponse {
     const [, , , , , namespace, , name] = path.split('/');
     const change = (object: Deployment): number => (object.spec!.replicas = spec.replicas);
     this.cluster.edit(resources.deployments, `${namespace}/${name}`, change);
     return {};
   }
 
-  private podUsage(namespace: string, query: string): Answer {
+  private podUsage(namespace: string, query: string): ApiResponse {
     if (this.usage === undefined) return undefined;
     const selector = parseLabelSelector(decodeURIComponent(query.replace('labelSelector=', '')));
     const pods = this.cluster
@@ -160,7 +160,7 @@ export class AutoscalingLab {
     return { items };
   }
 
-  private customValues(resource: string, name: string, metric: string): Answer {
+  private customValues(resource: string, name: string, metric: string): ApiResponse {
     const key = resource === 'metrics' ? `metrics/${name}` : `${resource}/${metric}`;
     const values = this.custom?.[key];
     if (values === undefined) return undefined;

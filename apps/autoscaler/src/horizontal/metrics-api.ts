@@ -136,7 +136,7 @@ export class MetricsApi implements ResourceMetricSource {
     return this.read(withQuery(path, query), place.request);
   }
 
-  /** @param request describes the request if the answer is not about an object, as client-go does */
+  /** @param request describes the request if the response is not about an object, as client-go does */
   private async read<T>(path: string, request: string): Promise<readonly T[]> {
     try {
       return ((await this.client.raw({ method: 'GET', path })) as unknown as List<T>).items ?? [];

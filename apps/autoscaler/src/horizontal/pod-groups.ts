@@ -44,7 +44,7 @@ export function groupPods(
   return groups;
 }
 
-/** Whether the CPU usage may still be that of the pod's initialization. */
+/** Whether the CPU usage may still come from the pod's initialization. */
 function isStarting(pod: DeepReadonly<Pod>, metric: PodMetric, now: number): boolean {
   const ready = podCondition(pod, 'Ready');
   const startTime = pod.status?.startTime;

@@ -1,5 +1,10 @@
 import { SettingsError } from '#process';
-import { type ComponentAddress } from './targets';
+
+/** A component that runs as a process of its own, and serves `/metrics` there. */
+export interface ComponentAddress {
+  readonly job: string;
+  readonly address: string;
+}
 
 /** Reads the setting `COMPONENT_METRICS`. @throws SettingsError */
 export function readComponents(entries: readonly string[]): ComponentAddress[] {

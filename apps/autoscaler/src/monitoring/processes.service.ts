@@ -45,7 +45,7 @@ export class ProcessesService {
     return [...this.known.values()];
   }
 
-  /** The metrics of a process in Prometheus' text format; undefined if it does not exist. Rejects if it does not answer. */
+  /** The metrics of a process in Prometheus' text format; undefined if it does not exist. Rejects if it does not respond. */
   async read(id: string): Promise<string | undefined> {
     const process = this.known.get(id);
     const { bus } = this.config;
@@ -71,7 +71,7 @@ export class ProcessesService {
       };
       const timer = this.clock.setTimer(timeoutMs, () => {
         end();
-        reject(serviceUnavailable(`${id} does not answer within ${timeoutMs / 1000} s`));
+        reject(serviceUnavailable(`${id} does not respond within ${timeoutMs / 1000} s`));
       });
       waiting.add(receive);
     });

@@ -48,12 +48,15 @@ describe('components that are processes of their own', () => {
     expect(await found()).toEqual([]);
   });
 
-  it('that do not answer lead to an error', async () => {
+  it('that do not respond lead to an error', async () => {
     await send(scheduler);
     const asked = new Promise((resolve) => server.bus.subscribe(processMetricsSubject, resolve));
-    const answer = server.get(path);
+    const response = server.get(path);
     await asked;
     await server.cluster.clock.advance(5_000);
-    expect(await answer).toMatchObject({ status: 503, body: { message: 'scheduler@a:1 does not answer within 5 s' } });
+    expect(await response).toMatchObject({
+      status: 503,
+      body: { message: 'scheduler@a:1 does not respond within 5 s' },
+    });
   });
 });

@@ -2,8 +2,9 @@ import { Controller, Get, Headers, Query } from '@nestjs/common';
 import { InjectConfig } from '#controller';
 import { type Registry } from '#telemetry';
 import { ObjectState } from '../objects/object-state';
+import { type ComponentAddress } from './component-addresses';
 import { ProcessesService } from './processes.service';
-import { type ComponentAddress, type TargetGroup, targetsOf } from './targets';
+import { type TargetGroup, targetsOf } from './targets';
 
 /** HTTP service discovery of Prometheus. */
 @Controller('apis/monitoring.nestor.dev/v1/targets')

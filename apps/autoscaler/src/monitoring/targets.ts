@@ -2,18 +2,13 @@ import { type Node, type Pod, resources } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { type CurrentObjects } from '../objects/object-state';
+import { type ComponentAddress } from './component-addresses';
 import { type SeparateProcess } from './processes.service';
 
 /** An element of Prometheus' `http_sd_config` format. */
 export interface TargetGroup {
   readonly targets: readonly string[];
   readonly labels: Readonly<Record<string, string>> & { readonly job: string };
-}
-
-/** A component that runs as a process of its own, and serves `/metrics` there. */
-export interface ComponentAddress {
-  readonly job: string;
-  readonly address: string;
 }
 
 export interface TargetOptions {

@@ -54,7 +54,7 @@ interface Condition {
   readonly status: string;
 }
 
-/** For each condition, three samples of which that of its status is 1. */
+/** For each condition, three samples of which the one for its status is 1. */
 export function conditions<T>(
   name: string,
   help: string,

@@ -21,7 +21,7 @@ function samplesOf(name: string, object: DeepReadonly<KubernetesObject>, resourc
 
 const pod = aPod('web-0').uid('u1').on('node-1').ip('10.0.0.7').ready('2026-01-01T00:00:10Z').build();
 
-test('a sample has the labels that identify the object, then those of the metric', () => {
+test('a sample has the labels that identify the object, then the labels of the metric', () => {
   expect(samplesOf('kube_pod_status_phase', pod, resources.pods)).toContain(
     '{namespace="default",pod="web-0",uid="u1",phase="Running"} 1',
   );

@@ -17,7 +17,7 @@ const mostPerGroup = 4 * objectsPerGroup;
 
 /**
  * The metrics of all objects of one kind, in Prometheus' text format. Keeps the text, compressed to less than a kilobyte for each pod: an update
- * only generates that of objects near those that have changed.
+ * only generates the text of objects near those that have changed.
  */
 export class KindText {
   /** By their first objects. */

@@ -6,7 +6,7 @@ export async function boundedText(stream: Readable, maximumBytes: number): Promi
   let size = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > maximumBytes) throw new Error(`the answer has more than ${maximumBytes} bytes`);
+    if (size > maximumBytes) throw new Error(`the response has more than ${maximumBytes} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');

@@ -6,7 +6,7 @@ import { boundedText } from './bounded-text';
 const concurrentRequests = 8;
 const maximumBytes = 8 << 20;
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -31,7 +31,7 @@ export class PrometheusConnection {
     form: Readonly<Record<string, string>>,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const url = new URL(this.base);
     url.pathname = `${url.pathname.replace(/\/+$/, '')}/${path}`;
     const type = { 'content-type': 'application/x-www-form-urlencoded' };
@@ -42,7 +42,7 @@ export class PrometheusConnection {
       signal,
     });
     request.end(new URLSearchParams(form).toString());
-    const [answer] = (await once(request, 'response')) as [IncomingMessage];
-    return { status: answer.statusCode ?? 0, text: await boundedText(answer, maximumBytes) };
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    return { status: response.statusCode ?? 0, text: await boundedText(response, maximumBytes) };
   }
 }

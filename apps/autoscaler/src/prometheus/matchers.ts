@@ -46,7 +46,7 @@ function alternatives(values: readonly string[]): string {
   return values.map((value) => value.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')).join('|');
 }
 
-/** All escapes of JSON are also those of PromQL. */
+/** All escapes of JSON are valid in PromQL. */
 function quote(text: string): string {
   return JSON.stringify(text);
 }

@@ -7,7 +7,7 @@ export interface PrometheusConfig {
   readonly url: string;
   /** Path of a file with a bearer token. Read for each query, since tokens are renewed. */
   readonly tokenFile?: string | undefined;
-  /** Authority of the server's certificate. Default: the public ones. */
+  /** CA of the server's certificate. Default: the public ones. */
   readonly caPem?: string | undefined;
 }
 

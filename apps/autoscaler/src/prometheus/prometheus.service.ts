@@ -2,7 +2,7 @@ import { Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { readFile } from 'node:fs/promises';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { serviceUnavailable } from '#machinery';
-import { readAnswer, type Sample } from './answer';
+import { readResponse, type Sample } from './response';
 import { PrometheusConnection } from './connection';
 import { type PrometheusConfig } from './prometheus-config';
 
@@ -10,7 +10,7 @@ import { type PrometheusConfig } from './prometheus-config';
 const timeLimitMs = 5_000;
 /** Prometheus itself ends expensive queries, and says so. */
 const queryTimeout = '4s';
-/** After a query without an answer, others fail at once, so that they do not keep autoscalers with other metrics waiting. */
+/** After a query without a response, others fail at once, so that they do not keep autoscalers with other metrics waiting. */
 const pauseMs = 10_000;
 
 /** Sends queries to the Prometheus server of the configuration. */
@@ -43,18 +43,18 @@ export class PrometheusService implements OnModuleDestroy {
   async query(expression: string): Promise<readonly Sample[]> {
     const { clock, logger } = this.dependencies;
     if (this.connection === undefined) throw serviceUnavailable('no Prometheus server is configured (PROMETHEUS_URL)');
-    if (clock.monotonic() < this.pausedUntil) throw serviceUnavailable(noAnswer);
+    if (clock.monotonic() < this.pausedUntil) throw serviceUnavailable(noResponse);
     const limit = new AbortController();
     const timer = clock.setTimer(timeLimitMs, () => limit.abort());
     try {
       const headers = await this.credentials();
       const form = { query: expression, timeout: queryTimeout };
       const signal = AbortSignal.any([limit.signal, this.stopping.signal]);
-      return readAnswer(await this.connection.post('api/v1/query', form, headers, signal));
+      return readResponse(await this.connection.post('api/v1/query', form, headers, signal));
     } catch (error) {
       logger.debug({ err: error, expression }, 'a query to Prometheus failed');
       if (limit.signal.aborted) this.pausedUntil = clock.monotonic() + pauseMs;
-      throw serviceUnavailable(limit.signal.aborted ? noAnswer : reasonOf(error as NodeJS.ErrnoException));
+      throw serviceUnavailable(limit.signal.aborted ? noResponse : reasonOf(error as NodeJS.ErrnoException));
     } finally {
       timer.cancel();
     }
@@ -66,7 +66,7 @@ export class PrometheusService implements OnModuleDestroy {
   }
 }
 
-const noAnswer = `Prometheus does not answer within ${timeLimitMs / 1000} s`;
+const noResponse = `Prometheus does not respond within ${timeLimitMs / 1000} s`;
 
 /** The text for the autoscaler's conditions. Without addresses and paths, because many users may read conditions. */
 function reasonOf({ code, syscall, message }: NodeJS.ErrnoException): string {

@@ -177,10 +177,10 @@ describe('metrics from Prometheus', () => {
     const refusal = '{"status":"error","errorType":"timeout","error":"query timed out in query execution"}';
     it.each([
       [503, refusal, 'Prometheus refuses the query: query timed out in query execution'],
-      [401, 'Unauthorized', 'Prometheus answers with 401 Unauthorized'],
-      [302, '', 'Prometheus answers with 302 Found'],
-      [200, '<html>', 'the answer is not one of Prometheus; check PROMETHEUS_URL'],
-      [200, ' '.repeat(9 << 20), 'the answer has more than 8388608 bytes'],
+      [401, 'Unauthorized', 'Prometheus responds with 401 Unauthorized'],
+      [302, '', 'Prometheus responds with 302 Found'],
+      [200, '<html>', 'the response is not from Prometheus; check PROMETHEUS_URL'],
+      [200, ' '.repeat(9 << 20), 'the response has more than 8388608 bytes'],
     ])('have an error that says why (%i)', async (status, body, message) => {
       prometheus.failure = [status, body];
       expect(await server.get(path)).toMatchObject({ status: 503, body: { reason: 'ServiceUnavailable', message } });
@@ -197,14 +197,14 @@ describe('metrics from Prometheus', () => {
       });
     });
 
-    it('wait 5 seconds for an answer, and then fail at once for a while', async () => {
+    it('wait 5 seconds for a response, and then fail at once for a while', async () => {
       const { clock } = server.cluster;
       prometheus.failure = null;
-      const answer = server.get(path);
+      const response = server.get(path);
       while (prometheus.requests.length === 0) await new Promise((resolve) => setImmediate(resolve));
       await clock.advance(5_000);
-      const failed = { status: 503, body: { message: 'Prometheus does not answer within 5 s' } };
-      expect(await answer).toMatchObject(failed);
+      const failed = { status: 503, body: { message: 'Prometheus does not respond within 5 s' } };
+      expect(await response).toMatchObject(failed);
       expect(await server.get(path)).toMatchObject(failed);
       expect(prometheus.requests).toHaveLength(1);
       prometheus.failure = undefined;
@@ -224,7 +224,7 @@ describe('metrics from Prometheus', () => {
     prometheus.failure = [401, ''];
     await lab.pass();
     expect(lab.conditions[1]).toBe(
-      'ScalingActive=False FailedGetExternalMetric: the HPA was unable to compute the replica count: unable to get external metric default/queue_length/&LabelSelector{MatchLabels:map[string]string{queue: mail,},MatchExpressions:[]LabelSelectorRequirement{},}: unable to fetch metrics from external metrics API: Prometheus answers with 401 Unauthorized',
+      'ScalingActive=False FailedGetExternalMetric: the HPA was unable to compute the replica count: unable to get external metric default/queue_length/&LabelSelector{MatchLabels:map[string]string{queue: mail,},MatchExpressions:[]LabelSelectorRequirement{},}: unable to fetch metrics from external metrics API: Prometheus responds with 401 Unauthorized',
     );
     prometheus.failure = undefined;
     prometheus.values = { '{}': '35' };
@@ -248,10 +248,10 @@ describe('metrics from Prometheus', () => {
 
   it('do not delay a stop', async () => {
     prometheus.failure = null;
-    const answer = server.get(`${external}/namespaces/default/queue_length`);
+    const response = server.get(`${external}/namespaces/default/queue_length`);
     while (prometheus.requests.length === 0) await new Promise((resolve) => setImmediate(resolve));
     await server.stop();
-    expect(await answer).toMatchObject({ status: 503 });
+    expect(await response).toMatchObject({ status: 503 });
   });
 });
 

@@ -32,7 +32,7 @@ export interface PodMetrics {
   readonly containers: readonly { readonly name: string; readonly usage: ResourceList }[];
 }
 
-/** @param now is the creation time, since the object exists for one answer */
+/** @param now is the creation time, since the object exists for one response */
 export function nodeMetrics({ metadata }: DeepReadonly<Node>, rate: UsageRate, now: number): NodeMetrics {
   const { name = '', labels } = metadata ?? {};
   return {

@@ -97,13 +97,13 @@ const routes = [
   },
 ] as const;
 
-function paths(answer: (schema: string) => Schema, parameter: (name: string) => Schema): Record<string, Schema> {
+function paths(response: (schema: string) => Schema, parameter: (name: string) => Schema): Record<string, Schema> {
   return Object.fromEntries(
     routes.map(({ path, kind, action, parameters }) => {
       const schema = `${packageName}.${kind}${action === 'list' ? 'List' : ''}`;
       const get = {
         description: `${action} ${kind}`,
-        responses: { '200': { description: 'OK', ...answer(schema) } },
+        responses: { '200': { description: 'OK', ...response(schema) } },
         'x-kubernetes-action': action,
         'x-kubernetes-group-version-kind': { group: 'metrics.k8s.io', version: 'v1beta1', kind },
       };

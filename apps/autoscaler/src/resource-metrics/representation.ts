@@ -8,7 +8,7 @@ export interface Wanted {
   readonly includeObject: string | undefined;
 }
 
-/** Answers with the objects, or with a table for `kubectl get`. */
+/** Responds with the objects, or with a table for `kubectl get`. */
 export function represent(kind: string, items: readonly Measured[], wanted: Wanted, isList: boolean): object {
   if (/;\s*as=Table\b/.test(wanted.accept?.split(',')[0] ?? '')) return tableOf(kind, items, includeOf(wanted));
   const objects = items.map(({ object }) => object);

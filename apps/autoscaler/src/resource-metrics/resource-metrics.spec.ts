@@ -123,7 +123,7 @@ describe('metrics.k8s.io', () => {
       '"spec.nodeName" is not a known field selector: only "metadata.name", "metadata.namespace"',
     ],
     ['/pods?watch=true', 405, 'watch is not supported on resources of kind "pods.metrics.k8s.io"'],
-  ])('answers %s with %d', async (path, status, message) => {
+  ])('responds to %s with %d', async (path, status, message) => {
     expect(await server.get(`${api}${path}`)).toMatchObject({ status, body: { kind: 'Status', message } });
   });
 });

@@ -16,7 +16,7 @@ import { metricsService } from '../metrics-service';
 export interface TestKeys {
   readonly ca: KeyPair;
   readonly serving: KeyPair;
-  /** Authority of the gateways' certificates. */
+  /** CA of the gateways' certificates. */
   readonly frontProxy: KeyPair;
   readonly gateway: KeyPair;
 }
@@ -33,7 +33,7 @@ export async function createTestKeys(): Promise<TestKeys> {
   };
 }
 
-interface Answer {
+interface HttpResponse {
   readonly status: number | undefined;
   /** Parsed, if it is JSON. */
   readonly body: unknown;
@@ -107,11 +107,11 @@ export class TestServer {
     }
   }
 
-  /** Sends a request. @param pair certificate of the client. Default: that of a gateway, null for none */
+  /** Sends a request. @param pair certificate of the client. Default: a gateway's certificate, null for none */
   async get(
     path: string,
     options: { pair?: KeyPair | null; method?: string; headers?: Record<string, string> } = {},
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const { pair = this.keys.gateway, method = 'GET', headers } = options;
     const request = https.request({
       method,
@@ -125,9 +125,9 @@ export class TestServer {
       ...(pair === null ? {} : { cert: pair.certificatePem, key: pair.keyPem }),
     });
     request.end();
-    const [answer] = (await once(request, 'response')) as [IncomingMessage];
-    const body = await text(answer);
-    const isJson = answer.headers['content-type']?.startsWith('application/json') === true;
-    return { status: answer.statusCode, body: isJson ? (JSON.parse(body) as unknown) : body };
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const body = await text(response);
+    const isJson = response.headers['content-type']?.startsWith('application/json') === true;
+    return { status: response.statusCode, body: isJson ? (JSON.parse(body) as unknown) : body };
   }
 }

@@ -9,14 +9,14 @@ export interface PrometheusRequest {
   readonly query: string | null;
 }
 
-/** A server on loopback with Prometheus' answers. */
+/** A server on loopback with Prometheus' responses. */
 export class MockPrometheus {
   readonly requests: PrometheusRequest[] = [];
   /** Values by the labels of their series, as JSON. */
   values: Readonly<Record<string, string>> = {};
-  /** Status and body of all answers, instead of `values`. Null for none. */
+  /** Status and body of all responses, instead of `values`. Null for none. */
   failure: readonly [number, string] | null | undefined;
-  private readonly server = http.createServer((request, answer) => {
+  private readonly server = http.createServer((request, response) => {
     void text(request).then((body) => {
       const { url: path, headers } = request;
       this.requests.push({
@@ -26,7 +26,7 @@ export class MockPrometheus {
       });
       if (this.failure === null) return;
       const [status, content] = this.failure ?? [200, this.success()];
-      answer.writeHead(status, { 'content-type': 'application/json', location: '/elsewhere' }).end(content);
+      response.writeHead(status, { 'content-type': 'application/json', location: '/elsewhere' }).end(content);
     });
   });
 

@@ -103,7 +103,7 @@ describe('the usage of pods', () => {
     expect(pod([container('main', usage(0, 3, -12)), idle])).toBeUndefined();
   });
 
-  it('is not that of a former pod with the same name', () => {
+  it('is not the usage of a former pod with the same name', () => {
     expect(pod([container('main', usage(0, 3, -12), 'web', 'former')])).toBeUndefined();
   });
 });

@@ -1,6 +1,6 @@
 import { type JSONSchemaProps } from '#api';
 
-/** Builds the schemas of the definitions. */
+/** Builds the schemas of the CRDs. */
 export const text: JSONSchemaProps = { type: 'string' };
 export const integer: JSONSchemaProps = { type: 'integer', format: 'int64' };
 export const flag: JSONSchemaProps = { type: 'boolean' };

@@ -40,7 +40,7 @@ export interface Placement {
   replicaScheduling?: ReplicaScheduling;
 }
 
-/** The fields of a policy that have an effect. The definition refuses the others. */
+/** The fields of a policy that have an effect. The CRD refuses the others. */
 export interface PropagationSpec {
   resourceSelectors: ResourceSelector[];
   propagateDeps?: boolean;

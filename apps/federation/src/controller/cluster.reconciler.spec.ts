@@ -33,7 +33,7 @@ describe('a member cluster', () => {
   });
   afterEach(() => run.stop());
 
-  it('gets taints when it has failed for the threshold, and loses them when it has answered for the other one', async () => {
+  it('gets taints when it has failed for the threshold, and loses them when it has responded for the other one', async () => {
     expect(state()[1]).toEqual([]);
     federation.lost.add('east');
     await pass(2);

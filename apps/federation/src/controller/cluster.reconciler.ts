@@ -154,7 +154,7 @@ export class ClusterReconciler implements Reconciler<Cluster> {
         ? { ...unhealthy, message: 'the cluster rejects the credentials of the federation' }
         : unhealthy;
     } catch (error) {
-      this.logger.debug({ err: error, cluster: cluster.metadata.name }, 'a member cluster does not answer');
+      this.logger.debug({ err: error, cluster: cluster.metadata.name }, 'a member cluster does not respond');
       return unreachable;
     }
   }

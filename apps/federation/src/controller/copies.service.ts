@@ -4,8 +4,8 @@ import { type ObjectClient } from '#client';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { type Cluster } from '#api/federation';
 import { ApiError, type DeepReadonly, hasReason, type KubernetesObject, type ObjectKey, ignoring } from '#machinery';
-import { serviceDefinitions } from '../api/definitions';
-import { installDefinitions } from '../api/install-definitions';
+import { serviceCrds } from '../api/crds';
+import { installCrds } from '../api/install-crds';
 import { rulesOf } from '../kinds/kind-rules';
 import { type Members, MembersService } from '../members/members.service';
 import { managedLabel } from '../overrides/manifest';
@@ -65,7 +65,7 @@ export class CopiesService {
       await client.list(resource, { limit: 1 });
     } catch (error) {
       if (!hasReason(error, 'NotFound')) throw error;
-      await installDefinitions(client, this.dependencies.clock, serviceDefinitions);
+      await installCrds(client, this.dependencies.clock, serviceCrds);
     }
   }
 

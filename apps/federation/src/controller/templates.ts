@@ -28,7 +28,7 @@ interface Followed extends TemplateKind {
 /** Watches the kinds that policies select. The others cost no memory. */
 export class Templates {
   private readonly followed = new Map<string, Followed>();
-  private readonly definitions: Lister<CustomResourceDefinition>;
+  private readonly crds: Lister<CustomResourceDefinition>;
 
   /** @param selectors name the kinds to watch */
   constructor(
@@ -36,7 +36,7 @@ export class Templates {
     private readonly selectors: () => readonly DeepReadonly<ResourceSelector>[],
   ) {
     const update = (): void => this.update();
-    this.definitions = watches.handler(resources.customResourceDefinitions, {
+    this.crds = watches.handler(resources.customResourceDefinitions, {
       onAdd: update,
       onUpdate: update,
       onDelete: update,
@@ -108,9 +108,9 @@ export class Templates {
   resourceOf(apiVersion: string, kind: string): Resource<KubernetesObject> | undefined {
     const { group, version } = parseGroupVersion(apiVersion);
     const custom = (): Resource<KubernetesObject> | undefined =>
-      this.definitions
+      this.crds
         .list()
-        .flatMap((definition) => customResources(definition))
+        .flatMap((crd) => customResources(crd))
         .find((each) => each.kind === kind && formatGroupVersion(each.group, each.version) === apiVersion);
     return findKind(group, version, kind) ?? custom();
   }

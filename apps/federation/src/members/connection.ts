@@ -17,21 +17,21 @@ export class Connection {
     this.agent = new Agent({ ca: options.caPem, keepAlive: true });
   }
 
-  /** Resolves with the answer when its header has arrived. @param idleMs time limit for each silence, also within the body */
+  /** Resolves with the response when its header has arrived. @param idleMs time limit for each silence, also within the body */
   open(path: string, idleMs: number, signal?: AbortSignal): Promise<IncomingMessage> {
     const { server, token } = this.options;
     return new Promise((resolve, reject) => {
       const headers = { authorization: `Bearer ${token}`, accept: 'application/json' };
       const request = get(`${server}${path}`, { agent: this.agent, headers, signal, timeout: idleMs }, resolve);
-      request.once('timeout', () => request.destroy(new Error(`no answer within ${idleMs} ms`)));
+      request.once('timeout', () => request.destroy(new Error(`no response within ${idleMs} ms`)));
       request.once('error', reject);
     });
   }
 
   /** Sends one request, and resolves with the status code and the body. */
   async get(path: string, timeoutMs: number): Promise<{ readonly status: number; readonly body: string }> {
-    const answer = await this.open(path, timeoutMs, AbortSignal.timeout(timeoutMs));
-    return { status: answer.statusCode ?? 0, body: await text(answer) };
+    const response = await this.open(path, timeoutMs, AbortSignal.timeout(timeoutMs));
+    return { status: response.statusCode ?? 0, body: await text(response) };
   }
 
   close(): void {

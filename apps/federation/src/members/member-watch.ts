@@ -62,17 +62,17 @@ export class MemberWatch {
       fieldSelector: selection.fieldSelector,
       timeoutSeconds: watchSeconds,
     });
-    const answer = await connection.open(path, (watchSeconds + 30) * 1000, signal);
+    const response = await connection.open(path, (watchSeconds + 30) * 1000, signal);
     try {
-      if (answer.statusCode !== 200) throw new Error(`the server answered ${answer.statusCode}`);
-      for await (const line of createInterface({ input: answer, crlfDelay: Infinity })) {
+      if (response.statusCode !== 200) throw new Error(`the server responded with ${response.statusCode}`);
+      for await (const line of createInterface({ input: response, crlfDelay: Infinity })) {
         if (line === '') continue;
         const { type, object } = decodeJson(line) as unknown as { type: string; object: KubernetesObject };
         if (type === 'ERROR') return;
         onChange({ namespace: object.metadata?.namespace ?? '', name: object.metadata?.name ?? '' });
       }
     } finally {
-      answer.destroy();
+      response.destroy();
     }
   }
 }

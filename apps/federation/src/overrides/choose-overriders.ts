@@ -6,7 +6,7 @@ import { clusterMatches, precision, selectionPrecision } from '../placement/matc
 type Policy = DeepReadonly<OverridePolicy>;
 
 /**
- * The overriders for an object on a cluster, in the order in which they apply: cluster-wide policies first, then those of the object's
+ * The overriders for an object on a cluster, in the order in which they apply: cluster-wide policies first, then policies of the object's
  * namespace, and the most precise selectors last.
  */
 export function chooseOverriders(

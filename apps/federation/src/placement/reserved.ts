@@ -2,7 +2,7 @@ import { credentialsNamespace } from '#api/federation';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
 /**
- * Objects that no policy places: those of the control plane itself, the credentials of member clusters, and what every cluster creates on its
+ * Objects that no policy places: objects of the control plane itself, the credentials of member clusters, and what every cluster creates on its
  * own. A policy for all Secrets would otherwise give each member the credentials of the others.
  */
 export function isReserved(object: DeepReadonly<KubernetesObject>): boolean {

@@ -25,7 +25,7 @@ export function nodesWithEndpoints(slices: Slices): readonly string[] {
 /**
  * The endpoints through which other clusters reach an exposed Service: the addresses of its load balancer, otherwise its node ports.
  * Without ready pods there are none, so that clients use other clusters.
- * @param nodes those of `nodesWithEndpoints`
+ * @param nodes the nodes named by `nodesWithEndpoints`
  */
 export function entrances(
   service: DeepReadonly<Service>,

@@ -50,7 +50,7 @@ export function readyCondition(
   const [overlap] = overlaps;
   if (overlap !== undefined) {
     const { importer, exporter, cidr } = overlap;
-    const message = `Pods of ${importer} cannot reach those of ${exporter}, since both clusters have pods in ${cidr}: ${advice}.`;
+    const message = `Pods of ${importer} cannot reach pods of ${exporter}, since both clusters have pods in ${cidr}: ${advice}.`;
     return { type, status: 'False', reason: 'PodNetworksOverlap', message };
   }
   const direct = [...sources].flatMap(([name, { arePods }]) => (arePods ? [name] : []));

@@ -86,7 +86,7 @@ describe('imported Services', () => {
       await run.settled();
       expect(ready()).toEqual([
         'Ready False PodNetworksOverlap ' +
-          `Pods of west cannot reach those of east, since both clusters have pods in 10.0.0.0/24: ${advice}`,
+          `Pods of west cannot reach pods of east, since both clusters have pods in 10.0.0.0/24: ${advice}`,
       ]);
     });
 
@@ -160,7 +160,7 @@ describe('imported Services', () => {
     expect(written(west.takeWrites())).toEqual([]);
   });
 
-  it('keep the endpoints of a cluster that does not answer until it is not ready', async () => {
+  it('keep the endpoints of a cluster that does not respond until it is not ready', async () => {
     federation.lost.add('east');
     run.queue.add('default/web');
     await run.settled();

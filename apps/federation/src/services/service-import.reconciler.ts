@@ -76,7 +76,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
     const exporters = this.clustersWith('ServiceExport', { namespace, name });
     await this.follow(key, exporters);
     const sources = new Map<string, ExportedEndpoints>();
-    /** Exporting clusters that did not answer. Endpoints that were imported from them are kept. */
+    /** Exporting clusters that did not respond. Endpoints that were imported from them are kept. */
     const silent = new Set<string>();
     for (const cluster of exporters) {
       const source = cluster.metadata.name;
@@ -103,7 +103,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
     const ready = readyCondition(names, sources, overlaps);
     const status = {
       clusters: names.map((cluster) => ({ cluster })),
-      // While clusters do not answer, the reason may be unknown.
+      // While clusters do not respond, the reason may be unknown.
       conditions: hasFailed ? (object.status?.conditions ?? []) : withCondition(object.status, ready, this.clock.now()),
     };
     if (!deepEqualSemantic(object.status, status)) {
@@ -174,7 +174,7 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
     }
   }
 
-  /** @returns undefined if the cluster does not answer, or has no copy yet */
+  /** @returns undefined if the cluster does not respond, or has no copy yet */
   private async attempt<T>(cluster: string, action: () => Promise<T>): Promise<T | undefined> {
     try {
       return await action();

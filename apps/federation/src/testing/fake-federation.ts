@@ -9,7 +9,7 @@ export class FakeFederation implements Members {
   readonly control = new FakeCluster();
   private readonly clusters = new Map<string, FakeCluster>();
   private readonly followers = new Map<string, (key: ObjectKey) => void>();
-  /** Members that do not answer. */
+  /** Members that do not respond. */
   readonly lost = new Set<string>();
 
   /** Adds a member that is ready. */
@@ -42,7 +42,7 @@ export class FakeFederation implements Members {
   connect({ metadata }: DeepReadonly<Cluster>): Promise<MemberView> {
     const name = metadata?.name ?? '';
     const member = this.clusters.get(name);
-    if (member === undefined || this.lost.has(name)) return Promise.reject(new Error(`${name} does not answer`));
+    if (member === undefined || this.lost.has(name)) return Promise.reject(new Error(`${name} does not respond`));
     return Promise.resolve({
       client: member.client,
       connection: { get: () => Promise.resolve({ status: 200, body: 'ok' }) },

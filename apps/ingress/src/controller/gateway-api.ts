@@ -37,7 +37,7 @@ const plurals: readonly (keyof GatewayKinds)[] = [
   ...routePlurals,
 ];
 
-interface Part {
+interface WatchedKind {
   readonly factory: InformerFactory;
   readonly resource: Resource<KubernetesObject>;
   readonly informer: Informer<KubernetesObject>;
@@ -47,7 +47,7 @@ interface Part {
 export class GatewayApi {
   private readonly crds: Informer<CustomResourceDefinition>;
   private readonly namespaces: Informer<Namespace>;
-  private readonly parts = new Map<string, Part>();
+  private readonly parts = new Map<string, WatchedKind>();
   private readonly removals: (() => void)[];
 
   /** @param onChange called for every change of an object or CRD */

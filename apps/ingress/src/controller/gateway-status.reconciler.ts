@@ -66,7 +66,7 @@ export class GatewayStatusReconciler implements KeyReconciler {
       await writeStatus<KubernetesObject>(this.client, resource, object, status);
     } catch (error) {
       if (!hasReason(error, 'Invalid') || !('supportedFeatures' in status)) throw error;
-      // Older definitions have another type for this field.
+      // Older CRDs have another type for this field.
       const { supportedFeatures: _, ...others } = status;
       await writeStatus<KubernetesObject>(this.client, resource, object, others);
     }
@@ -100,7 +100,7 @@ export class GatewayStatusReconciler implements KeyReconciler {
   }
 }
 
-/** Replaces the entries of this controller. Those of others, for their own Gateways, must be kept. */
+/** Replaces the entries of this controller. Entries of other controllers, for their own Gateways, must be kept. */
 function withOwn<T extends { readonly controllerName: string }>(
   field: string,
   current: readonly T[] = [],
@@ -120,7 +120,7 @@ function classStatus(gatewayClass: DeepReadonly<GatewayClass>): object | undefin
   };
 }
 
-/** Gives conditions the time of their last transition: that of the old condition, unless its status has changed. */
+/** Gives conditions the time of their last transition: the old condition's time, unless its status has changed. */
 function withTimes(wanted: unknown, old: unknown, now: string): unknown {
   if (Array.isArray(wanted)) {
     return wanted.map((item: unknown, index) =>

@@ -10,19 +10,19 @@ import { Unavailable } from './destination';
 const compress = promisify(gzip);
 const timeoutMs = 60_000;
 const maximumRetryAfterMs = 300_000;
-/** The answer to a bulk request describes each line. */
-const maximumAnswerBytes = 16 * 2 ** 20;
+/** The response to a bulk request describes each line. */
+const maximumResponseBytes = 16 * 2 ** 20;
 
 export interface ConnectionOptions {
   /** May have a path, and a user with password. */
   readonly url: string;
   /** Path of a file with the header `Authorization`. Read for each request, since tokens are renewed. */
   readonly authorizationFile?: string;
-  /** Authority of the server's certificate. Default: the public ones. */
+  /** CA of the server's certificate. Default: the public ones. */
   readonly caPem?: string;
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -44,13 +44,13 @@ export class Connection {
     this.agent.destroy();
   }
 
-  /** @throws Unavailable if there is no answer, or one that asks to try again */
+  /** @throws Unavailable if there is no response, or one that asks to try again */
   async post(
     path: string,
     body: string,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const { authorizationFile } = this.options;
     const url = new URL(this.base);
     url.pathname = `${url.pathname.replace(/\/+$/, '')}/${path}`;
@@ -70,12 +70,12 @@ export class Connection {
       });
       // Errors after the response has begun also reach the response's stream.
       request.on('error', () => undefined).end(content);
-      const [answer] = (await once(request, 'response')) as [IncomingMessage];
-      const text = await boundedText(answer);
-      const { statusCode: status = 0 } = answer;
+      const [response] = (await once(request, 'response')) as [IncomingMessage];
+      const text = await boundedText(response);
+      const { statusCode: status = 0 } = response;
       if (status !== 429 && status < 500) return { status, text };
-      const seconds = Number(answer.headers['retry-after'] ?? NaN);
-      const message = `${this.base.host} answers ${status}: ${text.slice(0, 300)}`;
+      const seconds = Number(response.headers['retry-after'] ?? NaN);
+      const message = `${this.base.host} responds with ${status}: ${text.slice(0, 300)}`;
       throw new Unavailable(message, seconds > 0 ? Math.min(seconds * 1000, maximumRetryAfterMs) : undefined);
     } catch (error) {
       if (error instanceof Unavailable) throw error;
@@ -84,12 +84,12 @@ export class Connection {
   }
 }
 
-async function boundedText(answer: IncomingMessage): Promise<string> {
+async function boundedText(response: IncomingMessage): Promise<string> {
   const parts: Buffer[] = [];
   let length = 0;
-  for await (const part of answer as AsyncIterable<Buffer>) {
+  for await (const part of response as AsyncIterable<Buffer>) {
     length += part.length;
-    if (length > maximumAnswerBytes) throw new Error('the answer is too large');
+    if (length > maximumResponseBytes) throw new Error('the response is too large');
     parts.push(part);
   }
   return Buffer.concat(parts).toString('utf8');

@@ -19,17 +19,17 @@ interface Received {
 
 type Reply = readonly [status: number, body: string, headers?: Readonly<Record<string, string>>];
 
-/** A server on loopback that answers with `reply`. */
+/** A server on loopback that responds with `reply`. */
 class MockServer {
   readonly requests: Received[] = [];
   reply: (request: Received) => Reply = () => [204, ''];
-  private readonly server = http.createServer((request, answer) => {
+  private readonly server = http.createServer((request, response) => {
     void buffer(request).then((bytes) => {
       const { url: path, headers } = request;
       const received = { path, headers, body: gunzipSync(bytes).toString('utf8') };
       this.requests.push(received);
       const [status, body, more = {}] = this.reply(received);
-      answer.writeHead(status, more).end(body);
+      response.writeHead(status, more).end(body);
     });
   });
 
@@ -93,7 +93,7 @@ describe('forwarding', () => {
         return [create._id];
       });
     };
-    const answer = (statuses: readonly number[]): Reply => {
+    const response = (statuses: readonly number[]): Reply => {
       const items = statuses.map((status) => ({
         create: { status, ...(status < 300 ? {} : { error: { type: 'some_exception', reason: 'why' } }) },
       }));
@@ -102,7 +102,7 @@ describe('forwarding', () => {
 
     it('repeats only the lines for which there was no capacity, and reports those that are refused', async () => {
       const clock = new FakeClock();
-      mock.reply = (request) => answer(idsOf(request).length === 4 ? [201, 429, 400, 409] : [201]);
+      mock.reply = (request) => response(idsOf(request).length === 4 ? [201, 429, 400, 409] : [201]);
       const sending = new Elasticsearch(connection, 'nestor-logs', clock).send(
         [1, 2, 3, 4].map((id) => line(id)),
         signal,
@@ -115,7 +115,7 @@ describe('forwarding', () => {
     });
 
     it('divides requests that are too large', async () => {
-      mock.reply = (request) => (idsOf(request).length > 1 ? [413, ''] : answer([201]));
+      mock.reply = (request) => (idsOf(request).length > 1 ? [413, ''] : response([201]));
       const elasticsearch = new Elasticsearch(connection, 'nestor-logs', systemClock);
       expect(
         await elasticsearch.send(
@@ -125,7 +125,7 @@ describe('forwarding', () => {
       ).toEqual([]);
       expect(mock.requests.map(idsOf).filter(({ length }) => length === 1)).toEqual([['db-1'], ['db-2'], ['db-3']]);
       mock.requests.splice(0);
-      mock.reply = (request) => answer(idsOf(request).map(() => 201));
+      mock.reply = (request) => response(idsOf(request).map(() => 201));
       await elasticsearch.send(
         [1, 2, 3].map((id) => line(id, 'x'.repeat(2_000_000))),
         signal,
@@ -136,9 +136,9 @@ describe('forwarding', () => {
     it.each<[string, Reply, number | undefined]>([
       ['is overloaded', [503, '', { 'retry-after': '7' }], 7000],
       ['refuses the credentials', [401, ''], undefined],
-      ['answers nonsense', [200, '{"items":[]}'], undefined],
-      ['denies the user each line', answer([403]), undefined],
-      ['has a mapping that fits no line', answer([400]), undefined],
+      ['responds with nonsense', [200, '{"items":[]}'], undefined],
+      ['denies the user each line', response([403]), undefined],
+      ['has a mapping that fits no line', response([400]), undefined],
       ['describes no result', [200, '{"items":[{}]}'], undefined],
       ['redirects', [302, '', { location: '/elsewhere' }], undefined],
     ])('tries again later if the server %s', async (_, reply, retryAfterMs) => {

@@ -17,7 +17,7 @@ import { WriteQueue } from './write-queue';
 const announcementMs = 10_000;
 const nodePrefix = 'system:node:';
 
-/** Receives the logs of the node agents, and answers when they are stored. */
+/** Receives the logs of the node agents, and responds when they are stored. */
 @Controller()
 @UseFilters(RethrowFilter)
 export class IngestController implements OnApplicationBootstrap, OnApplicationShutdown {

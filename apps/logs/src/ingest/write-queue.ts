@@ -16,7 +16,7 @@ export class WriteQueue {
 
   constructor(private readonly write: (batches: readonly ReceivedBatch[]) => Promise<readonly number[]>) {}
 
-  /** @returns the answer for each batch */
+  /** @returns the response for each batch */
   add(batches: readonly ReceivedBatch[]): Promise<readonly number[]> {
     return new Promise((resolve, reject) => {
       this.waiting.push({ batches, resolve, reject });
@@ -41,7 +41,7 @@ export class WriteQueue {
       let start = 0;
       for (const { batches, resolve } of taken) resolve(positions.slice(start, (start += batches.length)));
     } catch (error) {
-      // A request that the database refuses must not fail those of other nodes.
+      // A request that the database refuses must not fail the requests of other nodes.
       if (taken.length > 1 && isDataError(error)) for (const one of taken) await this.store([one]);
       else for (const { reject } of taken) reject(error);
     }

@@ -61,7 +61,7 @@ function textFilter(wanted: string): (text: string) => boolean {
   const lower = wanted.toLowerCase();
   return (text) => {
     const searched = text.toLowerCase();
-    // A few characters change their length with their case. Then only the beginnings of words count, and not those of their parts.
+    // A few characters change their length with their case. Then only the beginnings of words count, and not the beginnings of their parts.
     const original = searched.length === text.length ? text : searched;
     for (let at = searched.indexOf(lower); at >= 0; at = searched.indexOf(lower, at + 1)) {
       if (beginsWord(original, at)) return true;

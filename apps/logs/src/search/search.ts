@@ -27,12 +27,12 @@ export interface SearchResult {
   readonly next?: Place;
 }
 
-/** After this time, a search answers with what it has found so far. */
+/** After this time, a search responds with what it has found so far. */
 const patienceMs = 5_000;
 /** How many blocks to read at once: few for the first lines, more if they do not match. */
 const readAtOnce = { first: 2, most: 32 };
 const maximumCandidates = 50_000;
-/** Of the lines in an answer, unless it has a single line. Lines can have more than a million characters. */
+/** Of the lines in a response, unless it has a single line. Lines can have more than a million characters. */
 const maximumCharacters = 8 * 2 ** 20;
 
 /** Finds stored lines. If they are long, it returns fewer than `limit`. */
@@ -85,7 +85,7 @@ function firstOf(lines: readonly StoredLine[], limit: number): SearchResult {
   return lines.length > count ? { lines: lines.slice(0, count), next: lines[count - 1]! } : { lines };
 }
 
-/** How many of the first lines fit into an answer. */
+/** How many of the first lines fit into a response. */
 function fittingLines(lines: readonly StoredLine[], limit: number): number {
   let characters = 0;
   const tooMany = lines.findIndex(({ text }, index) => (characters += text.length) > maximumCharacters && index > 0);

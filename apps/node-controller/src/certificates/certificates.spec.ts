@@ -187,7 +187,7 @@ describe('signing', () => {
     expect(Date.parse(new X509Certificate(pem).validTo) - start).toBe(lastsMs);
   });
 
-  it('issues no certificate that expires after the authority', async () => {
+  it('issues no certificate that expires after the CA', async () => {
     const { pem = '' } = await sign({ status: approved }, { signingDurationMs: 20 * 365 * 24 * hourMs });
     expect(new X509Certificate(pem).validTo).toBe(new X509Certificate(ca.certificatePem).validTo);
   });

@@ -63,7 +63,7 @@ export class CsrApprovingReconciler implements Reconciler<CertificateSigningRequ
         },
       },
     };
-    const answer = await this.client.create(resources.subjectAccessReviews, review);
-    return answer.status?.allowed === true;
+    const response = await this.client.create(resources.subjectAccessReviews, review);
+    return response.status?.allowed === true;
   }
 }

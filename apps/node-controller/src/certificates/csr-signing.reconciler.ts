@@ -46,7 +46,7 @@ export class CsrSigningReconciler implements Reconciler<CertificateSigningReques
 
   private async signed(request: SigningRequest): Promise<SigningRequest> {
     const { signingCa: ca } = this.config;
-    if (ca === undefined) throw new TypeError('there is no authority to sign with');
+    if (ca === undefined) throw new TypeError('there is no CA to sign with');
     const now = this.clock.now();
     const caEnd = Date.parse(new X509Certificate(ca.certificatePem).validTo);
     if (now >= caEnd) throw new TerminalError(`the signer has expired: NotAfter=${formatTime(caEnd)}`);

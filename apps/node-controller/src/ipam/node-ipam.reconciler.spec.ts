@@ -9,7 +9,7 @@ const blockOf = (cluster: FakeCluster, name: string): string | undefined =>
 const having = (name: string, podCIDR: string) => node(name).with((object) => (object.spec = { podCIDR }));
 
 describe('pod CIDRs', () => {
-  it('are unique, and do not overlap those of existing nodes', async () => {
+  it('are unique, and do not overlap the CIDRs of existing nodes', async () => {
     const cluster = new FakeCluster().add(node('a'), having('b', '10.0.0.0/24'), node('c'));
     const run = start(cluster);
     await run.settled();

@@ -28,7 +28,7 @@ const UID = 'gc/uid';
  */
 export class ObjectGraph {
   private readonly informers = new Map<ResourceDefinition, Informer<KubernetesObject>>();
-  /** The custom resource of each definition, in one version. */
+  /** The custom resource of each CRD, in one version. */
   private readonly custom = new Map<
     string,
     { readonly resource: ResourceDefinition; readonly part: TemporaryWatches }
@@ -38,8 +38,8 @@ export class ObjectGraph {
   watch(watches: Watches): void {
     for (const resource of collectableResources()) this.watchResource(resource, watches);
     watches.handler(resources.customResourceDefinitions, {
-      onAdd: (definition) => this.follow(definition, watches),
-      onUpdate: (definition) => this.follow(definition, watches),
+      onAdd: (crd) => this.follow(crd, watches),
+      onUpdate: (crd) => this.follow(crd, watches),
       onDelete: ({ metadata }) => this.forget(metadata.name),
     });
   }
@@ -62,9 +62,9 @@ export class ObjectGraph {
     this.informers.set(resource, informer);
   }
 
-  private follow(definition: Stored<CustomResourceDefinition>, watches: Watches): void {
-    const name = definition.metadata.name;
-    const served = customResources(definition);
+  private follow(crd: Stored<CustomResourceDefinition>, watches: Watches): void {
+    const name = crd.metadata.name;
+    const served = customResources(crd);
     const old = this.custom.get(name)?.resource;
     const isSame = ({ version, kind }: ResourceDefinition): boolean => version === old?.version && kind === old.kind;
     if (served.some(isSame)) return;

@@ -12,7 +12,7 @@ export interface NamespacedResource {
 
 export interface Discovery {
   readonly resources: readonly NamespacedResource[];
-  /** Group versions whose discovery failed. `resources` has those of all others. */
+  /** Group versions whose discovery failed. `resources` has the resources of all others. */
   readonly failures: readonly string[];
 }
 
@@ -83,8 +83,8 @@ export async function deleteContent(
 
 async function list(client: ObjectClient, path: string): Promise<readonly DeepReadonly<KubernetesObject>[]> {
   try {
-    const answer = (await client.raw({ method: 'GET', path })) as DeepReadonly<Record<string, JsonValue>>;
-    return (answer['items'] ?? []) as unknown as readonly DeepReadonly<KubernetesObject>[];
+    const response = (await client.raw({ method: 'GET', path })) as DeepReadonly<Record<string, JsonValue>>;
+    return (response['items'] ?? []) as unknown as readonly DeepReadonly<KubernetesObject>[];
   } catch (error) {
     // The resource no longer exists, or cannot be listed: it does not block the deletion.
     if (error instanceof ApiError && (error.code === 404 || error.code === 405)) return [];

@@ -15,7 +15,7 @@ export class LimitedCustomResources {
 
   constructor(
     private readonly watches: Watches,
-    private readonly definitions: Lister<CustomResourceDefinition>,
+    private readonly crds: Lister<CustomResourceDefinition>,
     private readonly quotas: Lister<ResourceQuota>,
     private readonly follow: (resource: ResourceDefinition, watches: Watches) => Informer<KubernetesObject>,
   ) {}
@@ -27,18 +27,18 @@ export class LimitedCustomResources {
 
   /** Call this when a quota has changed. */
   update(): void {
-    for (const definition of this.definitions.list()) this.updateOne(definition);
+    for (const crd of this.crds.list()) this.updateOne(crd);
   }
 
-  /** Call this when a definition has changed. */
-  updateOne(definition: DeepReadonly<CustomResourceDefinition>): void {
-    const name = definition.metadata?.name ?? '';
-    const served = customResources(definition);
+  /** Call this when a CRD has changed. */
+  updateOne(crd: DeepReadonly<CustomResourceDefinition>): void {
+    const name = crd.metadata?.name ?? '';
+    const served = customResources(crd);
     const known = this.followed.get(name);
     const limits = served.length === 0 ? [] : this.limitsOf(served[0]!);
     const isServed = served.some(({ version }) => version === known?.resource.version);
     if (known !== undefined && isServed && limits.length > 0) return;
-    this.forget(definition);
+    this.forget(crd);
     const [resource] = served;
     if (resource === undefined || !resource.namespaced || limits.length === 0) return;
     const part = this.watches.temporary();

@@ -62,12 +62,12 @@ export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
     for (const resource of collectableResources().filter(({ namespaced }) => namespaced)) {
       this.informers.set(resource, this.follow(resource, watches));
     }
-    const definitions = watches.handler(resources.customResourceDefinitions, {
-      onAdd: (definition) => this.customResources.updateOne(definition),
-      onUpdate: (definition) => this.customResources.updateOne(definition),
-      onDelete: (definition) => this.customResources.forget(definition),
+    const crds = watches.handler(resources.customResourceDefinitions, {
+      onAdd: (crd) => this.customResources.updateOne(crd),
+      onUpdate: (crd) => this.customResources.updateOne(crd),
+      onDelete: (crd) => this.customResources.forget(crd),
     }).lister;
-    this.customResources = new LimitedCustomResources(watches, definitions, this.quotas, (resource, part) =>
+    this.customResources = new LimitedCustomResources(watches, crds, this.quotas, (resource, part) =>
       this.follow(resource, part),
     );
   }
@@ -92,8 +92,8 @@ export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
   }
 
   /** Counts again when objects are deleted or use less. */
-  private follow(definition: ResourceDefinition, watches: Watches): Informer<KubernetesObject> {
-    const resource = groupResource(definition);
+  private follow(watched: ResourceDefinition, watches: Watches): Informer<KubernetesObject> {
+    const resource = groupResource(watched);
     const count = ({ metadata }: DeepReadonly<KubernetesObject>, isAffected: (quota: Quota) => boolean): void => {
       for (const quota of this.quotas.list(metadata?.namespace ?? '')) {
         if (isAffected(quota)) watches.queue.add(keyOf(quota));
@@ -101,7 +101,7 @@ export class ResourceQuotaReconciler implements Reconciler<ResourceQuota> {
     };
     const onDelete = (object: DeepReadonly<KubernetesObject>): void =>
       count(object, (quota) => tracksResource(quota, resource));
-    return watches.handler<KubernetesObject>(definition, {
+    return watches.handler<KubernetesObject>(watched, {
       onUpdate: (object, old) => {
         if (object.metadata.uid !== old.metadata.uid) return onDelete(old);
         count(object, (quota) => isReleased(quota, { resource, object, old, context: this.context() }));

@@ -10,7 +10,7 @@ const quota = (hard: Record<string, string>): ResourceQuota => ({
 });
 
 const names = { plural: 'backups', kind: 'Backup' };
-const definition = {
+const crd = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: 'backups.example.com' },
@@ -89,10 +89,10 @@ describe('status of resource quotas', () => {
     cluster.add(quota(hard));
     await start();
     expect(written()).toEqual([{ hard, used: {} }]);
-    const backups = customResources(definition)[0]!;
+    const backups = customResources(crd)[0]!;
     await cluster.client.create(backups, { metadata: { namespace: 'default', name: 'a' } });
     cluster.takeWrites();
-    cluster.add(definition);
+    cluster.add(crd);
     await run.settled();
     expect(written()).toEqual([{ hard, used: { 'count/backups.example.com': '1' } }]);
     cluster.remove(backups, 'default/a');

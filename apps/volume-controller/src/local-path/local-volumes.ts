@@ -81,7 +81,7 @@ export class LocalVolumes {
     if (node !== undefined) await this.annotate(node, annotation, null);
   }
 
-  /** Removes the answer of the node if the volume is gone. It is left if the controller stopped before it could do so. */
+  /** Removes the response of the node if the volume is gone. It is left if the controller stopped before it could do so. */
   async forget(name: string): Promise<void> {
     const annotation = `${localPath.removal}${name}`;
     for (const node of this.nodes.list()) {

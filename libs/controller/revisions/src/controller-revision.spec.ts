@@ -85,7 +85,7 @@ describe('contentHash', () => {
   it.each([
     ['web', undefined, '7965fb67b8'],
     ['esc', { a: '<&> \u2028 é \t \x7f 😀' }, '7cddbbdb6b'],
-  ])("is that of upstream's StatefulSet %s", (app, annotations, expected) => {
+  ])("matches upstream's for the StatefulSet %s", (app, annotations, expected) => {
     const data = templatePatch({
       metadata: { labels: { app }, annotations },
       spec: {

@@ -30,7 +30,7 @@ const isTrue = (type: string, name = type): Column => ({
 });
 const bindingColumns = [isTrue('Scheduled'), isTrue('FullyApplied'), age];
 
-function definition(
+function crdOf(
   resource: ResourceDefinition,
   schema: JSONSchemaProps,
   columns: readonly Column[] = [],
@@ -62,9 +62,9 @@ function definition(
 }
 
 /** The Multi-Cluster Services API. Member clusters need it as well. */
-export const serviceDefinitions: readonly CustomResourceDefinition[] = [
-  definition(serviceExports, serviceExportSchema, [age]),
-  definition(serviceImports, serviceImportSchema, [
+export const serviceCrds: readonly CustomResourceDefinition[] = [
+  crdOf(serviceExports, serviceExportSchema, [age]),
+  crdOf(serviceImports, serviceImportSchema, [
     { name: 'Type', type: 'string', jsonPath: '.spec.type' },
     { name: 'IP', type: 'string', jsonPath: '.spec.ips' },
     age,
@@ -72,19 +72,19 @@ export const serviceDefinitions: readonly CustomResourceDefinition[] = [
 ];
 
 /** The API groups of Karmada, with the fields that Karmada documents. */
-export const definitions: readonly CustomResourceDefinition[] = [
-  ...serviceDefinitions,
-  definition(clusters, clusterSchema, [
+export const crds: readonly CustomResourceDefinition[] = [
+  ...serviceCrds,
+  crdOf(clusters, clusterSchema, [
     { name: 'Version', type: 'string', jsonPath: '.status.kubernetesVersion' },
     { name: 'Mode', type: 'string', jsonPath: '.spec.syncMode' },
     isTrue('Ready'),
     age,
     { name: 'APIEndpoint', type: 'string', jsonPath: '.spec.apiEndpoint', priority: 1 },
   ]),
-  definition(propagationPolicies, propagationSchema),
-  definition(clusterPropagationPolicies, propagationSchema),
-  definition(overridePolicies, overrideSchema),
-  definition(clusterOverridePolicies, overrideSchema),
-  definition(resourceBindings, bindingSchema, bindingColumns),
-  definition(clusterResourceBindings, bindingSchema, bindingColumns),
+  crdOf(propagationPolicies, propagationSchema),
+  crdOf(clusterPropagationPolicies, propagationSchema),
+  crdOf(overridePolicies, overrideSchema),
+  crdOf(clusterOverridePolicies, overrideSchema),
+  crdOf(resourceBindings, bindingSchema, bindingColumns),
+  crdOf(clusterResourceBindings, bindingSchema, bindingColumns),
 ];

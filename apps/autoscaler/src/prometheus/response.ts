@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http';
-import { type Answer } from './connection';
+import { type HttpResponse } from './connection';
 
 /** The value of one series. */
 export interface Sample {
@@ -10,8 +10,8 @@ export interface Sample {
   readonly value: number;
 }
 
-/** Answers of Prometheus' query API. */
-interface QueryAnswer {
+/** Responses of Prometheus' query API. */
+interface QueryResponse {
   readonly data?: {
     readonly resultType?: string;
     /** Histograms have no `value`. */
@@ -26,12 +26,12 @@ interface QueryAnswer {
 const maximumMessage = 200;
 
 /** @throws Error with the reason if the query has failed */
-export function readAnswer({ status, text }: Answer): readonly Sample[] {
+export function readResponse({ status, text }: HttpResponse): readonly Sample[] {
   const { data, error } = parse(text);
   if (typeof error === 'string') throw new Error(`Prometheus refuses the query: ${error.slice(0, maximumMessage)}`);
-  if (status !== 200) throw new Error(`Prometheus answers with ${status} ${STATUS_CODES[status] ?? ''}`.trim());
+  if (status !== 200) throw new Error(`Prometheus responds with ${status} ${STATUS_CODES[status] ?? ''}`.trim());
   if (data?.resultType !== 'vector' || data.result === undefined) {
-    throw new Error('the answer is not one of Prometheus; check PROMETHEUS_URL');
+    throw new Error('the response is not from Prometheus; check PROMETHEUS_URL');
   }
   return data.result.flatMap(({ metric, value }) => {
     if (value === undefined) return [];
@@ -42,10 +42,10 @@ export function readAnswer({ status, text }: Answer): readonly Sample[] {
   });
 }
 
-/** Returns an empty answer for invalid JSON, such as the error page of a proxy. */
-function parse(text: string): QueryAnswer {
+/** Returns an empty response for invalid JSON, such as the error page of a proxy. */
+function parse(text: string): QueryResponse {
   try {
-    return (JSON.parse(text) ?? {}) as QueryAnswer;
+    return (JSON.parse(text) ?? {}) as QueryResponse;
   } catch {
     return {};
   }

@@ -1,0 +1,35 @@
+import { type CustomResourceDefinition, customResources, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type Clock, delay, hasReason } from '#machinery';
+
+const pollMs = 50;
+const patienceMs = 60_000;
+
+/** Creates or updates the CRDs, and resolves when the API serves them. Waits up to a minute for the API itself. */
+export async function installCrds(
+  client: ObjectClient,
+  clock: Clock,
+  crds: readonly CustomResourceDefinition[],
+): Promise<void> {
+  const deadline = clock.monotonic() + patienceMs;
+  for (const crd of crds) {
+    while (!(await install(client, crd))) {
+      if (clock.monotonic() > deadline) throw new Error(`the API does not serve ${crd.metadata?.name}`);
+      await delay(clock, pollMs);
+    }
+  }
+}
+
+/** @returns whether the API serves the resource */
+async function install(client: ObjectClient, crd: CustomResourceDefinition): Promise<boolean> {
+  const key = { namespace: '', name: crd.metadata?.name ?? '' };
+  const options = { fieldManager: 'nestor-federation', force: true };
+  try {
+    return (
+      customResources(await client.patch(resources.customResourceDefinitions, key, 'apply', crd, options)).length > 0
+    );
+  } catch (error) {
+    if (hasReason(error, 'ServiceUnavailable', 'Timeout')) return false;
+    throw error;
+  }
+}
