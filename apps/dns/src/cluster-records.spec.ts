@@ -60,7 +60,7 @@ const cluster = new FakeCluster().add(
   service('nobody', { clusterIP: 'None', ports }),
   service('portless', { clusterIP: 'None' }),
   slice('portless', [{ addresses: ['10.244.0.4'] }], {
-    // The API server answers with null.
+    // The API server responds with null.
     ports: null as unknown as [],
   }),
   service('derived-shop', { clusterIP: '10.96.0.70', ports: ports.slice(0, 1) }),

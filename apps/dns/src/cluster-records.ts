@@ -18,7 +18,7 @@ export interface RecordsOptions {
   readonly nameServerAddresses: readonly string[];
 }
 
-/** The zone's answer for a name. `missing`: the name does not exist. `outside`: this server is not authoritative for it. */
+/** The zone's response for a name. `missing`: the name does not exist. `outside`: this server is not authoritative for it. */
 export type Lookup =
   | { readonly kind: 'found'; readonly answers: readonly DnsRecord[]; readonly additionals: readonly DnsRecord[] }
   | { readonly kind: 'alias'; readonly record: DnsRecord & { readonly type: 'CNAME' } }
@@ -34,7 +34,7 @@ const outside: Lookup = { kind: 'outside' };
 const empty: Lookup = { kind: 'found', answers: [], additionals: [] };
 
 /**
- * Computes the records of the cluster's zone and of reverse lookups from the current view. Names and answers are those of CoreDNS's kubernetes plugin with `pods insecure`, after the specification
+ * Computes the records of the cluster's zone and of reverse lookups from the current view. Names and records are the same as with CoreDNS's kubernetes plugin with `pods insecure`, after the specification
  * (https://github.com/kubernetes/dns/blob/master/docs/specification.md).
  *
  * @param name in lower case
@@ -60,7 +60,7 @@ function importedService(view: ClusterView, options: RecordsOptions, name: strin
   return result.kind === 'missing' ? outside : result;
 }
 
-/** The SOA record of negative answers, which clients may cache for its TTL. */
+/** The SOA record of negative responses, which clients may cache for its TTL. */
 export function startOfAuthority({ zone, ttl }: RecordsOptions, serial: number): DnsRecord {
   return {
     ...{ name: zone, ttl, type: 'SOA', primary: `ns.dns.${zone}`, mailbox: `hostmaster.${zone}` },

@@ -10,7 +10,7 @@ export interface DnsConfig {
   readonly zone?: string;
   /** TTL of the zone's records in seconds. Default 5, as in CoreDNS. */
   readonly ttl?: number;
-  /** Servers for all other names; default: those of `resolvConf`. */
+  /** Servers for all other names; default: the servers in `resolvConf`. */
   readonly upstreams?: readonly UpstreamAddress[];
   /** Default `/etc/resolv.conf`. */
   readonly resolvConf?: string;

@@ -1,6 +1,6 @@
 /**
  * Limits the number of open connections. A connection beyond the limit evicts the longest idle one of the source with the most connections, so
- * that a client with many connections evicts its own and not those of others.
+ * that a client with many connections evicts its own, not other clients' connections.
  */
 export class ConnectionTable<T> {
   /** Source by connection; the most recently active connection is last. */

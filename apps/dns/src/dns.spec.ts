@@ -8,7 +8,7 @@ import { FakeCluster, service, settle } from '#testing';
 import { createDns, type DnsConfig, type RunningDns } from '../index';
 import { FrameReader, frame } from './tcp-frames';
 
-type Answer = ReturnType<typeof dnsPacket.decode>;
+type TestResponse = ReturnType<typeof dnsPacket.decode>;
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -68,31 +68,31 @@ async function send(port: number, message: Buffer): Promise<Buffer> {
   const socket = dgram.createSocket('udp4');
   try {
     socket.send(message, port, '127.0.0.1');
-    const [answer] = (await once(socket, 'message')) as [Buffer];
-    return answer;
+    const [response] = (await once(socket, 'message')) as [Buffer];
+    return response;
   } finally {
     socket.close();
   }
 }
 
-async function ask(port: number, name: string, type = 'A'): Promise<Answer> {
-  const answer = dnsPacket.decode(await send(port, question(name, type)));
-  expect(answer.id).toBe(77);
-  return answer;
+async function ask(port: number, name: string, type = 'A'): Promise<TestResponse> {
+  const response = dnsPacket.decode(await send(port, question(name, type)));
+  expect(response.id).toBe(77);
+  return response;
 }
 
-const data = ({ answers }: Answer): unknown[] => answers.map((record) => record.data);
+const data = ({ answers }: TestResponse): unknown[] => answers.map((record) => record.data);
 
 test('matches names of the zone case-insensitively and repeats the case of the question', async () => {
   const { port } = await start();
-  const answer = await ask(port, 'Web.Default.svc.CLUSTER.local');
-  expect(answer).toMatchObject({ rcode: 'NOERROR', flag_aa: true });
-  expect(answer.answers).toMatchObject([
+  const response = await ask(port, 'Web.Default.svc.CLUSTER.local');
+  expect(response).toMatchObject({ rcode: 'NOERROR', flag_aa: true });
+  expect(response.answers).toMatchObject([
     { name: 'Web.Default.svc.CLUSTER.local', type: 'A', ttl: 5, data: '10.96.0.10' },
   ]);
 });
 
-test('negative answers have the SOA: NOERROR for a missing type, NXDOMAIN for a missing name', async () => {
+test('negative responses have the SOA: NOERROR for a missing type, NXDOMAIN for a missing name', async () => {
   const { port } = await start();
   const soa = [{ type: 'SOA', name: 'cluster.local', data: { minimum: 5 } }];
   expect(await ask(port, 'web.default.svc.cluster.local', 'AAAA')).toMatchObject({
@@ -118,7 +118,7 @@ test('answers from the current Services', async () => {
   expect((await ask(port, 'new.default.svc.cluster.local')).rcode).toBe('NXDOMAIN');
 });
 
-test('forwards other names, and caches the answers for their TTL', async () => {
+test('forwards other names, and caches the responses for their TTL', async () => {
   const other = await upstream({ 'www.example': [{ name: 'www.example', type: 'A', ttl: 20, data: '192.0.2.1' }] });
   const objects = cluster();
   const { port } = await start({ upstreams: [{ address: '127.0.0.1', port: other.port }] }, objects);
@@ -168,9 +168,9 @@ test('a loop of two servers ends with SERVFAIL after one query each way', async 
     await start({ listen: [one], upstreams: [two] }, objects),
     await start({ listen: [two], upstreams: [one] }, objects),
   ];
-  let answer: Answer | undefined;
-  const asked = ask(one.port, 'www.example').then((received) => (answer = received));
-  while (answer === undefined) {
+  let response: TestResponse | undefined;
+  const asked = ask(one.port, 'www.example').then((received) => (response = received));
+  while (response === undefined) {
     await new Promise((resolve) => setTimeout(resolve, 5));
     await objects.clock.advance(100);
   }
@@ -203,7 +203,7 @@ test('answers several queries on one TCP connection, received in fragments', asy
   const socket = net.connect(port, '127.0.0.1');
   cleanups.push(() => socket.destroy());
   const frames = new FrameReader();
-  const answers: Answer[] = [];
+  const answers: TestResponse[] = [];
   const both = new Promise<void>((resolve) => {
     socket.on('data', (bytes) => {
       for (const message of frames.push(bytes)) answers.push(dnsPacket.decode(message));

@@ -1,4 +1,4 @@
-import { type RecordsAnswer } from './wire/encode';
+import { type RecordsResponse } from './wire/encode';
 import { type Query } from './wire/query';
 
 export interface DnsRequest {
@@ -9,29 +9,29 @@ export interface DnsRequest {
 }
 
 /** Either records to encode, or the encoded message of an upstream server with this query's id and question. */
-export type DnsAnswer = { readonly by: string } & (
-  | { readonly kind: 'records'; readonly answer: RecordsAnswer }
+export type DnsResponse = { readonly by: string } & (
+  | { readonly kind: 'records'; readonly records: RecordsResponse }
   | { readonly kind: 'message'; readonly message: Buffer; readonly rcode: number }
 );
 
 /**
  * One link of the chain, like a CoreDNS plugin: it answers or calls `next`. A rejection becomes SERVFAIL.
  */
-export type Handler = (request: DnsRequest, next: () => Promise<DnsAnswer>) => Promise<DnsAnswer>;
+export type Handler = (request: DnsRequest, next: () => Promise<DnsResponse>) => Promise<DnsResponse>;
 
 /** Runs the handlers in order. A query that none of them answers gets REFUSED. */
-export function chain(handlers: readonly Handler[]): (request: DnsRequest) => Promise<DnsAnswer> {
+export function chain(handlers: readonly Handler[]): (request: DnsRequest) => Promise<DnsResponse> {
   const from =
     (index: number) =>
-    async (request: DnsRequest): Promise<DnsAnswer> => {
+    async (request: DnsRequest): Promise<DnsResponse> => {
       const handler = handlers[index];
       return handler === undefined ? refused : handler(request, () => from(index + 1)(request));
     };
   return from(0);
 }
 
-const refused: DnsAnswer = {
+const refused: DnsResponse = {
   by: '',
   kind: 'records',
-  answer: { rcode: 'REFUSED', isAuthoritative: false, answers: [] },
+  records: { rcode: 'REFUSED', isAuthoritative: false, answers: [] },
 };

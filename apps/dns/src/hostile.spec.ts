@@ -9,9 +9,9 @@ import { FakeCluster, service, settle } from '#testing';
 import { createDns, type DnsConfig } from '../index';
 import { FrameReader, frame } from './tcp-frames';
 
-/** Misbehaving clients and upstream servers, by mistake or on purpose. Well-behaved clients must get their answers meanwhile. */
+/** Misbehaving clients and upstream servers, by mistake or on purpose. Well-behaved clients must get their responses meanwhile. */
 
-type Answer = ReturnType<typeof dnsPacket.decode>;
+type TestResponse = ReturnType<typeof dnsPacket.decode>;
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -49,11 +49,14 @@ function question(name: string, type = 'A', id = 77): Buffer {
 }
 
 /** A UDP client with an address of its own. */
-async function client(port: number, address = '127.0.0.1'): Promise<{ send(m: Buffer): void; answers: Answer[] }> {
+async function client(
+  port: number,
+  address = '127.0.0.1',
+): Promise<{ send(m: Buffer): void; answers: TestResponse[] }> {
   const socket = dgram.createSocket('udp4').bind(0, address);
   await once(socket, 'listening');
   cleanups.push(() => socket.close());
-  const answers: Answer[] = [];
+  const answers: TestResponse[] = [];
   socket.on('message', (message) => answers.push(dnsPacket.decode(message)));
   return { send: (message) => socket.send(message, port, '127.0.0.1'), answers };
 }
@@ -72,19 +75,22 @@ async function until(condition: () => boolean, stepMs = 0): Promise<void> {
 /** As `until`, with the fake clock running. */
 const passes = (condition: () => boolean): Promise<void> => until(condition, 100);
 
-async function ask(port: number, message = question(WEB), address?: string): Promise<Answer> {
+async function ask(port: number, message = question(WEB), address?: string): Promise<TestResponse> {
   const { send, answers } = await client(port, address);
   send(message);
   await until(() => answers.length > 0);
   return answers[0]!;
 }
 
-async function connect(port: number, localAddress = '127.0.0.1'): Promise<{ socket: net.Socket; answers: Answer[] }> {
+async function connect(
+  port: number,
+  localAddress = '127.0.0.1',
+): Promise<{ socket: net.Socket; answers: TestResponse[] }> {
   const socket = net.connect({ port, host: '127.0.0.1', localAddress, allowHalfOpen: true });
   cleanups.push(() => socket.destroy());
   socket.on('error', () => undefined);
   const frames = new FrameReader();
-  const answers: Answer[] = [];
+  const answers: TestResponse[] = [];
   socket.on('data', (data) => answers.push(...frames.push(data).map((message) => dnsPacket.decode(message))));
   await once(socket, 'connect');
   return { socket, answers };
@@ -92,11 +98,11 @@ async function connect(port: number, localAddress = '127.0.0.1'): Promise<{ sock
 
 /** An upstream server with the given behaviour. */
 async function upstream(
-  onQuery: (query: Buffer, reply: (answer: Buffer) => void) => void,
+  onQuery: (query: Buffer, reply: (response: Buffer) => void) => void,
 ): Promise<{ address: string; port: number }> {
   const socket = dgram.createSocket('udp4').bind(0, '127.0.0.1');
   await once(socket, 'listening');
-  socket.on('message', (query, from) => onQuery(query, (answer) => socket.send(answer, from.port, from.address)));
+  socket.on('message', (query, from) => onQuery(query, (response) => socket.send(response, from.port, from.address)));
   cleanups.push(() => socket.close());
   return { address: '127.0.0.1', port: socket.address().port };
 }
@@ -162,7 +168,7 @@ describe('messages', () => {
     expect(answers.map(({ id }) => id)).toEqual([77]);
   });
 
-  test('random and mutated messages do not keep others from being answered', async () => {
+  test('random and mutated messages do not keep others from being served', async () => {
     const port = await start();
     const { send } = await client(port, '127.0.0.2');
     const whole = dnsPacket.encode({
@@ -178,14 +184,14 @@ describe('messages', () => {
     const noise = fc.uint8Array({ maxLength: 600 }).map((some) => Buffer.from(some));
     for (const [i, message] of fc.sample(fc.oneof(cut, changed, noise), 1500).entries()) {
       send(message);
-      // Waits for an answer now and then, so that the server drops no datagram.
+      // Waits for a response now and then, so that the server drops no datagram.
       if (i % 50 === 49) expect((await ask(port)).rcode).toBe('NOERROR');
     }
   });
 });
 
 describe('connections', () => {
-  test('a client with too many connections loses its own, not those of others', async () => {
+  test('a client with too many connections loses its own, not the connections of others', async () => {
     const port = await start();
     const modest = await connect(port, '127.0.0.2');
     const greedy: { socket: net.Socket }[] = [];
@@ -209,7 +215,7 @@ describe('connections', () => {
     for (let i = 0; i < 4; i++) {
       expect(isOver).toBe(false);
       send(socket);
-      // The byte has arrived when a later query has been answered.
+      // The byte has arrived when a later query has been served.
       await ask(port);
       await clock.advance(2_400);
     }
@@ -228,7 +234,7 @@ describe('connections', () => {
     expect(socket.readableEnded).toBe(false);
   });
 
-  test('a half-closed connection still gets its answers', async () => {
+  test('a half-closed connection still gets its responses', async () => {
     const port = await start();
     const { socket, answers } = await connect(port);
     socket.end(Buffer.concat([frame(question(WEB)), frame(question(WEB)), Buffer.from([0, 50, 1])]));
@@ -242,7 +248,7 @@ describe('connections', () => {
     await until(() => socket.readableEnded || socket.destroyed);
   });
 
-  test('a client that does not read its answers is disconnected', async () => {
+  test('a client that does not read its responses is disconnected', async () => {
     const port = await start();
     const socket = net.connect({ port, host: '127.0.0.1' }).pause();
     socket.on('error', () => undefined);
@@ -262,15 +268,15 @@ describe('connections', () => {
 });
 
 describe('upstream servers', () => {
-  test('while one stalls, one client can have 500 pending queries, and others still get answers', async () => {
-    const stalls = await upstream((query, answer) => {
-      if (dnsPacket.decode(query).questions[0]?.name === 'www.example') answer(reply(query, '192.0.2.1'));
+  test('while one stalls, one client can have 500 pending queries, and others still get responses', async () => {
+    const stalls = await upstream((query, respond) => {
+      if (dnsPacket.decode(query).questions[0]?.name === 'www.example') respond(reply(query, '192.0.2.1'));
     });
     const port = await start([stalls]);
     const flood = await client(port);
     for (let i = 0; i < 600; i++) {
       flood.send(question(`x${i}.example`));
-      // Waits for an answer now and then, so that the server drops no datagram.
+      // Waits for a response now and then, so that the server drops no datagram.
       if (i % 50 === 49) await ask(port);
     }
     await until(() => flood.answers.length === 100);
@@ -285,9 +291,9 @@ describe('upstream servers', () => {
   test('identical queries of many clients are forwarded once', async () => {
     let asked = 0;
     const answers: (() => void)[] = [];
-    const slow = await upstream((query, answer) => {
+    const slow = await upstream((query, respond) => {
       asked++;
-      answers.push(() => answer(reply(query, '192.0.2.1')));
+      answers.push(() => respond(reply(query, '192.0.2.1')));
     });
     const port = await start([slow]);
     const crowd = await Promise.all(Array.from({ length: 20 }, (_, i) => client(port, `127.0.1.${i + 1}`)));
@@ -299,16 +305,16 @@ describe('upstream servers', () => {
     expect(asked).toBe(1);
   });
 
-  test('ignores answers with a wrong id, another question or malformed records', async () => {
-    const liar = await upstream((query, answer) => {
-      answer(Buffer.alloc(0));
-      answer(Buffer.alloc(600, 0xff));
-      answer(query);
-      answer(reply(query, '192.0.2.66', { id: query.readUInt16BE(0) ^ 1 }));
-      answer(reply(query, '192.0.2.66', { questions: [{ name: 'other.example', type: 'A' }] }));
+  test('ignores responses with a wrong id, another question or malformed records', async () => {
+    const liar = await upstream((query, respond) => {
+      respond(Buffer.alloc(0));
+      respond(Buffer.alloc(600, 0xff));
+      respond(query);
+      respond(reply(query, '192.0.2.66', { id: query.readUInt16BE(0) ^ 1 }));
+      respond(reply(query, '192.0.2.66', { questions: [{ name: 'other.example', type: 'A' }] }));
       // The right id and question, but records that end early.
-      answer(reply(query, '192.0.2.66').subarray(0, -2));
-      answer(reply(query, '192.0.2.1'));
+      respond(reply(query, '192.0.2.66').subarray(0, -2));
+      respond(reply(query, '192.0.2.1'));
     });
     const port = await start([liar]);
     expect((await ask(port, question('www.example'))).answers).toMatchObject([{ data: '192.0.2.1' }]);
@@ -332,16 +338,16 @@ describe('upstream servers', () => {
     expect(answers[0]?.rcode).toBe('SERVFAIL');
   });
 
-  test('one that does not answer is tried last for a while', async () => {
+  test('one that does not respond is tried last for a while', async () => {
     const asked: string[] = [];
     let isDead = true;
-    const first = await upstream((query, answer) => {
+    const first = await upstream((query, respond) => {
       asked.push('first');
-      if (!isDead) answer(reply(query, '192.0.2.1'));
+      if (!isDead) respond(reply(query, '192.0.2.1'));
     });
-    const second = await upstream((query, answer) => {
+    const second = await upstream((query, respond) => {
       asked.push('second');
-      answer(reply(query, '192.0.2.2'));
+      respond(reply(query, '192.0.2.2'));
     });
     const port = await start([first, second]);
     const { send, answers } = await client(port);

@@ -4,7 +4,7 @@ import { type Clock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type UpstreamAddress } from './upstream';
 
-/** As the C library, which ignores further servers (resolv.conf(5)). */
+/** As the C library, which ignores additional servers (resolv.conf(5)). */
 const MAX_SERVERS = 3;
 /** Minimum time between two reads of the file. */
 const FRESH_MS = 5000;

@@ -1,23 +1,23 @@
 import { ipFamily, ipOfBytes } from '#network';
-import { type DnsAnswer, type DnsRequest } from './handler';
+import { type DnsResponse, type DnsRequest } from './handler';
 import { CLASS_IN, types } from './wire/constants';
 import { isEncodable, readName } from './wire/names';
 import { parseQuery } from './wire/query';
-import { type DnsRecord, readAnswer } from './wire/records';
+import { type DnsRecord, readResponse } from './wire/records';
 
 /** Resolves a name through a handler chain, as a client would. Returns address records of one type and the aliases that lead to them. */
 export async function resolveAddresses(
-  handle: (request: DnsRequest) => Promise<DnsAnswer>,
+  handle: (request: DnsRequest) => Promise<DnsResponse>,
   name: string,
   type: 'A' | 'AAAA',
   source: string,
 ): Promise<DnsRecord[]> {
   const parsed = parseQuery(questionFor(name, type));
   if (parsed.kind !== 'query') throw new Error(`not a name: ${JSON.stringify(name)}`);
-  const answer = await handle({ query: parsed.query, transport: 'udp', source });
-  if (answer.kind === 'records') return [...answer.answer.answers];
-  const { message } = answer;
-  return readAnswer(message).answers.flatMap((record): DnsRecord[] => {
+  const response = await handle({ query: parsed.query, transport: 'udp', source });
+  if (response.kind === 'records') return [...response.records.answers];
+  const { message } = response;
+  return readResponse(message).answers.flatMap((record): DnsRecord[] => {
     const { ttl, dataOffset } = record;
     if (record.type !== types[type] && record.type !== types.CNAME) return [];
     const { name: owner } = readName(message, record.nameOffset);

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { ipFamily } from '#network';
 import { ClusterView } from './cluster-view';
 import { CONFIG, DEPENDENCIES, type DnsConfig, type DnsDependencies, ZONE } from './config';
-import { chain, type DnsAnswer, type DnsRequest, type Handler } from './handler';
+import { chain, type DnsResponse, type DnsRequest, type Handler } from './handler';
 import { cache } from './handlers/cache';
 import { ednsVersion } from './handlers/edns-version';
 import { forward } from './handlers/forward';
@@ -18,7 +18,7 @@ import { createUpstream, type UpstreamAddress } from './upstream';
 export class Resolver {
   /** Where the server listens, with the actual ports. */
   readonly ownAddresses: UpstreamAddress[] = [];
-  readonly resolve: (request: DnsRequest) => Promise<DnsAnswer>;
+  readonly resolve: (request: DnsRequest) => Promise<DnsResponse>;
 
   constructor(
     @Inject(CONFIG) config: DnsConfig,

@@ -5,22 +5,22 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShut
 import { type Timer } from '#machinery';
 import { CONFIG, DEPENDENCIES, type DnsConfig, type DnsDependencies, ZONE } from './config';
 import { ConnectionTable } from './connection-table';
-import { type DnsAnswer } from './handler';
+import { type DnsResponse } from './handler';
 import { DnsMetrics } from './metrics';
 import { Resolver } from './resolver';
 import { FrameReader, frame } from './tcp-frames';
 import { type UpstreamAddress } from './upstream';
 import { rcodes } from './wire/constants';
-import { encodeAnswer, encodeError, udpLimit } from './wire/encode';
+import { encodeResponse, encodeError, udpLimit } from './wire/encode';
 import { parseQuery } from './wire/query';
 
 const MAX_CONNECTIONS = 256;
-/** RFC 7766, 6.2.3 recommends a few seconds. Also the limit for receiving a complete message and for sending an answer. */
+/** RFC 7766, 6.2.3 recommends a few seconds. Also the limit for receiving a complete message and for sending a response. */
 const CONNECTION_IDLE_MS = 10_000;
-const MAX_TCP_ANSWER = 65_535;
+const MAX_TCP_RESPONSE = 65_535;
 
 /**
- * Answers queries over UDP and TCP. One client cannot delay the answers of others: queries for the zone are answered immediately, and handlers limit how
+ * Serves queries over UDP and TCP. One client cannot delay the responses of others: queries for the zone are served immediately, and handlers limit how
  * many queries wait for upstream servers.
  */
 @Injectable()
@@ -84,10 +84,10 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
   private async datagram(socket: dgram.Socket, message: Buffer, from: dgram.RemoteInfo, family: 4 | 6): Promise<void> {
     // Source port 0 means that no reply is expected (RFC 768).
     if (from.port === 0) return;
-    const answer = await this.answer(message, 'udp', family, from.address);
-    if (answer === undefined || !this.udp.includes(socket)) return;
-    socket.send(answer, from.port, from.address, (error) => {
-      if (error !== null) this.dependencies.logger.debug({ err: error }, 'an answer could not be sent');
+    const response = await this.respond(message, 'udp', family, from.address);
+    if (response === undefined || !this.udp.includes(socket)) return;
+    socket.send(response, from.port, from.address, (error) => {
+      if (error !== null) this.dependencies.logger.debug({ err: error }, 'a response could not be sent');
     });
   }
 
@@ -113,11 +113,11 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
       // One message at a time; back-pressure slows down a client that sends faster.
       socket.pause();
       for (const message of frames.push(data)) {
-        const answer = await this.answer(message, 'tcp', family, source);
-        if (answer === undefined || socket.destroyed) return void socket.destroy();
+        const response = await this.respond(message, 'tcp', family, source);
+        if (response === undefined || socket.destroyed) return void socket.destroy();
         renew();
         this.connections.touch(socket);
-        await new Promise<void>((resolve) => socket.write(frame(answer), () => resolve()));
+        await new Promise<void>((resolve) => socket.write(frame(response), () => resolve()));
         if (socket.destroyed) return;
       }
       socket.resume();
@@ -130,8 +130,8 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
     });
   }
 
-  /** The encoded answer, or undefined if the message is to be ignored. A handler's error becomes SERVFAIL. */
-  private async answer(
+  /** The encoded response, or undefined if the message is to be ignored. A handler's error becomes SERVFAIL. */
+  private async respond(
     message: Buffer,
     transport: 'udp' | 'tcp',
     family: 4 | 6,
@@ -149,20 +149,20 @@ export class DnsServer implements OnApplicationBootstrap, OnApplicationShutdown 
     const { query } = parsed;
     const isInZone = query.name === zone || query.name.endsWith(`.${zone}`);
     metrics.request(transport, family, query.type, isInZone);
-    const limit = transport === 'udp' ? udpLimit(query) : MAX_TCP_ANSWER;
-    const encode = (answer: DnsAnswer): Buffer => {
-      if (answer.kind === 'records') return encodeAnswer(query, answer.answer, limit);
-      return answer.message.length <= limit ? answer.message : encodeAnswer(query, truncated, 0);
+    const limit = transport === 'udp' ? udpLimit(query) : MAX_TCP_RESPONSE;
+    const encode = (response: DnsResponse): Buffer => {
+      if (response.kind === 'records') return encodeResponse(query, response.records, limit);
+      return response.message.length <= limit ? response.message : encodeResponse(query, truncated, 0);
     };
     try {
-      const answer = await this.resolver.resolve({ query, transport, source });
-      const rcode = answer.kind === 'message' ? answer.rcode : rcodes[answer.answer.rcode];
-      metrics.response((clock.monotonic() - start) / 1000, rcode, answer.by, isInZone);
-      return encode(answer);
+      const response = await this.resolver.resolve({ query, transport, source });
+      const rcode = response.kind === 'message' ? response.rcode : rcodes[response.records.rcode];
+      metrics.response((clock.monotonic() - start) / 1000, rcode, response.by, isInZone);
+      return encode(response);
     } catch (error) {
       logger.debug({ err: error, name: query.name, type: query.type }, 'a name could not be resolved');
       metrics.response((clock.monotonic() - start) / 1000, rcodes.SERVFAIL, '', isInZone);
-      return encodeAnswer(query, { rcode: 'SERVFAIL', isAuthoritative: false, answers: [] }, limit);
+      return encodeResponse(query, { rcode: 'SERVFAIL', isAuthoritative: false, answers: [] }, limit);
     }
   }
 }

@@ -4,13 +4,13 @@ import net from 'node:net';
 import { type Clock } from '#machinery';
 import { FrameReader, frame } from './tcp-frames';
 import { lowerCase, WireError } from './wire/names';
-import { readAnswer } from './wire/records';
+import { readResponse } from './wire/records';
 
 /** A name server to which queries are forwarded. */
 export interface Upstream {
   /** Address and port. */
   readonly name: string;
-  /** Sends the message with a new random id and resolves to the answer. Rejects on timeout or if the server cannot be reached. */
+  /** Sends the message with a new random id and resolves to the response. Rejects on timeout or if the server cannot be reached. */
   exchange(message: Buffer, transport: 'udp' | 'tcp'): Promise<Buffer>;
 }
 
@@ -22,13 +22,13 @@ export interface UpstreamAddress {
 /** Clients wait 5 s by default (resolv.conf(5)), long enough for two attempts here. */
 const TIMEOUT_MS = 2000;
 
-/** A truncated answer over UDP is returned as it is: the client repeats its query over TCP, and that is forwarded over TCP. */
+/** A truncated response over UDP is returned as it is: the client repeats its query over TCP, and that is forwarded over TCP. */
 export function createUpstream({ address, port }: UpstreamAddress, clock: Clock): Upstream {
   return {
     name: `${address} ${port}`,
     exchange(message, transport) {
       const query = Buffer.from(message);
-      // A random id and a random source port make forged answers unlikely to match (RFC 5452).
+      // A random id and a random source port make forged responses unlikely to match (RFC 5452).
       query.writeUInt16BE(randomInt(65_536), 0);
       return transport === 'udp' ? overUdp(query, address, port, clock) : overTcp(query, address, port, clock);
     },
@@ -50,11 +50,11 @@ function overUdp(query: Buffer, address: string, port: number, clock: Clock): Pr
       finish();
     };
     const fail = (error: Error): void => end(() => reject(error));
-    const timer = clock.setTimer(TIMEOUT_MS, () => fail(new Error(`${address} does not answer`)));
+    const timer = clock.setTimer(TIMEOUT_MS, () => fail(new Error(`${address} does not respond`)));
     socket.on('error', fail);
-    socket.on('message', (answer) => {
+    socket.on('message', (response) => {
       // Other messages may be forged or late, and are ignored.
-      if (isAnswerTo(query, answer)) end(() => resolve(answer));
+      if (isResponseTo(query, response)) end(() => resolve(response));
     });
     socket.connect(port, address, (error?: Error) => {
       if (error != null) return fail(error);
@@ -75,24 +75,24 @@ function overTcp(query: Buffer, address: string, port: number, clock: Clock): Pr
       finish();
     };
     const fail = (error: Error): void => end(() => reject(error));
-    const timer = clock.setTimer(TIMEOUT_MS, () => fail(new Error(`${address} does not answer over TCP`)));
+    const timer = clock.setTimer(TIMEOUT_MS, () => fail(new Error(`${address} does not respond over TCP`)));
     const frames = new FrameReader();
     socket.on('error', fail);
     socket.on('close', () => fail(new Error(`${address} closed the connection`)));
     socket.on('data', (data) => {
-      for (const answer of frames.push(data)) if (isAnswerTo(query, answer)) return end(() => resolve(answer));
+      for (const response of frames.push(data)) if (isResponseTo(query, response)) return end(() => resolve(response));
     });
     // `write`, not `end`: some servers treat a half-closed connection as closed.
     socket.write(frame(query));
   });
 }
 
-/** Whether the answer is well-formed and has the query's id and question. */
-function isAnswerTo(query: Buffer, answer: Buffer): boolean {
-  // The cheap check first, in case of a flood of forged answers.
-  if (answer.length < 2 || answer.readUInt16BE(0) !== query.readUInt16BE(0)) return false;
+/** Whether the response is well-formed and has the query's id and question. */
+function isResponseTo(query: Buffer, response: Buffer): boolean {
+  // The cheap check first, in case of a flood of forged responses.
+  if (response.length < 2 || response.readUInt16BE(0) !== query.readUInt16BE(0)) return false;
   try {
-    const { question } = readAnswer(answer);
+    const { question } = readResponse(response);
     const asked = query.toString('latin1', 12, 12 + question.length);
     return lowerCase(asked) === lowerCase(question.toString('latin1'));
   } catch (error) {

@@ -72,7 +72,7 @@ export interface AuditLogOptions {
 export interface AuditWebhookOptions {
   /** Path of a kubeconfig with the webhook's address and the credentials for it. */
   readonly kubeconfig: string;
-  /** Events that may wait. Further ones are dropped. */
+  /** Events that may wait. Additional ones are dropped. */
   readonly bufferSize: number;
   readonly maxBatchSize: number;
   /** After this time, an incomplete batch is sent. */
@@ -97,7 +97,7 @@ export interface EncryptionConfig {
 /** The connections of a process. */
 export interface OpenConnections {
   readonly size: number;
-  /** Closes so many of them after their next answer, so that their clients connect again. */
+  /** Closes so many of them after their next response, so that their clients connect again. */
   shed(count: number): void;
 }
 
@@ -121,9 +121,9 @@ export interface GatewayConfig {
   readonly tls: {
     readonly certificatePem: string;
     readonly keyPem: string;
-    /** Calls back with each pair that replaces the one above. @returns a function that removes the listener */
+    /** Called when the serving certificate is renewed. @returns a function that removes the listener */
     readonly onRenewed?: RenewedKeyPair['onRenewed'];
-    /** Authority of accepted client certificates. */
+    /** CA of accepted client certificates. */
     readonly clientCaPem: string;
   };
   /**
@@ -132,8 +132,8 @@ export interface GatewayConfig {
    */
   readonly advertise?: { readonly address: string; readonly port?: number };
   /**
-   * Contents of `kube-public/cluster-info`: a URL that all joining nodes can reach (with several gateways that of their
-   * load balancer), and the authority of its certificate. Default: the advertised address and `tls.clientCaPem`.
+   * Contents of `kube-public/cluster-info`: a URL that all joining nodes can reach (with several gateways the URL of their
+   * load balancer), and the CA of its certificate. Default: the advertised address and `tls.clientCaPem`.
    */
   readonly clusterInfo?: { readonly server?: string; readonly caPem?: string };
   /**
@@ -161,11 +161,11 @@ export interface GatewayConfig {
   readonly tokens?: readonly StaticToken[];
   /** Users of an OpenID Connect issuer. */
   readonly oidc?: OidcConfig;
-  /** Path of an AuthenticationConfiguration, with further issuers. Not together with `oidc`. */
+  /** Path of an AuthenticationConfiguration, with additional issuers. Not together with `oidc`. */
   readonly authenticationConfigPath?: string;
   /** Requests that may run at once, distributed by the PriorityLevelConfigurations. Default: 600. */
   readonly requestSeats?: number;
-  /** Number of further processes that serve the API on the same port; `auto`: starts them when this one is saturated. Default: 0. */
+  /** Number of additional processes that serve the API on the same port; `auto`: starts them when this one is saturated. Default: 0. */
   readonly workers?: number | 'auto';
   /** Set by `createGateway` if there are several processes. */
   readonly shared?: SharedServing;
@@ -192,7 +192,7 @@ export interface GatewayConfig {
    */
   readonly shutdownDelayMs?: number;
   /**
-   * Client certificate for connections to node agents, and the authority of the agents' certificates. Read for each
+   * Client certificate for connections to node agents, and the CA of the agents' certificates. Read for each
    * connection, since certificates are renewed.
    */
   readonly agents?: () => { readonly certificatePem: string; readonly keyPem: string; readonly caPem: string };
@@ -201,7 +201,7 @@ export interface GatewayConfig {
    * treat all requests as anonymous.
    */
   readonly frontProxy?: {
-    /** Authority of the client certificate. It must sign no other certificates. */
+    /** CA of the client certificate. It must sign no other certificates. */
     readonly caPem: string;
     /** Read for each connection, since certificates are renewed. */
     readonly keyPair: () => KeyPair;

@@ -15,10 +15,10 @@ import { BusRequestsModule } from './transport/bus/bus-requests.module';
  * | `onModuleInit`              | loads the caches, opens the audit log, creates the default objects                        |
  * | `onApplicationBootstrap`    | begins to serve clients and to reconcile objects                                          |
  * | `onModuleDestroy`           | `/readyz` fails, and load balancers have time to notice                                   |
- * | `beforeApplicationShutdown` | ends in this order: `default/kubernetes`, publishing, requests on the bus, those on HTTPS |
+ * | `beforeApplicationShutdown` | ends in this order: `default/kubernetes`, publishing, requests on the bus, HTTPS requests |
  * | `onApplicationShutdown`     | ends what requests need                                                                   |
  *
- * On shutdown, Nest calls the hooks of a module before those of the modules that it imports. The imports `BootstrapModule` →
+ * On shutdown, Nest calls the hooks of a module before the hooks of the modules that it imports. The imports `BootstrapModule` →
  * `EventsModule` → `BusRequestsModule` → `HttpModule` → `ApiModule` therefore set the order in which these stop.
  */
 @Module({})

@@ -4,9 +4,9 @@ import { type EventMessage, eventSubject } from '#bus';
 import { createBusClient } from '#client';
 import { resources } from '#api';
 import { hasReason, systemClock } from '#machinery';
-import { type Answer, type Harness, configMap, configMaps, startHarness } from './testing/harness';
+import { type TestResponse, type Harness, configMap, configMaps, startHarness } from './testing/harness';
 
-function namesOf({ body }: Answer): string[] {
+function namesOf({ body }: TestResponse): string[] {
   return (body as { items: { metadata: { name: string } }[] }).items.map(({ metadata }) => metadata.name);
 }
 
@@ -25,15 +25,15 @@ describe('gateway', () => {
   ): Promise<{ type: string; object: { metadata: { name: string } } }[]> => {
     const { gateway, dispatcher } = harness;
     const stopping = new AbortController();
-    const answer = await request(`${gateway.url}${path}`, {
+    const response = await request(`${gateway.url}${path}`, {
       dispatcher,
       headers: { authorization: 'Bearer admin' },
       signal: stopping.signal,
     });
-    expect(answer.statusCode).toBe(200);
+    expect(response.statusCode).toBe(200);
     let text = '';
     const lines: ReturnType<typeof JSON.parse>[] = [];
-    for await (const chunk of answer.body) {
+    for await (const chunk of response.body) {
       text += String(chunk);
       const complete = text.split('\n');
       text = complete.pop() ?? '';
@@ -77,9 +77,9 @@ describe('gateway', () => {
   });
 
   it('stores nothing on a dry run', async () => {
-    const answer = await harness.call('POST', `${configMaps}?dryRun=All`, { body: configMap('dry') });
-    expect(answer.status).toBe(201);
-    expect(answer.body.metadata.resourceVersion).toBeUndefined();
+    const response = await harness.call('POST', `${configMaps}?dryRun=All`, { body: configMap('dry') });
+    expect(response.status).toBe(201);
+    expect(response.body.metadata.resourceVersion).toBeUndefined();
     expect((await harness.call('GET', `${configMaps}/dry`)).status).toBe(404);
   });
 
@@ -284,16 +284,16 @@ describe('gateway', () => {
           spec: { type: 'NodePort', ports: [{ port: 80 }] },
         },
       });
-    const answers = await Promise.all(Array.from({ length: 40 }, (_, index) => create(index)));
-    expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([201]));
-    expect(new Set(answers.map(({ body }) => body.spec.clusterIP as string)).size).toBe(40);
-    expect(new Set(answers.map(({ body }) => body.spec.ports[0].nodePort as number)).size).toBe(40);
+    const responses = await Promise.all(Array.from({ length: 40 }, (_, index) => create(index)));
+    expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([201]));
+    expect(new Set(responses.map(({ body }) => body.spec.clusterIP as string)).size).toBe(40);
+    expect(new Set(responses.map(({ body }) => body.spec.ports[0].nodePort as number)).size).toBe(40);
   });
 
   describe('authentication and authorization', () => {
     it('rejects forbidden requests with a reason', async () => {
-      const answer = await harness.call('GET', configMaps, { headers: { 'impersonate-user': 'alice' } });
-      expect(answer).toMatchObject({
+      const response = await harness.call('GET', configMaps, { headers: { 'impersonate-user': 'alice' } });
+      expect(response).toMatchObject({
         status: 403,
         body: {
           message:
@@ -377,8 +377,8 @@ describe('gateway', () => {
     it('does not read properties of prototypes', async () => {
       const body =
         '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"proto"},"data":{"__proto__":"x","a":"1"}}';
-      const answer = await harness.call('POST', configMaps, { body });
-      expect(answer.status === 201 || answer.status === 422).toBe(true);
+      const response = await harness.call('POST', configMaps, { body });
+      expect(response.status === 201 || response.status === 422).toBe(true);
       expect(({} as { a?: string }).a).toBeUndefined();
     });
   });

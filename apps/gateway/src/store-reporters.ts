@@ -8,13 +8,13 @@ import { readBody } from './extensions/proxy/read-body';
 import { storeOptions } from './from-settings';
 import { type settings } from './settings';
 
-/** Less than the metrics service waits for an answer. */
+/** Less than the metrics service waits for a response. */
 const timeoutMs = 4_000;
 const largestText = 16 * 2 ** 20;
 
 /**
  * Reporters that send the metrics of each member of the store to the metrics service. It cannot read them itself, since only
- * gateways may connect to the store. If several gateways answer, the first answer counts.
+ * gateways may connect to the store. If several gateways answer, the first response counts.
  */
 export function storeReporters(process: ProcessContext<typeof settings>, bus: Bus): ProcessReporter[] {
   const { name, clock, logger } = process;

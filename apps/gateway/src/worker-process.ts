@@ -45,7 +45,7 @@ class FromParent implements SharedServing {
     this.server.emit('connection', socket);
   }
 
-  answer(text: string): void {
+  respond(text: string): void {
     for (const resolve of this.waiting.splice(0)) resolve(text);
   }
 }
@@ -76,7 +76,7 @@ export function runWorker(identities: Identities): void {
     if (message.type === 'start') start(message);
     else if (message.type === 'credentials') config?.renew(message.credentials);
     else if (message.type === 'connection') parent?.take(socket);
-    else if (message.type === 'text') parent?.answer(message.text);
+    else if (message.type === 'text') parent?.respond(message.text);
     else if (message.type === 'metrics') {
       const registries = [(await gateway)?.metrics, processMetrics()].filter((registry) => registry !== undefined);
       say({ type: 'metrics', metrics: await Promise.all(registries.map((registry) => registry.getMetricsAsJSON())) });

@@ -254,9 +254,9 @@ describe('the scheduler', () => {
 
   it('removes the assumed pod after a failed binding, and retries', async () => {
     cluster.add(node('n1').capacity({ cpu: '1', memory: '1Gi', pods: '1' }), pod('a'));
-    cluster.failNext('create', resources.pods, apiError(500, 'InternalError', 'the store is away'));
+    cluster.failNext('create', resources.pods, apiError(500, 'InternalError', 'the store is down'));
     await start();
-    const message = 'running Bind plugin "DefaultBinder": the store is away';
+    const message = 'running Bind plugin "DefaultBinder": the store is down';
     expect(cluster.get(resources.pods, 'default/a')?.status?.conditions).toMatchObject([
       { type: 'PodScheduled', status: 'False', reason: 'SchedulerError', message },
     ]);

@@ -4,7 +4,7 @@ import { hasSameDemands, type PodInfo, priorityOf } from './pod-info';
 import { PriorityHeap } from './priority-heap';
 
 export interface QueueSettings {
-  /** Back-off after the first failed attempt. It doubles with each further one. */
+  /** Back-off after the first failed attempt. It doubles with each additional one. */
   readonly initialBackoffMs: number;
   readonly maxBackoffMs: number;
 }

@@ -24,7 +24,7 @@ export function clusterMethods(
     // A single-member store does not record its client URL.
     return members.length === 0 || (members.length === 1 && members[0]!.clientURLs.length === 0) ? self() : members;
   };
-  const answer = async (): Promise<{ header: etcdserverpb.ResponseHeader; members: etcdserverpb.Member[] }> => {
+  const respond = async (): Promise<{ header: etcdserverpb.ResponseHeader; members: etcdserverpb.Member[] }> => {
     // Headers of this service have no revision, as in etcd.
     const members = await list(false);
     await member.status();
@@ -34,22 +34,22 @@ export function clusterMethods(
     async memberAdd({ peerURLs, isLearner }, call) {
       call.caller().checkAdmin();
       const added = await administer().memberAdd(peerURLs, isLearner);
-      return { ...(await answer()), member: toMember(added) };
+      return { ...(await respond()), member: toMember(added) };
     },
     async memberRemove({ ID }, call) {
       call.caller().checkAdmin();
       await administer().memberRemove(ID);
-      return answer();
+      return respond();
     },
     async memberUpdate({ ID, peerURLs }, call) {
       call.caller().checkAdmin();
       await administer().memberUpdate(ID, peerURLs);
-      return answer();
+      return respond();
     },
     async memberPromote({ ID }, call) {
       call.caller().checkAdmin();
       await administer().memberPromote(ID);
-      return answer();
+      return respond();
     },
     async memberList({ linearizable }, call) {
       call.caller().checkUser();

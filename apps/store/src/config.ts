@@ -11,7 +11,7 @@ export interface StoreServerConfig {
   readonly tls?: {
     readonly certificatePem: string;
     readonly keyPem: string;
-    /** Calls back with each renewed certificate and key. @returns a function that removes the listener */
+    /** Called when the serving certificate is renewed. @returns a function that removes the listener */
     readonly onRenewed?: RenewedKeyPair['onRenewed'];
     /** The CA of client certificates. If set, clients need a certificate. */
     readonly clientCaPem?: string;

@@ -56,7 +56,7 @@ export function toTxn(header: Header, { succeeded, responses }: TxnResponse): et
   return { header, succeeded, responses: responses.map(toOperation) };
 }
 
-/** As in etcd, response headers inside a transaction have only the revision, and those of a nested transaction nothing. */
+/** As in etcd, response headers inside a transaction have only the revision, and the headers of a nested transaction are empty. */
 function toOperation({ type, response }: ResponseOp): etcdserverpb.ResponseOp {
   const header: Header = { clusterId: 0n, memberId: 0n, revision: BigInt(response.revision), raftTerm: 0n };
   switch (type) {

@@ -56,12 +56,12 @@ export class Rpc {
       call.open({ definition, metrics });
       return run(this.admit(method, context, () => serveBidiStream(call, method, context)));
     }
-    const answer = method.kind === 'unary' ? serveUnary : serveServerStream;
+    const respond = method.kind === 'unary' ? serveUnary : serveServerStream;
     call.open({
       definition,
       metrics,
       onMessage: (request) =>
-        run(this.admit(method, context, () => answer(call, method as never, request, context), request)),
+        run(this.admit(method, context, () => respond(call, method as never, request, context), request)),
     });
   }
 

@@ -20,13 +20,13 @@ import { lockMethods } from './lock-service';
 import { maintenanceMethods, snapshotMethods, statusMethods } from './maintenance-service';
 import { Member } from './member';
 import { METRICS, type StoreServerMetrics } from './metrics';
-import { type RangeAnswer } from './range-answer';
+import { type EncodableRange } from './range-response';
 import { type ServedMethod, streamingMethods, unaryMethods } from './served-method';
 import { kvMethods, leaseMethods } from './unary-services';
 import { serveWatch } from './watch/serve-watch';
 
-/** `RangeAnswer` has its own encoder. The JSON gateway does not need it. */
-const rangeMethod = { ...kvService.range, responseSerialize: (answer: RangeAnswer) => answer.encode() };
+/** `EncodableRange` has its own encoder. The JSON gateway does not need it. */
+const rangeMethod = { ...kvService.range, responseSerialize: (response: EncodableRange) => response.encode() };
 
 /** All methods, for gRPC and for the JSON gateway. */
 @Injectable()

@@ -38,7 +38,7 @@ const statuses: Readonly<Record<StoreErrorCode, { readonly code: status; readonl
   closed: { code: status.UNAVAILABLE, details: 'etcdserver: server stopped' },
 };
 
-/** Messages whose code differs from that of their `StoreErrorCode`. */
+/** Messages whose code differs from the code of their `StoreErrorCode`. */
 const exceptions: Readonly<Record<string, status>> = {
   'etcdserver: too many requests': status.RESOURCE_EXHAUSTED,
   'etcdserver: too large lease TTL': status.OUT_OF_RANGE,

@@ -2,7 +2,7 @@ import { type kvService, type leaseService } from '#protocols/etcd';
 import { type KeyValueStore } from '#store';
 import { type Member } from './member';
 import { fromCompaction, fromDeleteRange, fromLeaseTtl, fromPut, fromRange, fromTxn } from './requests';
-import { RangeAnswer } from './range-answer';
+import { EncodableRange } from './range-response';
 import { keyBytes, toDeleteRange, toPut, toTxn } from './responses';
 import { type UnaryMethods } from './served-method';
 
@@ -10,7 +10,7 @@ export function kvMethods(member: Member): UnaryMethods<typeof kvService> {
   return {
     async range(request, call) {
       const response = await call.caller().store.range(fromRange(request));
-      return new RangeAnswer(member.header(response.revision), response);
+      return new EncodableRange(member.header(response.revision), response);
     },
     async put(request, call) {
       const response = await call.caller().store.put(fromPut(request));

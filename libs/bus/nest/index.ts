@@ -1,5 +1,5 @@
 /**
- * The bus as a transport of `@nestjs/microservices`. It is a separate library, so that only applications that answer requests load that
+ * The bus as a transport of `@nestjs/microservices`. It is a separate library, so that only applications that serve requests load that
  * package.
  *
  * ```ts

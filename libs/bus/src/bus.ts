@@ -11,14 +11,14 @@ export interface RequestOptions {
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
   /**
-   * The request may be handled twice. Answers larger than a message are then asked for again, in parts; otherwise they are an error.
+   * The request may be handled twice. Responses larger than a message are then asked for again, in parts; otherwise they are an error.
    * Default false.
    */
   readonly isRepeatable?: boolean;
 }
 
 export interface SubscribeOptions {
-  /** How many messages may wait for a slow handler. Further ones are dropped, and `onGap` is called once. */
+  /** How many messages may wait for a slow handler. Additional ones are dropped, and `onGap` is called once. */
   readonly queueLimit?: number;
   /** Called when messages may have been lost, by an overflow or a reconnect. The subscriber must request a replay. */
   readonly onGap?: () => void;
@@ -65,7 +65,7 @@ export interface Bus {
   /** Rejects with `BusError`. If the handler rejects, the code is `remote` and the message is the handler's. */
   request(subject: string, payload: Payload, options: RequestOptions): Promise<Payload>;
   /**
-   * Answers requests, concurrently. Servers with the same queue name share the requests. Requests that were sent to this server before
+   * Serves requests, concurrently. Servers with the same queue name share the requests. Requests that were sent to this server before
    * `close` are still handled; they have all arrived when a subsequent `flush` resolves.
    */
   serve(subject: string, queue: string, handler: (message: Message) => Promise<Payload>): BusSubscription;

@@ -15,7 +15,7 @@ export interface EventMessage {
   readonly prev: number;
   readonly rev: number;
   readonly events: readonly ObjectEvent[];
-  /** Set in the answer to a replay that is incomplete: the next page starts at `rev`. */
+  /** Set in the response to a replay that is incomplete: the next page starts at `rev`. */
   readonly more?: boolean;
 }
 

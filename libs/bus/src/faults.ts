@@ -11,7 +11,7 @@ export interface Faults {
   readonly duplicateRate?: number;
   /** Maximum delay of each delivery. */
   readonly maxDelayMs?: number;
-  /** Share of requests that fail: for half of them the request is lost, for the other half the answer. */
+  /** Share of requests that fail: for half of them the request is lost, for the other half the response. */
   readonly requestLossRate?: number;
 }
 
@@ -56,12 +56,12 @@ export function withFaults(bus: Bus, faults: Faults): Bus {
       const fate = random();
       const timeout = async (): Promise<never> => {
         await wait(left(), stop.signal);
-        throw new BusError('timeout', `no answer from ${subject} within ${options.deadlineMs} ms`);
+        throw new BusError('timeout', `no response from ${subject} within ${options.deadlineMs} ms`);
       };
       await wait(Math.min(left(), random() * maxDelayMs), stop.signal);
       if (fate < requestLossRate / 2) return timeout();
-      const answer = await bus.request(subject, payload, { ...options, deadlineMs: Math.max(1, left()) });
-      return fate < requestLossRate ? timeout() : answer;
+      const response = await bus.request(subject, payload, { ...options, deadlineMs: Math.max(1, left()) });
+      return fate < requestLossRate ? timeout() : response;
     },
     serve: (subject, queue, handler) => bus.serve(subject, queue, handler),
     flush: () => bus.flush(),

@@ -5,7 +5,7 @@ export interface BusIdentity {
   readonly user: string;
   /** The current credentials. Called for every connection. */
   credentials(): BusCredentials;
-  /** Calls back when there are new credentials, so that the bus reconnects. @returns a function that removes the listener */
+  /** Calls the listener when there are new credentials, so that the bus reconnects. @returns a function that removes the listener */
   onRenewed(listener: () => void): () => void;
 }
 
@@ -16,18 +16,18 @@ export interface BusCredentials {
   readonly seed: string;
 }
 
-/** Prefix of the subjects for answers to a user. Only this user may subscribe to them. */
+/** Prefix of the subjects for responses to a user. Only this user may subscribe to them. */
 export function inboxPrefix(user: string): string {
   return `_INBOX_${base32(user)}`;
 }
 
-/** Subjects that a component may publish to: requests with its own identity and those of `actsAs`. */
+/** Subjects that a component may publish to: requests with its own identity and the identities in `actsAs`. */
 export function requestSubjects(user: string, actsAs: readonly string[]): string[] {
   return [user, ...actsAs].map((as) => apiSubject(as, user));
 }
 
 /**
- * Whether the reply subject is in the inbox of the sender, which is the third token of the subject. Servers must not answer anywhere else: they
+ * Whether the reply subject is in the inbox of the sender, which is the third token of the subject. Servers must not respond anywhere else: they
  * may publish to subjects that their callers may not, and a caller could name one of these.
  */
 export function isReplyToSender(subject: string, reply: string): boolean {

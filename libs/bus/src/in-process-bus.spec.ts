@@ -66,7 +66,7 @@ describe('faults', () => {
     expect(clock.pending).toBe(0);
   });
 
-  it('lose requests or answers, which ends in a timeout', async () => {
+  it('lose requests or responses, which ends in a timeout', async () => {
     const clock = new FakeClock();
     const fates = [0, 0, 0.9, 0];
     const bus = withFaults(createInProcessBus({ clock, random: () => 0 }), {

@@ -76,7 +76,7 @@ class InProcessBus implements Bus {
       };
       const onAbort = (): void => fail(new BusError('closed', `request to ${subject} aborted`));
       const timer = this.options.clock.setTimer(deadlineMs, () => {
-        fail(new BusError('timeout', `no answer from ${subject} within ${deadlineMs} ms`));
+        fail(new BusError('timeout', `no response from ${subject} within ${deadlineMs} ms`));
       });
       if (signal?.aborted === true) return onAbort();
       signal?.addEventListener('abort', onAbort, { once: true });
@@ -84,7 +84,7 @@ class InProcessBus implements Bus {
 
       const message: Message = { subject, payload: deepFreeze(this.travel(payload)) };
       for (const { handler } of servers) {
-        answer(handler, message)
+        respond(handler, message)
           .then((reply) => {
             resolve(deepFreeze(this.travel(reply)));
             settle();
@@ -109,7 +109,7 @@ class InProcessBus implements Bus {
     for (const fail of [...this.pending]) fail(new BusError('closed', 'the bus was closed'));
   }
 
-  /** One server of each queue. The caller takes the first answer. */
+  /** One server of each queue. The caller takes the first response. */
   private choose(subject: string): Server[] {
     const servers = this.isClosed ? [] : this.servers.find(subject);
     if (servers.length <= 1) return servers;
@@ -120,7 +120,7 @@ class InProcessBus implements Bus {
 }
 
 /** Calls the handler asynchronously, so that it neither throws into `request` nor runs before `request` has returned. */
-async function answer(handler: Server['handler'], message: Message): Promise<Payload> {
+async function respond(handler: Server['handler'], message: Message): Promise<Payload> {
   await Promise.resolve();
   return handler(message);
 }

@@ -31,7 +31,7 @@ export interface NatsBusOptions {
   /** Called for every connection, since certificates are renewed. */
   readonly tls?: () => BusTls;
   /**
-   * The client's identity. Answers arrive in its own inbox, and it answers only into the inbox of the caller. Absent: for brokers without
+   * The client's identity. Responses arrive in its own inbox, and it answers only into the inbox of the caller. Absent: for brokers without
    * authentication.
    */
   readonly identity?: BusIdentity;
@@ -42,9 +42,9 @@ export interface NatsBusOptions {
 /** The same limit as for HTTP bodies. It keeps recursive functions on messages from overflowing the stack. */
 const maximumDepth = 1_000;
 
-/** Header that marks an answer as an error of the handler. */
+/** Header that marks a response as an error of the handler. */
 const errorHeader = 'Nestor-Error';
-/** Header of a request whose answer may come in several messages, followed by an empty one; and of an answer that needs them. */
+/** Header of a request whose response may come in several messages, followed by an empty one; and of a response that needs them. */
 const partsHeader = 'Nestor-Parts';
 const untilEmptyMessage = 'sentinelMsg' satisfies `${RequestStrategy}` as RequestStrategy;
 
@@ -167,10 +167,10 @@ class NatsBus implements Bus {
     const data = this.encode(subject, payload);
     if (this.connection.isClosed()) throw new BusError('closed', 'the bus is closed');
     if (!this.isConnected) throw new BusError('disconnected', 'not connected to NATS');
-    const answer = this.connection.request(subject, data, { timeout: deadlineMs }).catch((error: unknown) => {
+    const response = this.connection.request(subject, data, { timeout: deadlineMs }).catch((error: unknown) => {
       throw toBusError(error, subject, deadlineMs);
     });
-    const message = await untilAborted(answer, subject, signal);
+    const message = await untilAborted(response, subject, signal);
     if (isRepeatable && message.headers?.has(partsHeader) === true) {
       return untilAborted(this.requestParts(subject, data, deadlineMs), subject, signal);
     }
@@ -178,11 +178,11 @@ class NatsBus implements Bus {
       throw new BusError('remote', decodeURIComponent(message.headers.get(errorHeader)));
     }
     const decoded = this.decode(message);
-    if (decoded === undefined) throw new BusError('remote', `the answer from ${subject} is not JSON`);
+    if (decoded === undefined) throw new BusError('remote', `the response from ${subject} is not JSON`);
     return decoded;
   }
 
-  /** Asks for an answer that is larger than a message. */
+  /** Asks for a response that is larger than a message. */
   private async requestParts(subject: string, data: Uint8Array, deadlineMs: number): Promise<Payload> {
     const headers = this.headers();
     headers.set(partsHeader, 'accept');
@@ -200,7 +200,7 @@ class NatsBus implements Bus {
     } catch (error) {
       throw error instanceof BusError ? error : toBusError(error, subject, deadlineMs);
     }
-    throw new BusError('timeout', `no complete answer from ${subject} within ${deadlineMs} ms`);
+    throw new BusError('timeout', `no complete response from ${subject} within ${deadlineMs} ms`);
   }
 
   serve: Bus['serve'] = (subject, queue, handler) => {
@@ -217,9 +217,9 @@ class NatsBus implements Bus {
       try {
         const payload = this.decode(message);
         if (payload === undefined) throw new Error('the request is not JSON, or nested too deeply');
-        const answer = await handler({ subject: message.subject, payload });
-        if (message.headers?.has(partsHeader) === true) this.respondInParts(message, answer);
-        else message.respond(this.encode(message.subject, answer));
+        const response = await handler({ subject: message.subject, payload });
+        if (message.headers?.has(partsHeader) === true) this.respondInParts(message, response);
+        else message.respond(this.encode(message.subject, response));
       } catch (error) {
         if (this.connection.isClosed()) return;
         const failure = this.headers();
@@ -232,13 +232,13 @@ class NatsBus implements Bus {
       queue,
       callback: (error, message) => {
         if (error !== null) return this.logger.error({ err: error, subject }, 'subscription failed');
-        reply(message).catch((failure: unknown) => this.logger.error({ err: failure, subject }, 'answering failed'));
+        reply(message).catch((failure: unknown) => this.logger.error({ err: failure, subject }, 'responding failed'));
       },
     });
     return {
       close: () => {
         if (this.connection.isClosed()) return;
-        // Requests that the broker has already sent here must still be answered: no other server gets them.
+        // Requests that the broker has already sent here must still be served: no other server gets them.
         subscription
           .drain()
           .catch((error: unknown) => this.logger.debug({ err: error, subject }, 'closed while it was drained'));
@@ -257,8 +257,8 @@ class NatsBus implements Bus {
     if (!this.connection.isClosed()) await this.connection.close();
   }
 
-  private respondInParts(message: Msg, answer: Payload): void {
-    const data = Buffer.from(encodeJson(answer));
+  private respondInParts(message: Msg, response: Payload): void {
+    const data = Buffer.from(encodeJson(response));
     const size = this.connection.info?.max_payload ?? data.length;
     for (let start = 0; start < data.length; start += size) message.respond(data.subarray(start, start + size));
     message.respond();
@@ -319,7 +319,7 @@ function toBusError(error: unknown, subject: string, deadlineMs: number): BusErr
     case 'no-responders':
       return new BusError('no-responders', `nobody serves ${subject}`);
     case 'timeout':
-      return new BusError('timeout', `no answer from ${subject} within ${deadlineMs} ms`);
+      return new BusError('timeout', `no response from ${subject} within ${deadlineMs} ms`);
     default:
       return new BusError(codes[code], message);
   }

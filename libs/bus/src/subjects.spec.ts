@@ -3,7 +3,7 @@ import { SubjectTable } from './subjects';
 
 const tokens = (...choices: string[]) => fc.array(fc.constantFrom(...choices), { minLength: 1, maxLength: 3 });
 
-test('patterns match like those of NATS', () => {
+test('patterns match as in NATS', () => {
   fc.assert(
     fc.property(tokens('a', 'ab', '*'), fc.boolean(), tokens('a', 'ab', 'b'), (start, hasTail, subjectTokens) => {
       const pattern = [...start, ...(hasTail ? ['>'] : [])].join('.');

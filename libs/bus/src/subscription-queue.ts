@@ -4,7 +4,7 @@ import { type Message, type SubscribeOptions } from './bus';
 const defaultLimit = 10_000;
 
 /**
- * Delivers messages to one handler, in order and one at a time. At most `queueLimit` messages wait; further ones are dropped until there is
+ * Delivers messages to one handler, in order and one at a time. At most `queueLimit` messages wait; more are dropped until there is
  * room, and `onGap` is called once for each such period.
  */
 export class SubscriptionQueue {

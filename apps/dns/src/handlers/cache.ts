@@ -1,7 +1,7 @@
 import { type Handler } from '../handler';
 import { rcodes } from '../wire/constants';
 import { type Query } from '../wire/query';
-import { readAnswer, type RawRecord } from '../wire/records';
+import { readResponse, type RawRecord } from '../wire/records';
 
 export interface CacheOptions {
   readonly maxEntries: number;
@@ -11,7 +11,7 @@ export interface CacheOptions {
   readonly onLookup: (isHit: boolean) => void;
 }
 
-/** Longer answers are not cached: they are rare, and a few would use as much memory as all others. */
+/** Longer responses are not cached: they are rare, and a few would use as much memory as all others. */
 const MAX_MESSAGE = 4096;
 
 interface Entry {
@@ -35,19 +35,19 @@ export function cache({ maxEntries, maxTtl, monotonic, onLookup }: CacheOptions)
     onLookup(isHit);
     if (isHit) return { by: 'cache', kind: 'message', rcode: entry.rcode, message: replay(entry, query, now) };
     entries.delete(key);
-    const answer = await next();
-    if (answer.kind !== 'message') return answer;
-    const fresh = entryFor(answer.message, maxTtl, monotonic());
+    const response = await next();
+    if (response.kind !== 'message') return response;
+    const fresh = entryFor(response.message, maxTtl, monotonic());
     if (fresh !== undefined) {
       const [oldest] = entries.keys();
       if (entries.size >= maxEntries && oldest !== undefined) entries.delete(oldest);
       entries.set(key, fresh);
     }
-    return answer;
+    return response;
   };
 }
 
-/** All parts of a query on which the answer may depend. */
+/** All parts of a query on which the response may depend. */
 function keyOf({ name, question, isRecursionDesired, isCheckingDisabled, edns }: Query): string {
   const typeAndClass = question.readUInt32BE(question.length - 4);
   return `${name} ${typeAndClass} ${Number(isRecursionDesired)}${Number(isCheckingDisabled)}${edns === undefined ? '' : Number(edns.isDnssecOk)}`;
@@ -55,12 +55,12 @@ function keyOf({ name, question, isRecursionDesired, isCheckingDisabled, edns }:
 
 function entryFor(message: Buffer, maxTtl: number, now: number): Entry | undefined {
   if (message.length > MAX_MESSAGE) return undefined;
-  const { rcode, isTruncated, answers, authorities, additionals } = readAnswer(message);
+  const { rcode, isTruncated, answers, authorities, additionals } = readResponse(message);
   if (isTruncated || (rcode !== rcodes.NOERROR && rcode !== rcodes.NXDOMAIN)) return undefined;
   // In OPT records the TTL field holds flags.
   const timed = [...answers, ...authorities, ...additionals].filter(({ type }) => type !== 41);
   const deciding: readonly RawRecord[] = answers.length > 0 ? answers : authorities;
-  // A negative answer without an SOA has no TTL and must not be cached (RFC 2308, 5).
+  // A negative response without an SOA has no TTL and must not be cached (RFC 2308, 5).
   if (deciding.length === 0) return undefined;
   const ttl = Math.min(maxTtl, ...deciding.map((record) => record.ttl));
   if (ttl <= 0) return undefined;

@@ -4,4 +4,4 @@ import { type Handler } from '../handler';
 export const ednsVersion: Handler = async ({ query }, next) =>
   query.edns === undefined || query.edns.version === 0
     ? next()
-    : { by: 'edns', kind: 'records', answer: { rcode: 'BADVERS', isAuthoritative: false, answers: [] } };
+    : { by: 'edns', kind: 'records', records: { rcode: 'BADVERS', isAuthoritative: false, answers: [] } };

@@ -1,5 +1,5 @@
 import { type Clock } from '#machinery';
-import { type DnsAnswer, type Handler } from '../handler';
+import { type DnsResponse, type Handler } from '../handler';
 import { type Upstream } from '../upstream';
 import { type Query } from '../wire/query';
 
@@ -15,9 +15,9 @@ export interface ForwardOptions {
   readonly maxWaitingPerSource: number;
 }
 
-/** How long a server that did not answer is tried last. */
+/** How long a server that did not respond is tried last. */
 const AVOIDED_MS = 5_000;
-/** resolv.conf has at most three servers at a time; further entries are of servers that are no longer in it. */
+/** resolv.conf has at most three servers at a time; additional entries are of servers that are no longer in it. */
 const MAX_REMEMBERED = 16;
 
 /**
@@ -103,8 +103,8 @@ function keyOf({ message, name, question }: Query): string {
   return `${message.toString('latin1', 2, 12)}${name} ${typeClassAndRest}`;
 }
 
-const refused: DnsAnswer = {
+const refused: DnsResponse = {
   by: 'forward',
   kind: 'records',
-  answer: { rcode: 'REFUSED', isAuthoritative: false, answers: [] },
+  records: { rcode: 'REFUSED', isAuthoritative: false, answers: [] },
 };

@@ -4,4 +4,4 @@ import { type Handler } from '../handler';
 export const internetOnly: Handler = async ({ query }, next) =>
   query.isInternet
     ? next()
-    : { by: '', kind: 'records', answer: { rcode: 'REFUSED', isAuthoritative: false, answers: [] } };
+    : { by: '', kind: 'records', records: { rcode: 'REFUSED', isAuthoritative: false, answers: [] } };

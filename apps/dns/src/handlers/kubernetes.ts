@@ -1,8 +1,8 @@
 import { lookup, type RecordsOptions, startOfAuthority } from '../cluster-records';
 import { type ClusterView } from '../cluster-view';
-import { type DnsAnswer, type Handler } from '../handler';
+import { type DnsResponse, type Handler } from '../handler';
 import { types } from '../wire/constants';
-import { type RecordsAnswer } from '../wire/encode';
+import { type RecordsResponse } from '../wire/encode';
 import { lowerCase } from '../wire/names';
 import { type DnsRecord } from '../wire/records';
 
@@ -18,7 +18,7 @@ export interface KubernetesOptions extends RecordsOptions {
 /** Longest chain of aliases that is followed. */
 const MAX_ALIASES = 8;
 
-/** Answers queries for the cluster's zone and reverse lookups of its addresses; calls `next` for everything else. */
+/** Serves queries for the cluster's zone and reverse lookups of its addresses; calls `next` for everything else. */
 export function kubernetes(options: KubernetesOptions): Handler {
   const { view, random } = options;
   const authority = (): DnsRecord[] => [startOfAuthority(options, options.now())];
@@ -55,14 +55,14 @@ export function kubernetes(options: KubernetesOptions): Handler {
   };
 }
 
-const failed: DnsAnswer = {
+const failed: DnsResponse = {
   by: 'kubernetes',
   kind: 'records',
-  answer: { rcode: 'SERVFAIL', isAuthoritative: false, answers: [] },
+  records: { rcode: 'SERVFAIL', isAuthoritative: false, answers: [] },
 };
 
-function respond(answer: Omit<RecordsAnswer, 'isAuthoritative'>): DnsAnswer {
-  return { by: 'kubernetes', kind: 'records', answer: { isAuthoritative: true, ...answer } };
+function respond(response: Omit<RecordsResponse, 'isAuthoritative'>): DnsResponse {
+  return { by: 'kubernetes', kind: 'records', records: { isAuthoritative: true, ...response } };
 }
 
 /** Balances load between addresses: most clients use the first one. */

@@ -3,7 +3,7 @@ import { CLASS_IN, rcodes, types, type Rcode } from './constants';
 import { type Query } from './query';
 import { type DnsRecord } from './records';
 
-export interface RecordsAnswer {
+export interface RecordsResponse {
   readonly rcode: Rcode;
   readonly isAuthoritative: boolean;
   readonly answers: readonly DnsRecord[];
@@ -14,21 +14,21 @@ export interface RecordsAnswer {
 /** The UDP payload size that this server announces: it avoids fragmentation on practically all paths (DNS flag day 2020). */
 const OUR_UDP_SIZE = 1232;
 
-/** Largest answer over UDP that the client accepts. */
+/** Largest response over UDP that the client accepts. */
 export function udpLimit({ edns }: Query): number {
   return edns === undefined ? 512 : Math.min(edns.udpSize, 4096);
 }
 
 /**
- * Encodes an answer of at most `limit` bytes. If it is too long, additional records are omitted. If it is still too long, authority records and some
+ * Encodes a response of at most `limit` bytes. If it is too long, additional records are omitted. If it is still too long, authority records and some
  * answers are omitted too and the TC flag is set, so that clients repeat the query over TCP.
  */
-export function encodeAnswer(query: Query, answer: RecordsAnswer, limit: number): Buffer {
-  const { answers, authorities = [], additionals = [] } = answer;
+export function encodeResponse(query: Query, response: RecordsResponse, limit: number): Buffer {
+  const { answers, authorities = [], additionals = [] } = response;
   return (
-    write(query, answer, [answers, authorities, additionals], limit) ??
-    write(query, answer, [answers, authorities, []], limit) ??
-    truncate(query, answer, limit)
+    write(query, response, [answers, authorities, additionals], limit) ??
+    write(query, response, [answers, authorities, []], limit) ??
+    truncate(query, response, limit)
   );
 }
 
@@ -40,14 +40,14 @@ export function encodeError(id: number, opcode: number, rcode: Rcode): Buffer {
   return header;
 }
 
-/** @returns undefined if the answer exceeds the limit */
+/** @returns undefined if the response exceeds the limit */
 function write(
   query: Query,
-  answer: RecordsAnswer,
+  response: RecordsResponse,
   sections: readonly (readonly DnsRecord[])[],
   limit: number,
 ): Buffer | undefined {
-  const writer = new Writer(query, answer, limit);
+  const writer = new Writer(query, response, limit);
   if (!writer.hasRoom || !sections.flat().every((record) => writer.record(record))) return undefined;
   return writer.finish(
     sections.map(({ length }) => length),
@@ -55,15 +55,15 @@ function write(
   );
 }
 
-/** As many answers as fit, with the TC flag. */
-function truncate(query: Query, answer: RecordsAnswer, limit: number): Buffer {
-  const writer = new Writer(query, answer, limit);
-  const firstLeftOut = answer.answers.findIndex((record) => !writer.record(record));
-  return writer.finish([firstLeftOut < 0 ? answer.answers.length : firstLeftOut, 0, 0], TRUNCATED);
+/** As many responses as fit, with the TC flag. */
+function truncate(query: Query, response: RecordsResponse, limit: number): Buffer {
+  const writer = new Writer(query, response, limit);
+  const firstLeftOut = response.answers.findIndex((record) => !writer.record(record));
+  return writer.finish([firstLeftOut < 0 ? response.answers.length : firstLeftOut, 0, 0], TRUNCATED);
 }
 
 const TRUNCATED = 0x0200;
-/** Size of the OPT record of an answer: root, type, payload size, flags, no data. */
+/** Size of the OPT record of a response: root, type, payload size, flags, no data. */
 const OPT_SIZE = 11;
 
 class Writer {
@@ -74,7 +74,7 @@ class Writer {
 
   constructor(
     private readonly query: Query,
-    private readonly answer: RecordsAnswer,
+    private readonly response: RecordsResponse,
     private readonly limit: number,
   ) {
     this.question = query.question;
@@ -94,11 +94,11 @@ class Writer {
     return this.parts.length > start;
   }
 
-  /** @param counts of answers, authorities and additionals */
+  /** @param counts of responses, authorities and additionals */
   finish(counts: readonly number[], flags: number): Buffer {
     const { id, isRecursionDesired, edns } = this.query;
-    const { isAuthoritative } = this.answer;
-    const code = rcodes[this.answer.rcode];
+    const { isAuthoritative } = this.response;
+    const code = rcodes[this.response.rcode];
     const [answers = 0, authorities = 0, additionals = 0] = counts;
     if (edns !== undefined) this.opt(code >> 4);
     const head = Buffer.alloc(12);

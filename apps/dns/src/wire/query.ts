@@ -10,7 +10,7 @@ export interface Query {
   readonly name: string;
   readonly type: number;
   readonly isInternet: boolean;
-  /** The question section as received. Answers repeat it with the same case, which some clients check ("0x20"). */
+  /** The question section as received. Responses repeat it with the same case, which some clients check ("0x20"). */
   readonly question: Buffer;
   readonly edns?: { readonly udpSize: number; readonly version: number; readonly isDnssecOk: boolean };
   /** The whole message, for forwarding. */
@@ -21,7 +21,7 @@ export type ParsedQuery =
   | { readonly kind: 'query'; readonly query: Query }
   /** Answered with an error code only. */
   | { readonly kind: 'bad'; readonly id: number; readonly rcode: 'FORMERR' | 'NOTIMP'; readonly opcode: number }
-  /** Not answered: a response, or shorter than a header. */
+  /** Not served: a response, or shorter than a header. */
   | { readonly kind: 'ignore' };
 
 const HEADER = 12;
@@ -43,7 +43,7 @@ export function parseQuery(message: Buffer): ParsedQuery {
   if (message.readUInt16BE(4) !== 1 || extra > MAX_EXTRA_RECORDS || message.length > MAX_QUERY) return bad;
   try {
     const { name, end, length } = readName(message, HEADER);
-    // A question cannot be compressed: no name precedes it, and answers copy it by its length.
+    // A question cannot be compressed: no name precedes it, and responses copy it by its length.
     if (end + 4 > message.length || end - HEADER !== length) return bad;
     let edns: Query['edns'];
     for (let i = 0, at = end + 4; i < extra; i++) {

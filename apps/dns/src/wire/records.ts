@@ -1,6 +1,6 @@
 import { readName, skipName, WireError } from './names';
 
-/** A record that this server answers with. Names have no trailing dot; TTLs are in seconds. */
+/** A record that this server responds with. Names have no trailing dot; TTLs are in seconds. */
 export type DnsRecord = { readonly name: string; readonly ttl: number } & (
   | { readonly type: 'A' | 'AAAA'; readonly address: string }
   | { readonly type: 'CNAME' | 'PTR' | 'NS'; readonly target: string }
@@ -54,8 +54,8 @@ export function readRecord(message: Buffer, offset: number): RawRecord {
   };
 }
 
-/** A parsed answer of an upstream server. */
-export interface ReceivedAnswer {
+/** A parsed response of an upstream server. */
+export interface ReceivedResponse {
   readonly id: number;
   readonly rcode: number;
   readonly isTruncated: boolean;
@@ -65,11 +65,11 @@ export interface ReceivedAnswer {
   readonly additionals: readonly RawRecord[];
 }
 
-/** Parses an answer of an upstream server. @throws WireError unless it is a well-formed response with one question */
-export function readAnswer(message: Buffer): ReceivedAnswer {
+/** Parses a response of an upstream server. @throws WireError unless it is a well-formed response with one question */
+export function readResponse(message: Buffer): ReceivedResponse {
   if (message.length < 12) throw new WireError('message ends early');
   const flags = message.readUInt16BE(2);
-  if ((flags & 0x8000) === 0 || message.readUInt16BE(4) !== 1) throw new WireError('not an answer');
+  if ((flags & 0x8000) === 0 || message.readUInt16BE(4) !== 1) throw new WireError('not a response');
   const { end } = readName(message, 12);
   let at = end + 4;
   if (at > message.length) throw new WireError('question ends early');

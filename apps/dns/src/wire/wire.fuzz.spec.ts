@@ -1,10 +1,10 @@
 import * as dnsPacket from 'dns-packet';
 import fc from 'fast-check';
 import { FrameReader, frame } from '../tcp-frames';
-import { encodeAnswer } from './encode';
+import { encodeResponse } from './encode';
 import { readName, WireError } from './names';
 import { parseQuery, type Query } from './query';
-import { type DnsRecord, readAnswer } from './records';
+import { type DnsRecord, readResponse } from './records';
 
 // dns-packet is the independent implementation.
 
@@ -71,7 +71,7 @@ describe('DNS messages', () => {
         const size = asked.udpPayloadSize === undefined ? undefined : Math.max(512, asked.udpPayloadSize || 4096);
         expect([id, own, edns?.udpSize]).toEqual([asked.id, asked.name.toLowerCase(), size]);
         const message = dnsPacket.encode(packet);
-        const read = readAnswer(message).answers.map(({ nameOffset, ttl }) => [
+        const read = readResponse(message).answers.map(({ nameOffset, ttl }) => [
           readName(message, nameOffset).name,
           ttl,
         ]);
@@ -85,7 +85,7 @@ describe('DNS messages', () => {
     fc.assert(
       fc.property(query, records, limit, ({ message }, answers, spare) => {
         const encode = (bytes: number): Buffer =>
-          encodeAnswer(parsed(message), { rcode: 'NOERROR', isAuthoritative: true, answers }, bytes);
+          encodeResponse(parsed(message), { rcode: 'NOERROR', isAuthoritative: true, answers }, bytes);
         const whole = encode(Infinity).length;
         const bytes = Math.max(512, whole + spare);
         const encoded = encode(bytes);
@@ -110,11 +110,11 @@ describe('DNS messages', () => {
         for (const [at, value] of changed) message[at % message.length] = value;
         const result = parseQuery(message);
         if (result.kind === 'query') {
-          const encoded = encodeAnswer(result.query, { rcode: 'NXDOMAIN', isAuthoritative: true, answers: [] }, 512);
-          expect(readAnswer(encoded).question).toEqual(result.query.question);
+          const encoded = encodeResponse(result.query, { rcode: 'NXDOMAIN', isAuthoritative: true, answers: [] }, 512);
+          expect(readResponse(encoded).question).toEqual(result.query.question);
         }
         try {
-          readAnswer(message);
+          readResponse(message);
         } catch (error) {
           expect(error).toBeInstanceOf(WireError);
         }

@@ -1,5 +1,5 @@
 import * as dnsPacket from 'dns-packet';
-import { encodeAnswer, type RecordsAnswer, udpLimit } from './encode';
+import { encodeResponse, type RecordsResponse, udpLimit } from './encode';
 import { isEncodable } from './names';
 import { parseQuery, type Query } from './query';
 import { type DnsRecord } from './records';
@@ -15,11 +15,11 @@ function query(name: string, type = 'A', udpPayloadSize?: number): Query {
 
 function encode(
   records: DnsRecord[],
-  change: Partial<RecordsAnswer> = {},
+  change: Partial<RecordsResponse> = {},
   limit = 65_535,
   asked = query('Web.Example'),
 ): Buffer {
-  return encodeAnswer(asked, { rcode: 'NOERROR', isAuthoritative: true, answers: records, ...change }, limit);
+  return encodeResponse(asked, { rcode: 'NOERROR', isAuthoritative: true, answers: records, ...change }, limit);
 }
 
 const a = (name: string, address = '10.0.0.1'): DnsRecord => ({ name, ttl: 5, type: 'A', address });
@@ -39,7 +39,7 @@ describe('queries', () => {
   test.each<[string, Buffer, unknown]>([
     ['nothing', Buffer.alloc(0), { kind: 'ignore' }],
     ['half a header', Buffer.alloc(11), { kind: 'ignore' }],
-    ['an answer', Buffer.from('000080000001000000000000', 'hex'), { kind: 'ignore' }],
+    ['a response', Buffer.from('000080000001000000000000', 'hex'), { kind: 'ignore' }],
     [
       'an update',
       Buffer.from('0007280000010000000000000000010001', 'hex'),
@@ -70,7 +70,7 @@ describe('queries', () => {
   });
 });
 
-describe('answers, decoded by another implementation', () => {
+describe('responses, decoded by another implementation', () => {
   test('every type of record', () => {
     const records: DnsRecord[] = [
       a('web.example'),
@@ -102,7 +102,7 @@ describe('answers, decoded by another implementation', () => {
     ];
     const read = dnsPacket.decode(encode(records));
     expect(read).toMatchObject({ id: 7, type: 'response', rcode: 'NOERROR', flag_aa: true, flag_tc: false });
-    // The question keeps its case, and compressed names in the answers point to it.
+    // The question keeps its case, and compressed names in the responses point to it.
     expect(read.questions[0]?.name).toBe('Web.Example');
     expect(read.answers.map(({ name, type, data }) => [name, type, data])).toEqual([
       ['Web.Example', 'A', '10.0.0.1'],

@@ -2,7 +2,7 @@ import { resources } from '#api';
 import { createBusClient } from '#client';
 import { delay, systemClock } from '#machinery';
 import { type TxnRequest } from '#store';
-import { type Answer, configMap, configMaps, type Harness, startHarness } from '../testing/harness';
+import { type TestResponse, configMap, configMaps, type Harness, startHarness } from '../testing/harness';
 
 const pods = '/api/v1/namespaces/default/pods';
 const quotas = '/api/v1/namespaces/default/resourcequotas';
@@ -16,7 +16,7 @@ describe('policies of a namespace', () => {
       const txn = store.txn.bind(store);
       store.txn = async (request) => {
         await beforeWrite(request);
-        // Answers take a moment, as those of a store on disk. Meanwhile other requests arrive.
+        // Responses take a moment, as with a store on disk. Meanwhile other requests arrive.
         return txn(request).finally(() => delay(systemClock, 5));
       };
       return Promise.resolve();
@@ -27,7 +27,7 @@ describe('policies of a namespace', () => {
   });
   afterAll(() => harness.stop());
 
-  const label = (value: string): Promise<Answer> =>
+  const label = (value: string): Promise<TestResponse> =>
     harness.call('PATCH', '/api/v1/namespaces/default', {
       body: { metadata: { labels: { 'pod-security.kubernetes.io/enforce': value } } },
       contentType: mergePatch,
@@ -40,7 +40,7 @@ describe('policies of a namespace', () => {
   };
   const usage = async (name: string): Promise<unknown> =>
     (await harness.call('GET', `${quotas}/${name}`)).body.status.used;
-  const createPod = (name: string, spec: object = {}): Promise<Answer> =>
+  const createPod = (name: string, spec: object = {}): Promise<TestResponse> =>
     harness.call('POST', pods, {
       body: { metadata: { name }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } },
     });
@@ -64,11 +64,11 @@ describe('policies of a namespace', () => {
 
   it('never admit more objects than a quota allows', async () => {
     await createQuota('q', { 'count/configmaps': '3' }, { 'count/configmaps': '0' });
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 8 }, (_, index) => harness.call('POST', configMaps, { body: configMap(`c${index}`) })),
     );
-    expect(answers.filter(({ status }) => status === 201)).toHaveLength(3);
-    expect(answers.find(({ status }) => status === 403)?.body.message).toMatch(
+    expect(responses.filter(({ status }) => status === 201)).toHaveLength(3);
+    expect(responses.find(({ status }) => status === 403)?.body.message).toMatch(
       /^configmaps "c\d" is forbidden: exceeded quota: q, requested: count\/configmaps=1, used: count\/configmaps=3, limited: count\/configmaps=3$/,
     );
     expect(await usage('q')).toEqual({ 'count/configmaps': '3' });
@@ -95,7 +95,7 @@ describe('policies of a namespace', () => {
     const requests = { cpu: '1' };
     await createPod('resized', { containers: [{ name: 'c', image: 'i', resources: { requests } }] });
     await createQuota('cpu', { 'requests.cpu': '2' }, { 'requests.cpu': '1' });
-    const resize = (cpu: string): Promise<Answer> =>
+    const resize = (cpu: string): Promise<TestResponse> =>
       harness.call('PATCH', `${pods}/resized/resize`, {
         body: { spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }] } },
         contentType: 'application/strategic-merge-patch+json',

@@ -126,8 +126,8 @@ export class ApiServer {
     if (subresource.name !== 'log' && subresource.verbs.includes(info.verb as never)) {
       requireAcceptable(request, resource);
     }
-    const answer = callSubresource(handler, request, info, resource);
-    if (answer !== undefined) return answer;
+    const response = callSubresource(handler, request, info, resource);
+    if (response !== undefined) return response;
     if (!subresource.verbs.includes(info.verb as never)) throw methodNotAllowed();
     // A subresource with the kind of its resource is another view of the same object.
     if (subresource.kind !== definition.kind) throw notFound(resource.groupResource, info.name);

@@ -1,5 +1,5 @@
 import { createCertificateRequest } from '#pki';
-import { type Answer, type Harness, startHarness } from '../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../testing/harness';
 
 const namespace = '/api/v1/namespaces/default';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
@@ -13,7 +13,7 @@ describe("upstream's behaviour in details", () => {
   });
   afterAll(() => harness.stop());
 
-  const post = (path: string, body: unknown): Promise<Answer> => harness.call('POST', path, { body });
+  const post = (path: string, body: unknown): Promise<TestResponse> => harness.call('POST', path, { body });
 
   it('reports the address of a Service without a name', async () => {
     const ports = [{ port: 80 }];
@@ -71,9 +71,9 @@ describe("upstream's behaviour in details", () => {
     await post(deployments, { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'd' }, spec });
     const annotate = async (path: string, value: string): Promise<unknown> => {
       const body = { metadata: { annotations: { a: value } } };
-      const answer = await harness.call('PATCH', path, { contentType: mergePatch, body });
-      expect(answer.body.metadata.annotations).toEqual({ a: value });
-      return answer.body.metadata.generation;
+      const response = await harness.call('PATCH', path, { contentType: mergePatch, body });
+      expect(response.body.metadata.annotations).toEqual({ a: value });
+      return response.body.metadata.generation;
     };
     expect(await annotate(`${deployments}/d/status`, '1')).toBe(1);
     expect(await annotate(`${deployments}/d`, '2')).toBe(2);
@@ -92,7 +92,7 @@ describe("upstream's behaviour in details", () => {
   });
 
   it('decodes a body of another kind before it rejects it', async () => {
-    const refused = (data: object): Promise<Answer> =>
+    const refused = (data: object): Promise<TestResponse> =>
       post(`${namespace}/configmaps`, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' }, data });
     expect((await refused({})).body.message).toContain(
       'converting (v1.Secret) to (core.ConfigMap): unknown conversion',
@@ -103,8 +103,8 @@ describe("upstream's behaviour in details", () => {
   it('ignores the kind in a strategic merge patch', async () => {
     const headers = { 'content-type': 'application/strategic-merge-patch+json' };
     const body = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { labels: { patched: 'yes' } } };
-    const answer = await harness.call('PATCH', namespace, { body, headers });
-    expect(answer).toMatchObject({
+    const response = await harness.call('PATCH', namespace, { body, headers });
+    expect(response).toMatchObject({
       status: 200,
       body: { kind: 'Namespace', metadata: { labels: { patched: 'yes' } } },
     });
@@ -135,8 +135,8 @@ describe("upstream's behaviour in details", () => {
   ])('checks that %s exists before its body', async (path, method, contentType, kind, status, message) => {
     const body = { apiVersion: 'v1', kind, metadata: { name: 'other' }, target: { name: 'n' } };
     const url = `/api/v1/namespaces/missing/${path}${method === 'PATCH' ? '?fieldManager=m' : ''}`;
-    const answer = await harness.call(method, url, { body, headers: { 'content-type': contentType } });
-    expect([answer.status, answer.body.message]).toEqual([status, message]);
+    const response = await harness.call(method, url, { body, headers: { 'content-type': contentType } });
+    expect([response.status, response.body.message]).toEqual([status, message]);
   });
 
   it('explains an invalid resourceVersion of an Event', async () => {
@@ -160,9 +160,9 @@ describe("upstream's behaviour in details", () => {
   ])('rejects metadata in %s', async (path, metadata, start, end) => {
     const spec = { user: 'u', resourceAttributes: { verb: 'get', resource: 'pods', namespace: 'default' } };
     const body = { apiVersion: 'authorization.k8s.io/v1', metadata, spec };
-    const answer = await post(`/apis/authorization.k8s.io/v1${path}`, body);
-    expect(answer.status).toBe(422);
-    expect(answer.body.message).toContain(start);
-    expect(answer.body.message).toMatch(new RegExp(`${end}$`));
+    const response = await post(`/apis/authorization.k8s.io/v1${path}`, body);
+    expect(response.status).toBe(422);
+    expect(response.body.message).toContain(start);
+    expect(response.body.message).toMatch(new RegExp(`${end}$`));
   });
 });

@@ -1,7 +1,7 @@
 import { createBusClient } from '#client';
 import { resources } from '#api';
 import { systemClock } from '#machinery';
-import { type Answer, type Harness, configMap, configMaps, startHarness } from '../testing/harness';
+import { type TestResponse, type Harness, configMap, configMaps, startHarness } from '../testing/harness';
 
 const clusterRoles = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -20,7 +20,7 @@ describe('requests that clients rarely send', () => {
   });
   afterAll(() => harness.stop());
 
-  const call = (method: string, path: string, body?: unknown, contentType?: string): Promise<Answer> =>
+  const call = (method: string, path: string, body?: unknown, contentType?: string): Promise<TestResponse> =>
     harness.call(method, path, { body, ...(contentType === undefined ? {} : { contentType }) });
 
   it.each(['%E8%AE%BE', '%F0%9F%98%80', '%00', '%FF'])('finds no object named %s', async (name) => {
@@ -42,8 +42,8 @@ describe('requests that clients rarely send', () => {
 
   it('checks the options of reviews, and warns about unknown fields', async () => {
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-    const answer = await call('POST', path, { spec: {} });
-    expect([answer.status, answer.headers['warning']]).toEqual([201, '299 - "unknown field \\"spec\\""']);
+    const response = await call('POST', path, { spec: {} });
+    expect([response.status, response.headers['warning']]).toEqual([201, '299 - "unknown field \\"spec\\""']);
     expect((await call('POST', `${path}?fieldManager=${'m'.repeat(200)}`, { metadata: 1 })).status).toBe(422);
   });
 
@@ -52,8 +52,8 @@ describe('requests that clients rarely send', () => {
     ['{"gracePeriodSeconds":"x"}', 400, 'json: cannot unmarshal string into Go struct field DeleteOptions.grace'],
     ['{', 400, "couldn't get version/kind; json parse error: unexpected end of JSON input"],
   ])('explains why the options of a deletion are invalid: %s', async (body, status, message) => {
-    const answer = await call('DELETE', `${configMaps}/none`, body);
-    expect([answer.status, (answer.body.message as string).slice(0, message.length)]).toEqual([status, message]);
+    const response = await call('DELETE', `${configMaps}/none`, body);
+    expect([response.status, (response.body.message as string).slice(0, message.length)]).toEqual([status, message]);
     expect((await call('DELETE', `${configMaps}/none`, body, 'text/plain')).status).toBe(415);
   });
 
@@ -84,7 +84,7 @@ describe('requests that clients rarely send', () => {
     expect((await call('DELETE', `${clusterRoles}/${encodeURIComponent('été')}`)).status).toBe(200);
   });
 
-  it('rejects malformed custom resource definitions', async () => {
+  it('rejects malformed CRDs', async () => {
     const { status, body } = await call('POST', definitions, { metadata: { name: 'x' } });
     expect(status).toBe(422);
     expect(body.message).toContain('spec.versions: Invalid value: null: must have exactly one version marked as');
@@ -116,7 +116,7 @@ describe('requests that clients rarely send', () => {
 
   it('continues after the last key when the token has expired', async () => {
     for (const name of ['p1', 'p2', 'p3', 'p4']) await call('POST', configMaps, configMap(name, {}, { page: 'a' }));
-    const list = (token: string): Promise<Answer> =>
+    const list = (token: string): Promise<TestResponse> =>
       call('GET', `${configMaps}?labelSelector=page%3Da&limit=2&continue=${token}`);
     const expired = Buffer.from(JSON.stringify({ v: 'meta.k8s.io/v1', rv: 1, start: 'p2\0' })).toString('base64url');
     await harness.store.compact((await call('GET', configMaps)).body.metadata.resourceVersion - 1);
@@ -151,9 +151,9 @@ describe('requests that clients rarely send', () => {
     const sizes: number[] = [];
     const bus: typeof harness.bus = Object.create(harness.bus) as typeof harness.bus;
     bus.request = async (...request) => {
-      const answer = await harness.bus.request(...request);
-      sizes.push(JSON.stringify(answer).length);
-      return answer;
+      const response = await harness.bus.request(...request);
+      sizes.push(JSON.stringify(response).length);
+      return response;
     };
     const client = createBusClient({ bus, user: 'admin', clock: systemClock, random: Math.random, userAgent: 'test' });
     const { items } = await client.list(resources.configMaps, { labelSelector: 'size=large' });

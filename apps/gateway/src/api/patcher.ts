@@ -74,7 +74,7 @@ const forms: ReadonlyMap<string, Apply> = new Map(
 
 /**
  * Applies a patch of any form but server-side apply, and decodes the result. Throws an `ApiError`: 415 for an unknown media type, 422
- * if the result cannot be decoded, and those of the patch itself.
+ * if the result cannot be decoded, and the errors of the patch itself.
  */
 export function* applyPatch(
   mediaType: string,

@@ -165,7 +165,7 @@ export class ResourceHandlers {
     return { type: 'object', status: 200, object: deletedStatus(resource, object), resource, warnings };
   }
 
-  /** Deletes the selected objects and answers with the list of them before the deletion. */
+  /** Deletes the selected objects and responds with the list of them before the deletion. */
   async deleteCollection(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ListResult> {
     const listOptions = parseListOptions(request.query, false);
     const options = await decodeDeleteOptions(request);

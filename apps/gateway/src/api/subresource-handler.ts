@@ -7,7 +7,7 @@ type Handler = (request: ApiRequest, info: RequestInfo, resource: ServedResource
 
 /**
  * Handles a resource or subresource that is not a stored object, such as a review, `scale` or `binding`. Verbs without
- * a method here use the generic handlers if the subresource has the kind of its resource. Otherwise the answer is 405.
+ * a method here use the generic handlers if the subresource has the kind of its resource. Otherwise the response is 405.
  */
 export interface SubresourceHandler {
   readonly get?: Handler;

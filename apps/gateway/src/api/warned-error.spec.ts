@@ -11,7 +11,7 @@ describe('warnings', () => {
   });
   afterAll(() => harness.stop());
 
-  it('are part of the answer, also when the request is rejected', async () => {
+  it('are part of the response, also when the request is rejected', async () => {
     const volumes = [{ name: 'v', projected: { sources: [{}] } }];
     const body = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }], volumes } };
     const warning = '299 - "volume \\"v\\" (Projected) has no sources provided"';

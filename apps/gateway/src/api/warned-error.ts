@@ -1,6 +1,6 @@
 import { ApiError } from '#machinery';
 
-/** An error whose answer carries `Warning` headers. */
+/** An error whose response carries `Warning` headers. */
 export class WarnedError extends ApiError {
   constructor(
     error: ApiError,

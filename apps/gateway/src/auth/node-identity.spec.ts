@@ -116,13 +116,13 @@ it('a node can request its certificate with a bootstrap token only', async () =>
 async function whoAmI({ certificatePem: cert, keyPem: key }: KeyPair): Promise<unknown> {
   const dispatcher = new Agent({ connect: { ca: harness.ca.certificatePem, cert, key } });
   try {
-    const answer = await send(`${harness.gateway.url}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
+    const response = await send(`${harness.gateway.url}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
       dispatcher,
       method: 'POST',
       headers: { 'content-type': 'application/json' },
       body: '{}',
     });
-    return ((await answer.body.json()) as { status: { userInfo: unknown } }).status.userInfo;
+    return ((await response.body.json()) as { status: { userInfo: unknown } }).status.userInfo;
   } finally {
     await dispatcher.close();
   }

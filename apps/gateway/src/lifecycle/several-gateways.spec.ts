@@ -3,7 +3,7 @@ import { createBusClient } from '#client';
 import { type LeaderElector } from '#controller';
 import { systemClock } from '#machinery';
 import { request } from 'undici';
-import { type Answer, type Gateways, configMap, configMaps, startGateways } from '../testing/harness';
+import { type TestResponse, type Gateways, configMap, configMaps, startGateways } from '../testing/harness';
 
 /** An elector whose leader is set by the test. */
 class Appointed implements LeaderElector {
@@ -27,7 +27,7 @@ class Appointed implements LeaderElector {
   }
 }
 
-const itemsOf = <T>(answer: Answer): T[] => (answer.body as { items: T[] }).items;
+const itemsOf = <T>(response: TestResponse): T[] => (response.body as { items: T[] }).items;
 interface Named {
   readonly metadata: { readonly name: string };
 }
@@ -76,10 +76,10 @@ describe('two gateways on one store', () => {
       call(i % 2, 'POST', '/api/v1/namespaces/default/services', {
         body: { metadata: { name: `s-${i}` }, spec: { type: 'NodePort', ports: [{ port: 80 }] } },
       });
-    const answers = await Promise.all(Array.from({ length: 100 }, (_, i) => create(i)));
-    expect(answers.map(({ status }) => status)).toEqual(Array(100).fill(201));
-    expect(new Set(answers.map(({ body }) => body.spec.clusterIP as string)).size).toBe(100);
-    expect(new Set(answers.map(({ body }) => body.spec.ports[0].nodePort as number)).size).toBe(100);
+    const responses = await Promise.all(Array.from({ length: 100 }, (_, i) => create(i)));
+    expect(responses.map(({ status }) => status)).toEqual(Array(100).fill(201));
+    expect(new Set(responses.map(({ body }) => body.spec.clusterIP as string)).size).toBe(100);
+    expect(new Set(responses.map(({ body }) => body.spec.ports[0].nodePort as number)).size).toBe(100);
   });
 
   it('never exceed a quota together, whenever its usage is counted', async () => {
@@ -102,15 +102,15 @@ describe('two gateways on one store', () => {
     const counting = (async () => {
       while (isBusy) await count();
     })();
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 100 }, (_, i) =>
         call(i % 2, 'POST', `${namespace}/configmaps`, { body: { metadata: { name: `c-${i}` } } }),
       ),
     );
     isBusy = false;
     await counting;
-    expect(answers.filter(({ status: code }) => code === 201)).toHaveLength(20);
-    expect(answers.find(({ status: code }) => code !== 201)?.body).toMatchObject({
+    expect(responses.filter(({ status: code }) => code === 201)).toHaveLength(20);
+    expect(responses.find(({ status: code }) => code !== 201)?.body).toMatchObject({
       code: 403,
       message: expect.stringMatching(
         /^configmaps "c-\d+" is forbidden: exceeded quota: q, requested: count\/configmaps=1, used: count\/configmaps=20, limited: count\/configmaps=20$/,

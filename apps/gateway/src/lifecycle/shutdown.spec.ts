@@ -6,7 +6,7 @@ import { createMemoryStore } from '#store';
 import { silentLogger } from '#telemetry';
 import { type Gateways, startGateways, startHarness } from '../testing/harness';
 
-it('a gateway leaves default/kubernetes, then stops publishing events, and answers requests until then', async () => {
+it('a gateway leaves default/kubernetes, then stops publishing events, and serves requests until then', async () => {
   const seen: unknown[] = [];
   const elector: LeaderElector = {
     run: () => Promise.resolve(),

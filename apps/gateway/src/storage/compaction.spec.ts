@@ -34,13 +34,13 @@ describe('compacted history', () => {
   });
 
   it('expires watches from a revision before the first kept event', async () => {
-    const answer = await request(`${harness.gateway.url}${configMaps}?watch=1&resourceVersion=1`, {
+    const response = await request(`${harness.gateway.url}${configMaps}?watch=1&resourceVersion=1`, {
       dispatcher: harness.dispatcher,
       headers: { authorization: 'Bearer admin' },
     });
     // The headers have been sent by then, so the error comes as an event.
-    expect(answer.statusCode).toBe(200);
-    const [line, ...rest] = (await answer.body.text()).trim().split('\n');
+    expect(response.statusCode).toBe(200);
+    const [line, ...rest] = (await response.body.text()).trim().split('\n');
     expect(rest).toEqual([]);
     expect(JSON.parse(line ?? '')).toMatchObject({
       type: 'ERROR',

@@ -51,14 +51,14 @@ export class Compactor implements OnApplicationBootstrap, OnApplicationShutdown 
 
   private async round(): Promise<void> {
     const target = this.revisions.length < keptRounds ? 0 : (this.revisions.shift() ?? 0);
-    const answer = await this.store.txn({
+    const response = await this.store.txn({
       compare: [{ key, target: 'version', result: 'equal', operand: this.version }],
       success: [{ type: 'put', request: { key, value: Buffer.from(String(target)) } }],
       failure: [{ type: 'range', request: { key } }],
     });
-    this.revisions.push(answer.revision);
-    if (!answer.succeeded) {
-      const range = answer.responses[0];
+    this.revisions.push(response.revision);
+    if (!response.succeeded) {
+      const range = response.responses[0];
       this.version = range?.type === 'range' ? (range.response.kvs[0]?.version ?? 0) : 0;
       return;
     }

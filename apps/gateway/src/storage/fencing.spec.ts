@@ -13,9 +13,9 @@ describe('a fenced write', () => {
   });
   const change = async (object: object): Promise<number> => {
     const contentType = 'application/merge-patch+json';
-    const answer = await harness.call('PATCH', `${leases}/boss`, { body: object, contentType });
-    expect(answer.status).toBe(200);
-    return Number(answer.body.metadata.resourceVersion);
+    const response = await harness.call('PATCH', `${leases}/boss`, { body: object, contentType });
+    expect(response.status).toBe(200);
+    return Number(response.body.metadata.resourceVersion);
   };
   const as = (holder: string, transitions: number) => ({
     'nestor-fence': formatFence({ lease: { namespace: 'kube-system', name: 'boss' }, holder, transitions }),
@@ -37,7 +37,7 @@ describe('a fenced write', () => {
     ['an earlier term of the same holder', 'a', 7],
   ])('is rejected with Conflict for %s', async (_what, holder, transitions) => {
     const headers = as(holder, transitions);
-    const answers = [
+    const responses = [
       await harness.call('POST', configMaps, { body: configMap('y'), headers }),
       await harness.call('PUT', `${configMaps}/x`, { body: configMap('x', { a: 'b' }), headers }),
       await harness.call('PATCH', `${configMaps}/x`, {
@@ -47,8 +47,8 @@ describe('a fenced write', () => {
       }),
       await harness.call('DELETE', `${configMaps}/x`, { headers }),
     ];
-    expect(answers.map(({ status }) => status)).toEqual([409, 409, 409, 409]);
-    expect(answers[0]?.body).toMatchObject({
+    expect(responses.map(({ status }) => status)).toEqual([409, 409, 409, 409]);
+    expect(responses[0]?.body).toMatchObject({
       reason: 'Conflict',
       message: `Operation cannot be fulfilled on leases.coordination.k8s.io "boss": the term in which ${holder} led (transitions ${transitions}) is over, so it may not write any more`,
     });

@@ -33,9 +33,9 @@ describe('writes to the store', () => {
   it("return the store's error for objects that are too large", async () => {
     const revisions = '/apis/apps/v1/namespaces/default/controllerrevisions';
     const body = { metadata: { name: 'large' }, revision: 1, data: { text: 'x'.repeat(2_000_000) } };
-    const answer = await harness.call('POST', revisions, { body });
-    expect(answer.body).toMatchObject({ status: 'Failure', message: 'etcdserver: request is too large', code: 500 });
-    expect(answer.body.reason).toBeUndefined();
+    const response = await harness.call('POST', revisions, { body });
+    expect(response.body).toMatchObject({ status: 'Failure', message: 'etcdserver: request is too large', code: 500 });
+    expect(response.body.reason).toBeUndefined();
   });
 });
 

@@ -119,18 +119,18 @@ export class ObjectStorage {
         // Writing the same object again encrypts it with the current key.
         if (stored?.isStale !== true) return { object: current, written: false };
       }
-      const answer = await this.write(key, current, decision, value, guardian, context);
-      if (answer.succeeded) {
+      const response = await this.write(key, current, decision, value, guardian, context);
+      if (response.succeeded) {
         if (decision.type === 'delete' || value === undefined) {
-          return { object: current?.at(answer.revision), written: true };
+          return { object: current?.at(response.revision), written: true };
         }
         const seen = this.cached(key);
-        if (seen?.revision === answer.revision) return { object: seen, written: true };
-        const object = storedAs(key, decision.object, value, answer.revision);
-        return { object: object ?? decodeStored(key, value, answer.revision), written: true };
+        if (seen?.revision === response.revision) return { object: seen, written: true };
+        const object = storedAs(key, decision.object, value, response.revision);
+        return { object: object ?? decodeStored(key, value, response.revision), written: true };
       }
       guardian?.outdated();
-      const range = answer.responses[0];
+      const range = response.responses[0];
       current = this.decode(range?.type === 'range' ? range.response.kvs[0] : undefined);
       isCurrent = true;
     }
@@ -157,7 +157,7 @@ export class ObjectStorage {
           ? { type: 'put', request: { key, value, ...(await this.leaseOf(decision.ttlSeconds)) } }
           : { type: 'delete', request: { key } };
       const record = this.changes.operationFor(key, current?.object, after, value?.byteLength ?? 0, context);
-      const answer = await this.txn({
+      const response = await this.txn({
         compare: [
           { key, target: 'mod', result: 'equal', operand: current?.revision ?? 0 },
           ...(part?.compare ?? []),
@@ -166,8 +166,8 @@ export class ObjectStorage {
         success: [write, ...(part?.success ?? []), ...(record === undefined ? [] : [record])],
         failure: [{ type: 'range', request: { key } }],
       });
-      if (answer.succeeded) revision = answer.revision;
-      return answer;
+      if (response.succeeded) revision = response.revision;
+      return response;
     } finally {
       endWrite?.();
       part?.settled?.(revision);

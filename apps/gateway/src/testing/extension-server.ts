@@ -10,13 +10,13 @@ import { createCa, issueCertificate, type KeyPair } from '#pki';
 export interface Received {
   readonly method: string;
   readonly url: string;
-  /** Common name of the client certificate; undefined if the authority is another. */
+  /** Common name of the client certificate; undefined if another CA signed it. */
   readonly client: string | undefined;
   readonly headers: IncomingMessage['headersDistinct'];
   readonly body: string;
 }
 
-/** An API server for `widgets.example.com/v1`, with a certificate authority of its own. */
+/** An API server for `widgets.example.com/v1`, with a CA of its own. */
 export interface ExtensionServerFixture {
   readonly port: number;
   readonly ca: KeyPair;
@@ -67,7 +67,7 @@ const defaultDocuments: Readonly<Record<string, object>> = {
   [`/openapi/v3${api}`]: { openapi: '3.0.0', info: { title: 'widgets' } },
 };
 
-/** @param frontProxy the authority of clients that may name users */
+/** @param frontProxy the CA of clients that may name users */
 export async function startExtensionServer(frontProxy: KeyPair): Promise<ExtensionServerFixture> {
   const now = Date.now();
   const ca = await createCa('extension', now);
@@ -83,7 +83,7 @@ export async function startExtensionServer(frontProxy: KeyPair): Promise<Extensi
       requestCert: true,
       rejectUnauthorized: false,
     },
-    (incoming, response) => void answer(incoming, response, received, documents),
+    (incoming, response) => void respond(incoming, response, received, documents),
   );
   server.on('upgrade', (incoming: IncomingMessage, socket: Duplex) => {
     received.push(describe(incoming, ''));
@@ -105,7 +105,7 @@ export async function startExtensionServer(frontProxy: KeyPair): Promise<Extensi
   };
 }
 
-async function answer(
+async function respond(
   incoming: IncomingMessage,
   response: ServerResponse,
   received: Received[],

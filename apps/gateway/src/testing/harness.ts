@@ -8,7 +8,7 @@ import { silentLogger } from '#telemetry';
 import { type GatewayConfig } from '../config';
 import { type GatewayDependencies, type RunningGateway, createGateway } from '../gateway';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly text: string;
@@ -32,7 +32,7 @@ export interface Harness {
   readonly dispatcher: Agent;
   /** Signs client certificates. */
   readonly ca: KeyPair;
-  call(method: string, path: string, options?: CallOptions): Promise<Answer>;
+  call(method: string, path: string, options?: CallOptions): Promise<TestResponse>;
   stop(): Promise<void>;
 }
 
@@ -143,7 +143,7 @@ async function startOne(
     dispatcher,
     ca: keys.ca,
     async call(method, path, { body, contentType = 'application/json', accept, headers = {} } = {}) {
-      const answer = await request(`${gateway.url}${path}`, {
+      const response = await request(`${gateway.url}${path}`, {
         dispatcher,
         method,
         headers: {
@@ -155,11 +155,11 @@ async function startOne(
         },
         ...(body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) }),
       });
-      const text = await answer.body.text();
-      const isJson = String(answer.headers['content-type']).startsWith('application/json');
+      const text = await response.body.text();
+      const isJson = String(response.headers['content-type']).startsWith('application/json');
       return {
-        status: answer.statusCode,
-        headers: answer.headers,
+        status: response.statusCode,
+        headers: response.headers,
         text,
         body: isJson && text !== '' ? (JSON.parse(text) as unknown) : undefined,
       };

@@ -12,10 +12,10 @@ export interface WebhookServerFixture {
 
 /**
  * Starts a webhook server for `127.0.0.1` and the Service `default/hooks`.
- * @param answer returns the answer to a review: an object, or text that is sent as it is
+ * @param respond returns the response to a review: an object, or text that is sent as it is
  */
 export async function startWebhookServer(
-  answer: (path: string, review: unknown) => Promise<object> | object | string,
+  respond: (path: string, review: unknown) => Promise<object> | object | string,
 ): Promise<WebhookServerFixture> {
   const now = Date.now();
   const ca = await createCa('webhooks', now);
@@ -26,7 +26,7 @@ export async function startWebhookServer(
     void (async () => {
       let body = '';
       for await (const chunk of incoming) body += String(chunk);
-      const result = await answer(incoming.url?.split('?')[0] ?? '', JSON.parse(body));
+      const result = await respond(incoming.url?.split('?')[0] ?? '', JSON.parse(body));
       response.end(typeof result === 'string' ? result : JSON.stringify(result));
     })();
   });

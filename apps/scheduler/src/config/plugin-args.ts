@@ -14,7 +14,7 @@ import { defaultPreemption, type PreemptionArgs } from '../preemption';
 import { argsSchemas } from './configuration-schema';
 import { type Args, type KubeSchedulerProfile, type ResourceSpec } from './configuration';
 
-/** Upstream's scores in shapes are 0 … 10, those of nodes 0 … 100. */
+/** Upstream's scores in shapes are 0 … 10, scores of nodes 0 … 100. */
 const SHAPE_SCORE_FACTOR = 10;
 const strategies = ['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio'];
 

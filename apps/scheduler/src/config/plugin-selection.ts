@@ -45,7 +45,7 @@ export function isEnabled(plugin: string, point: string, plugins: Plugins): bool
   return selectPlugins([plugin], plugins, ['', point]).has(plugin);
 }
 
-/** The entries that change nothing: those of extension points that cannot be configured, and plugins at a point that they do not have. */
+/** The entries that change nothing: entries for extension points that cannot be configured, and plugins at a point that they do not have. */
 export function ignoredPlugins(plugins: Plugins): string[] {
   const { filters, scorers } = createProfile();
   const filtering = filters.map(({ name }) => name);

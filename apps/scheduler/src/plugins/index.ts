@@ -20,12 +20,12 @@ import { volumeZone } from './volume-zone';
 /** The plugins' settings, by the name of the plugin. */
 export interface PluginArgs {
   readonly InterPodAffinity: InterPodAffinityArgs;
-  /** Node affinity in addition to that of the pods. */
+  /** Node affinity in addition to the pods' own. */
   readonly NodeAffinity: DeepReadonly<NodeAffinity>;
   /** Names of resources. */
   readonly NodeResourcesBalancedAllocation: readonly string[];
   readonly NodeResourcesFit: NodeResourcesFitArgs;
-  /** Default constraints; undefined for those of the system. */
+  /** Default constraints; undefined for the system's defaults. */
   readonly PodTopologySpread: readonly DefaultConstraint[] | undefined;
   readonly VolumeBinding: { readonly bindTimeoutSeconds: number };
 }

@@ -47,7 +47,7 @@ export function nodeAffinity(added: DeepReadonly<NodeAffinity> = {}): FilterPlug
   };
 }
 
-/** The nodes that the required node affinity names in each of its terms, as that of DaemonSet pods does. */
+/** The nodes that the required node affinity names in each of its terms, as for DaemonSet pods. */
 function namesInAffinity({ pod }: PodInfo): readonly string[] | undefined {
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;

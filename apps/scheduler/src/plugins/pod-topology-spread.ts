@@ -31,7 +31,7 @@ interface Constraint {
   readonly honorsTaints: boolean;
 }
 
-/** Constraints for pods without their own that belong to a Service or controller. The selector is that of the Service or controller. */
+/** Constraints for pods without their own that belong to a Service or controller. The selector comes from the Service or controller. */
 export type DefaultConstraint = Pick<TopologySpreadConstraint, 'topologyKey' | 'maxSkew' | 'whenUnsatisfiable'> &
   Partial<Pick<TopologySpreadConstraint, 'minDomains' | 'nodeAffinityPolicy' | 'nodeTaintsPolicy'>>;
 

@@ -74,7 +74,7 @@ export class GrpcCall implements StreamListener {
     return this.finalStatus !== undefined;
   }
 
-  /** Calls back if the client cancels or the deadline passes before the response is complete. */
+  /** Calls the listener if the client cancels or the deadline passes before the response is complete. */
   onCancel(listener: () => void): void {
     if (this.finalStatus === undefined) this.cancelListeners.push(listener);
     else if (isCancellation(this.finalStatus)) listener();

@@ -44,7 +44,7 @@ export class JsonGateway {
     this.server = http.createServer((request, response) => {
       // Connection errors of clients are expected.
       response.on('error', () => undefined);
-      void this.answer(request, response).catch((error: unknown) => this.refuse(request, response, error));
+      void this.respond(request, response).catch((error: unknown) => this.refuse(request, response, error));
     });
     bufferPausedConnections(this.server);
     this.server.timeout = IDLE_MS;
@@ -56,7 +56,7 @@ export class JsonGateway {
     this.server.emit('connection', socket);
   }
 
-  private async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [pathname = ''] = (request.url ?? '').split('?');
     // A web page can make a browser send requests to loopback addresses. Browsers then set `Origin`.
     if (request.headers.origin !== undefined) return send(response, 403, 'not for browsers\n');
@@ -116,8 +116,8 @@ export class JsonGateway {
         const message = fromJson(types.request, json);
         this.admit(path, message);
         if (method.kind === 'unary') {
-          const answer = toJson(types.response, (await method.handle(message, call)) as never);
-          sendJson(response, 200, answer);
+          const result = toJson(types.response, (await method.handle(message, call)) as never);
+          sendJson(response, 200, result);
         } else {
           response.socket?.setTimeout(0);
           for await (const each of method.handle(message, call)) {

@@ -76,8 +76,8 @@ export class WatchSession {
     const range = rangeOf(create);
     const reason = this.permissionError(range) ?? this.requestError(create, range);
     if (reason !== undefined) {
-      const answer = { watchId: NO_WATCH, created: true, canceled: true, cancelReason: reason };
-      return this.send(current.revision, answer);
+      const response = { watchId: NO_WATCH, created: true, canceled: true, cancelReason: reason };
+      return this.send(current.revision, response);
     }
     const id = create.watchId === 0n ? this.freeId() : create.watchId;
     const request: WatchRequest = {

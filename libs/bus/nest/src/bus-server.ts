@@ -4,7 +4,7 @@ import { type Observable, lastValueFrom, throwError } from 'rxjs';
 import { type Bus, type BusSubscription, type Message, type Payload } from '#bus';
 
 /**
- * Nest's server for a bus. `@MessagePattern('subject')` answers requests, which servers with the same queue name share;
+ * Nest's server for a bus. `@MessagePattern('subject')` serves requests, which servers with the same queue name share;
  * `@EventPattern('subject')` receives published messages. Exceptions are sent to the caller, or logged by the bus for events.
  */
 export class BusServer extends Server implements CustomTransportStrategy {

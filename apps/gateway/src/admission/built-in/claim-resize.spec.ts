@@ -40,10 +40,10 @@ describe('claimResizeAdmission', () => {
     await harness.call('PUT', `${claims}/${name}/status`, {
       body: { ...type, metadata: { name }, spec: spec('1Gi'), status },
     });
-    const answer = await harness.call('PUT', `${claims}/${name}`, {
+    const response = await harness.call('PUT', `${claims}/${name}`, {
       body: { ...type, metadata: { name }, spec: spec('2Gi') },
     });
-    expect(answer).toMatchObject(
+    expect(response).toMatchObject(
       cause === undefined
         ? { status: 200 }
         : { status: 403, body: { message: `persistentvolumeclaims "${name}" is forbidden: ${cause}` } },

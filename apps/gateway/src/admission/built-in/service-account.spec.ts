@@ -22,13 +22,13 @@ describe('creating a pod', () => {
   ])('without containers is rejected as invalid by POST and apply: %s', async (_, more) => {
     const body = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, ...more };
     const headers = { 'content-type': 'application/apply-patch+yaml' };
-    const answers = [
+    const responses = [
       await harness.call('POST', pods, { body }),
       await harness.call('PATCH', `${pods}/p?fieldManager=me`, { body: JSON.stringify(body), headers }),
     ];
-    for (const { status, body: answer } of answers) {
+    for (const { status, body: refusal } of responses) {
       expect(status).toBe(422);
-      expect(answer).toMatchObject({
+      expect(refusal).toMatchObject({
         reason: 'Invalid',
         message: 'Pod "p" is invalid: spec.containers: Required value',
       });

@@ -2,7 +2,7 @@ import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type ResourceCache } from '../../core/cache/resource-cache';
 import { type AdmissionRequest } from '../admission';
 
-/** Where a call of a webhook is among those of a request. `round` is 1 if the webhook sees the changes of later ones. */
+/** Where a call of a webhook is among the calls of a request. `round` is 1 if the webhook sees the changes of later ones. */
 export interface CallPlace {
   readonly round: 0 | 1;
   readonly index: number;
@@ -30,7 +30,7 @@ export function noteMutation(
 }
 
 /** Notes what a webhook wants to have in the audit log. */
-export function noteAnswer(
+export function noteResponse(
   { audit }: AdmissionRequest,
   { name }: Hook,
   annotations: Readonly<Record<string, string>> = {},

@@ -1,5 +1,5 @@
 import { createCa, issueCertificate, kubeletClientRequest } from '#pki';
-import { type Answer, configMap, configMaps, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, configMap, configMaps, type Harness, startHarness } from '../../testing/harness';
 import { type NodeAgentFixture, startNodeAgent } from '../../testing/node-agent';
 import { startWebhookServer, type WebhookServerFixture } from '../../testing/webhook-server';
 
@@ -12,23 +12,23 @@ interface Review {
   readonly request: { readonly uid: string; readonly name?: string; readonly [field: string]: unknown };
 }
 
-/** A webhook server, whose answers the tests set by path. */
+/** A webhook server, whose responses the tests set by path. */
 interface WebhookServer extends WebhookServerFixture {
   readonly received: Review['request'][];
-  readonly answers: Record<string, (request: Review['request']) => object>;
+  readonly responses: Record<string, (request: Review['request']) => object>;
 }
 
 async function startWebhooks(): Promise<WebhookServer> {
   const received: Review['request'][] = [];
-  const answers: WebhookServer['answers'] = {};
+  const responses: WebhookServer['responses'] = {};
   const server = await startWebhookServer((path, review) => {
     const { apiVersion, request } = review as Review;
     received.push(request);
     if (apiVersion.endsWith('v1beta1')) return { response: { status: { message: 'asked in v1beta1' } } };
-    const answer = answers[path]?.(request) ?? { allowed: true };
-    return { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: { uid: request.uid, ...answer } };
+    const response = responses[path]?.(request) ?? { allowed: true };
+    return { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: { uid: request.uid, ...response } };
   });
-  return { ...server, received, answers };
+  return { ...server, received, responses };
 }
 
 describe('admission that users register', () => {
@@ -56,8 +56,8 @@ describe('admission that users register', () => {
 
   const register = async (plural: string, body: object): Promise<void> => {
     const name = `test-${registered.length}`;
-    const answer = await harness.call('POST', `${api}/${plural}`, { body: { metadata: { name }, ...body } });
-    expect([answer.status, answer.body.message]).toEqual([201, undefined]);
+    const response = await harness.call('POST', `${api}/${plural}`, { body: { metadata: { name }, ...body } });
+    expect([response.status, response.body.message]).toEqual([201, undefined]);
     registered.push(`${api}/${plural}/${name}`);
   };
   const webhook = (path: string, options: object = {}): object => ({
@@ -68,7 +68,7 @@ describe('admission that users register', () => {
     sideEffects: 'None',
     ...options,
   });
-  const create = (name: string, query = ''): Promise<Answer> =>
+  const create = (name: string, query = ''): Promise<TestResponse> =>
     harness.call('POST', `${configMaps}${query}`, { body: configMap(name, { a: '1' }) });
 
   describe('webhooks', () => {
@@ -79,8 +79,8 @@ describe('admission that users register', () => {
         patchType: 'JSONPatch',
         patch: Buffer.from(JSON.stringify(operations)).toString('base64'),
       });
-      server.answers['/first'] = () => patch(add(`first${server.received.length}`));
-      server.answers['/second'] = () => patch(add('second'));
+      server.responses['/first'] = () => patch(add(`first${server.received.length}`));
+      server.responses['/second'] = () => patch(add('second'));
       const webhooks = [webhook('first', { reinvocationPolicy: 'IfNeeded' }), webhook('second')];
       await register('mutatingwebhookconfigurations', { webhooks });
       expect((await create('changed')).body.data).toEqual({ a: '1', first1: 'x', second: 'x', first3: 'x' });
@@ -112,14 +112,14 @@ describe('admission that users register', () => {
       [{ allowed: false, status: { code: null, message: null } }, 400],
       [{ allowed: true, warnings: 5 }, 500],
     ])('may respond with %j', async (response, status) => {
-      server.answers['/odd'] = () => response;
+      server.responses['/odd'] = () => response;
       await register('mutatingwebhookconfigurations', { webhooks: [webhook('odd')] });
       const { status: found, text } = await create('odd', '?dryRun=All');
       expect([found, text]).toEqual([status, expect.not.stringContaining('an error on the server')]);
     });
 
     it('get the request as upstream describes it, and may deny it', async () => {
-      server.answers['/deny'] = () => ({
+      server.responses['/deny'] = () => ({
         allowed: false,
         status: { message: 'not today', code: 403, reason: 'Forbidden' },
         warnings: ['think again'],
@@ -152,9 +152,9 @@ describe('admission that users register', () => {
       await register('validatingwebhookconfigurations', {
         webhooks: [webhook('gone', { failurePolicy, clientConfig: { service } })],
       });
-      const answer = await create(`reached-${failurePolicy.toLowerCase()}`);
-      expect(answer.status).toBe(status);
-      expect(answer.body.message).toEqual(
+      const response = await create(`reached-${failurePolicy.toLowerCase()}`);
+      expect(response.status).toBe(status);
+      expect(response.body.message).toEqual(
         message === undefined
           ? undefined
           : `${message}Post "https://none.default.svc:443/x?timeout=10s": service "none" not found`,
@@ -163,11 +163,11 @@ describe('admission that users register', () => {
 
     it('are reached through their Service', async () => {
       const send = async (method: string, path: string, body: object): Promise<void> => {
-        const answer = await harness.call(method, path, {
+        const response = await harness.call(method, path, {
           body,
           ...(method === 'PATCH' ? { contentType: merge } : {}),
         });
-        expect([answer.status, answer.text]).toEqual([method === 'PATCH' ? 200 : 201, expect.anything()]);
+        expect([response.status, response.text]).toEqual([method === 'PATCH' ? 200 : 201, expect.anything()]);
       };
       const core = '/api/v1/namespaces/default';
       const kubeletEndpoint = { Port: agent.port };
@@ -185,7 +185,7 @@ describe('admission that users register', () => {
         endpoints: [{ addresses: ['10.244.0.9'], targetRef: { kind: 'Pod', namespace: 'default', name: 'hooks' } }],
       });
       const service = { namespace: 'default', name: 'hooks', path: '/deny' };
-      server.answers['/deny'] = () => ({ allowed: false, status: { message: 'by Service' } });
+      server.responses['/deny'] = () => ({ allowed: false, status: { message: 'by Service' } });
       const clientConfig = { service, caBundle: server.caBundle };
       await register('validatingwebhookconfigurations', { webhooks: [webhook('service', { clientConfig })] });
       const message = 'admission webhook "service.example.com" denied the request: by Service';
@@ -262,7 +262,7 @@ describe('admission that users register', () => {
       });
       await bind();
       expect((await create('kept')).status).toBe(201);
-      const patch = (data: object): Promise<Answer> =>
+      const patch = (data: object): Promise<TestResponse> =>
         harness.call('PATCH', `${configMaps}/kept`, { body: { data }, contentType: merge });
       const prefix = `configmaps "kept" is forbidden: ValidatingAdmissionPolicy 'test-0' with binding 'test-1' denied request: `;
       const [many, fixed] = [await patch({ b: '2' }), await patch({ a: '2' })];
@@ -350,11 +350,11 @@ describe('admission that users register', () => {
     });
     await register('mutatingadmissionpolicybindings', { spec: { policyName: 'test-0' } });
     const patch = Buffer.from('[{"op":"replace","path":"/spec/replicas","value":7}]').toString('base64');
-    server.answers['/scale'] = () => ({ allowed: true, patchType: 'JSONPatch', patch });
+    server.responses['/scale'] = () => ({ allowed: true, patchType: 'JSONPatch', patch });
     await register('mutatingwebhookconfigurations', { webhooks: [webhook('scale', { rules: scales })] });
     const body = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'scaled' }, spec: { replicas: 3 } };
-    const answer = await harness.call('PUT', `${deployments}/scaled/scale`, { body });
-    expect([answer.status, answer.body.spec]).toEqual([200, { replicas: 7 }]);
+    const response = await harness.call('PUT', `${deployments}/scaled/scale`, { body });
+    expect([response.status, response.body.spec]).toEqual([200, { replicas: 7 }]);
     const kind = { group: 'autoscaling', version: 'v1', kind: 'Scale' };
     const shown = { kind: 'Scale', apiVersion: 'autoscaling/v1', status: { replicas: 0, selector: 'app=scaled' } };
     expect(server.received).toEqual([
@@ -384,7 +384,7 @@ it('a webhook that cannot be reached does not keep the gateway from starting', a
     const key = '/registry/admissionregistration.k8s.io/validatingwebhookconfigurations/all';
     await store.put({ key, value: Buffer.from(stored) });
   });
-  const answer = await harness.call('POST', configMaps, { body: configMap('refused') });
-  expect([answer.status, answer.body.message]).toEqual([500, expect.stringContaining('"all.example.com"')]);
+  const response = await harness.call('POST', configMaps, { body: configMap('refused') });
+  expect([response.status, response.body.message]).toEqual([500, expect.stringContaining('"all.example.com"')]);
   await harness.stop();
 });

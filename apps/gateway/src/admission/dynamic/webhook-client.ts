@@ -23,7 +23,7 @@ export interface ReviewResponse {
   readonly auditAnnotations?: Readonly<Record<string, string>>;
 }
 
-/** Upstream's limit for answers. */
+/** Upstream's limit for responses. */
 const maximumBytes = 3 << 20;
 const defaultSeconds = 10;
 

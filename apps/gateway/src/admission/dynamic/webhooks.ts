@@ -21,7 +21,7 @@ import { SimulatedWebhookError, WebhookError } from '../../extensions/proxy/webh
 import { type Authorizer } from '../../auth/authz/attributes';
 import { type AdmissionPlugin, type AdmissionRequest } from '../admission';
 import { convert, reviewRequest } from './admission-review';
-import { type CallPlace, noteAnswer, noteMutation } from './audit-annotations';
+import { type CallPlace, noteResponse, noteMutation } from './audit-annotations';
 import { authorizerVariables } from './authorizer-variables';
 import { conditionsHold } from './match-conditions';
 import { matchRequest, type NamespaceLabels } from './match-resources';
@@ -101,9 +101,9 @@ async function changeBy(
   dependencies: WebhookDependencies,
   place: CallPlace,
 ): Promise<boolean> {
-  const answer = await ask(hook, request, dependencies);
-  if (answer === undefined) return false;
-  const { response, version } = answer;
+  const result = await ask(hook, request, dependencies);
+  if (result === undefined) return false;
+  const { response, version } = result;
   const { cache } = dependencies.table.require(configurations.mutate);
   if (response.patch === undefined || response.patch === '' || request.object === undefined) {
     noteMutation(request, hook, place, undefined, cache);
@@ -163,7 +163,7 @@ async function ask(
     }
     const response = await client.review(hook, review);
     for (const warning of response.warnings ?? []) request.warn(warning);
-    noteAnswer(request, hook, response.auditAnnotations);
+    noteResponse(request, hook, response.auditAnnotations);
     if (response.allowed !== true) throw denial(hook, response);
     return { response, version };
   } catch (error) {

@@ -99,8 +99,9 @@ export class AuditWebhook {
 
   private async post(body: string): Promise<void> {
     const { headers, agent: dispatcher } = this;
-    const answer = await request(this.access.server, { method: 'POST', headers, body, dispatcher });
-    await answer.body.dump();
-    if (answer.statusCode >= 300) throw new Error(`${this.access.server} answers with status ${answer.statusCode}`);
+    const response = await request(this.access.server, { method: 'POST', headers, body, dispatcher });
+    await response.body.dump();
+    if (response.statusCode >= 300)
+      throw new Error(`${this.access.server} responds with status ${response.statusCode}`);
   }
 }

@@ -50,7 +50,7 @@ describe('the audit log', () => {
   const user = { username: 'admin', uid: '1', groups: ['system:masters', 'system:authenticated'] };
   const allowed = { 'authorization.k8s.io/decision': 'allow', 'authorization.k8s.io/reason': '' };
 
-  it('has the stages of a request, with its object and the answer', async () => {
+  it('has the stages of a request, with its object and the response', async () => {
     const id = await call('POST', configMaps, { body: configMap('a', { x: 'y' }) });
     const [received, complete] = await eventsOf(id);
     const common = {

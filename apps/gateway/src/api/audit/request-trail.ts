@@ -98,7 +98,7 @@ export class RequestTrail implements AuditTrail {
     this.requestObject = encodeJson(isWhole ? patch : withoutManagedFields(patch as JsonValue));
   }
 
-  answer(result: ApiResult, encode: () => string): void {
+  respond(result: ApiResult, encode: () => string): void {
     if (!this.has('Metadata')) return;
     if (result.type === 'object' && result.object.kind === 'Status') this.status = result.object;
     const isObject = result.type === 'object' || result.type === 'list' || (result.type === 'raw' && this.isDiscovery);
@@ -147,7 +147,7 @@ export class RequestTrail implements AuditTrail {
     return /^\/apis?(?:\/|$)/.test(this.info.path);
   }
 
-  /** The JSON of an answer, in one line. */
+  /** The JSON of a response, in one line. */
   private encoded(json: string): string | undefined {
     const text = json.trim();
     if (this.decision?.omitManagedFields !== true && !text.includes('\n')) return text === '' ? undefined : text;

@@ -6,7 +6,7 @@ import { logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { createBusKey, ensureBusOperator } from '#pki';
 import { busCredentialsPath } from '../../auth/authz/union-authorizer';
-import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
 
 const day = 24 * 3600_000;
 
@@ -23,12 +23,12 @@ describe('credentials for the bus', () => {
   let account: string;
   let publicKey: string;
   const token = (user: string, ...groups: string[]) => ({ token: user, user, uid: user, groups });
-  const ask = (user: string, body: unknown = { publicKey }, method = 'POST'): Promise<Answer> =>
+  const ask = (user: string, body: unknown = { publicKey }, method = 'POST'): Promise<TestResponse> =>
     harness.call(method, busCredentialsPath, {
       ...(method === 'POST' ? { body } : {}),
       headers: { authorization: user === '' ? '' : `Bearer ${user}` },
     });
-  const claimsOf = ({ body }: Answer): Claims => {
+  const claimsOf = ({ body }: TestResponse): Claims => {
     const { token: jwt } = body as { token: string };
     return JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString('utf8')) as Claims;
   };
@@ -60,12 +60,12 @@ describe('credentials for the bus', () => {
   afterAll(() => harness.stop());
 
   it("are issued by the account for the sender's key and expire after a day", async () => {
-    const answer = await ask('system:kube-scheduler');
-    expect(answer.status).toBe(201);
-    const claims = claimsOf(answer);
+    const response = await ask('system:kube-scheduler');
+    expect(response.status).toBe(201);
+    const claims = claimsOf(response);
     expect(claims).toMatchObject({ iss: account, sub: publicKey, name: 'system:kube-scheduler' });
     expect(Math.abs(claims.exp * 1000 - Date.now() - day)).toBeLessThan(60_000);
-    expect(answer.body.expiresAt).toBeGreaterThanOrEqual(claims.exp * 1000);
+    expect(response.body.expiresAt).toBeGreaterThanOrEqual(claims.exp * 1000);
   });
 
   it('allow requests as the sender, replies, and the event streams that it may watch', async () => {
@@ -130,9 +130,9 @@ describe('credentials for the bus', () => {
     ['with the name of a node but without its group', 'system:node:fraud'],
     ['without credentials', ''],
   ])('are denied to a user %s', async (_, user) => {
-    const answer = await ask(user);
-    expect(answer.status).toBe(403);
-    expect(answer.body).toMatchObject({ kind: 'Status', reason: 'Forbidden' });
+    const response = await ask(user);
+    expect(response.status).toBe(403);
+    expect(response.body).toMatchObject({ kind: 'Status', reason: 'Forbidden' });
   });
 
   it('are denied with an invalid token', async () => expect((await ask('nobody')).status).toBe(401));
@@ -147,9 +147,9 @@ describe('credentials for the bus', () => {
     ['an invalid key', { publicKey: 'U' }],
     ['a body that is too large', { publicKey: 'U'.repeat(100_000) }],
   ])('are denied for %s', async (_, body) => {
-    const answer = await ask('system:kube-scheduler', body);
-    expect(answer.status).toBe(400);
-    expect(answer.body).toMatchObject({ kind: 'Status', reason: 'BadRequest' });
+    const response = await ask('system:kube-scheduler', body);
+    expect(response.status).toBe(400);
+    expect(response.body).toMatchObject({ kind: 'Status', reason: 'BadRequest' });
   });
 
   it('require POST', async () => {

@@ -55,7 +55,7 @@ export function busCredentialsRoute(options: BusCredentialsOptions): PathRoute {
   };
 }
 
-/** Permissions of a gateway: it answers requests, publishes events, and reports the metrics of the store. */
+/** Permissions of a gateway: it serves requests, publishes events, and reports the metrics of the store. */
 export function gatewayPermissions(user: string): BusPermissions {
   return {
     publish: ['nestor.event.>', processReportSubject(user)],

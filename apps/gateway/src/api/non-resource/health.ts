@@ -119,7 +119,7 @@ export function healthRoute(checks: readonly HealthCheck[]): PathRoute {
       const headers = { 'content-type': registry.contentType };
       return { type: 'raw', status: 200, headers, body: Buffer.from(await registry.metrics()) };
     }
-    const answer = await healthResponse(byEndpoint.get(path.split('/')[1] ?? '') ?? [], path, query);
-    return answer === undefined ? undefined : textResult(answer.status, answer.text);
+    const response = await healthResponse(byEndpoint.get(path.split('/')[1] ?? '') ?? [], path, query);
+    return response === undefined ? undefined : textResult(response.status, response.text);
   };
 }

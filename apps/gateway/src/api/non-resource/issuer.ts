@@ -23,7 +23,7 @@ export function issuerRoute(
   { issuer, keyPems, certificatePem }: IssuerOptions,
   serverAddress: () => string,
 ): PathRoute {
-  const answer = (document: unknown, contentType: string) => {
+  const respond = (document: unknown, contentType: string) => {
     const result = jsonResult(200, document);
     return {
       ...result,
@@ -35,10 +35,10 @@ export function issuerRoute(
     const place = path.replace(/\/$/, '');
     if (place !== configurationPath && place !== keySetPath) return undefined;
     if (method !== 'GET') throw genericServerResponse(405);
-    if (place === keySetPath) return answer(await jsonWebKeySet(keyPems), 'application/jwk-set+json');
+    if (place === keySetPath) return respond(await jsonWebKeySet(keyPems), 'application/jwk-set+json');
     requireJson(request.header('accept'));
     const address = verifiableAddress(serverAddress(), certificatePem);
-    return answer(openIdConfiguration(issuer, `https://${address}${keySetPath}`), 'application/json');
+    return respond(openIdConfiguration(issuer, `https://${address}${keySetPath}`), 'application/json');
   };
 }
 

@@ -23,9 +23,9 @@ describe('media types of OpenAPI documents', () => {
     ['/openapi/v3', 'application/yaml', 200, 'text/plain; charset=utf-8'],
   ])('answers %s with Accept %s', async (path, accept, status, contentType) => {
     const request = { method: 'GET', path, header: () => accept } as unknown as ApiRequest;
-    const answer = await route(request);
-    expect(answer).toMatchObject({ type: 'raw', status });
-    expect((answer as RawResult).headers['content-type']).toBe(contentType);
+    const response = await route(request);
+    expect(response).toMatchObject({ type: 'raw', status });
+    expect((response as RawResult).headers['content-type']).toBe(contentType);
   });
 });
 

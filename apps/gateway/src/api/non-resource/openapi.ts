@@ -21,7 +21,7 @@ import { type PathRoute } from '../../core/request/path-route';
 import { type ResourceTable } from '../../core/resources/resource-table';
 import { serverVersion } from './version';
 
-/** RFC 6838 allows no `@` in media types, so upstream's answers have the second type, whichever was requested. */
+/** RFC 6838 allows no `@` in media types, so upstream's responses have the second type, whichever was requested. */
 const protobuf = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 const protobufTypes = ['application/com.github.proto-openapi.spec.v2@v1.0+protobuf', protobuf];
 const json = 'application/json';
@@ -42,14 +42,14 @@ export function openApiRoute(table: ResourceTable, remote: RemoteOpenApi): PathR
   let described: readonly ResourceDefinition[] = [];
   const keep = (path: string, contentType: string, make: () => object | undefined): RawResult | undefined => {
     const key = `${contentType} ${path}`;
-    let answer = kept.get(key);
-    if (answer === undefined) {
+    let response = kept.get(key);
+    if (response === undefined) {
       const document = make();
       if (document === undefined) return undefined;
-      answer = tagged(contentType, Buffer.isBuffer(document) ? document : Buffer.from(encodeJson(document)));
-      kept.set(key, answer);
+      response = tagged(contentType, Buffer.isBuffer(document) ? document : Buffer.from(encodeJson(document)));
+      kept.set(key, response);
     }
-    return answer;
+    return response;
   };
   const serve = async (request: ApiRequest): Promise<ApiResult | undefined> => {
     const path = withoutTrailingSlashes(request.path);

@@ -41,13 +41,13 @@ export function discoveryRoute(table: ResourceTable, remote: RemoteVersions, ser
         described = versions;
         listed = table.definitions;
         const key = `${prefix} ${encoding}`;
-        let answer = aggregated.get(key);
-        if (answer === undefined) {
+        let response = aggregated.get(key);
+        if (response === undefined) {
           const body = aggregatedDiscoveryDocument(table.definitions, prefix as 'api' | 'apis', versions);
-          answer = aggregatedAnswer(body, encoding);
-          aggregated.set(key, answer);
+          response = aggregatedResponse(body, encoding);
+          aggregated.set(key, response);
         }
-        return request.method === 'GET' ? answer : refuseMethod();
+        return request.method === 'GET' ? response : refuseMethod();
       }
       document =
         prefix === 'api' ? apiVersionsDocument(serverAddress()) : apiGroupListDocument(table.definitions, versions);
@@ -59,7 +59,7 @@ export function discoveryRoute(table: ResourceTable, remote: RemoteVersions, ser
       document = apiResourceListDocument(table.definitions, parts[0] ?? '', parts[1] ?? '');
     }
     if (document === undefined) {
-      // Within a known group upstream answers with a Status instead of plain text.
+      // Within a known group upstream responds with a Status instead of plain text.
       if (prefix === 'apis' && table.hasGroup(parts[0] ?? '')) throw genericServerResponse(404);
       return undefined;
     }
@@ -76,7 +76,7 @@ function refuseMethod(): never {
   throw genericServerResponse(405);
 }
 
-function aggregatedAnswer(list: APIGroupDiscoveryList, encoding: 'json' | 'protobuf'): RawResult {
+function aggregatedResponse(list: APIGroupDiscoveryList, encoding: 'json' | 'protobuf'): RawResult {
   const isJson = encoding === 'json';
   const contentType = isJson
     ? aggregatedDiscoveryMediaType

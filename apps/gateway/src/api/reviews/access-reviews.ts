@@ -55,7 +55,7 @@ export function accessReviewHandler(
       const { allowed, reason } = authorizer.authorize(attributesOf(spec, user));
       if (resource.definition.namespaced) review.metadata = { ...review.metadata, namespace: info.namespace };
       const status = { allowed, ...(reason === '' ? {} : { reason }) };
-      return answer({ ...review, status } as KubernetesObject, decoded.warnings);
+      return respond({ ...review, status } as KubernetesObject, decoded.warnings);
     },
   };
 }
@@ -85,7 +85,7 @@ export function rulesReviewHandler(rbac: RbacAuthorizer): SubresourceHandler {
           ? { incomplete: false }
           : { incomplete: true, evaluationError: 'node authorizer does not support user rule resolution' }),
       };
-      return answer({ ...review, spec: {}, status } as KubernetesObject, warnings);
+      return respond({ ...review, spec: {}, status } as KubernetesObject, warnings);
     },
   };
 }
@@ -115,7 +115,7 @@ export function recordManager(
   recordCreation(review, resource.schema, manager, '', now);
 }
 
-export function answer(object: KubernetesObject, warnings: readonly string[]): ObjectResult {
+export function respond(object: KubernetesObject, warnings: readonly string[]): ObjectResult {
   return { type: 'object', status: 201, object, warnings };
 }
 

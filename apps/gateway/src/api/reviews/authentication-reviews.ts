@@ -12,7 +12,7 @@ import { type RequestInfo } from '../../core/request/request-info';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { CLOCK, CONFIG } from '../../core/tokens';
 import { type SubresourceHandler } from '../subresource-handler';
-import { answer, decodeReview, recordManager } from './access-reviews';
+import { respond, decodeReview, recordManager } from './access-reviews';
 
 /** Handles TokenReview: authenticates a token. */
 @Injectable()
@@ -30,7 +30,7 @@ export class TokenReviewHandler implements SubresourceHandler {
     const body = decoded.review as TokenReview;
     const { token = '', audiences: wanted = [] } = body.spec;
     if (token === '') throw badRequest('token is required for TokenReview in authentication');
-    return answer({ ...body, status: await this.review(token, wanted) } as KubernetesObject, decoded.warnings);
+    return respond({ ...body, status: await this.review(token, wanted) } as KubernetesObject, decoded.warnings);
   }
 
   private async review(token: string, wanted: readonly string[]): Promise<object> {
@@ -65,7 +65,7 @@ export function selfSubjectReviewHandler(now: () => number): SubresourceHandler 
       const { review, warnings } = await decodeReview(request, resource);
       const metadata = { creationTimestamp: formatTime(now()) };
       const status = { userInfo: describe(request.user) };
-      return answer({ ...review, metadata, status } as KubernetesObject, warnings);
+      return respond({ ...review, metadata, status } as KubernetesObject, warnings);
     },
   };
 }

@@ -91,7 +91,7 @@ function exhausted({ status }: Budget, nowMs: number): readonly DeepReadonly<Con
   return withCondition(status, condition, nowMs);
 }
 
-/** Upstream's answer if the budget allows no disruption. */
+/** Upstream's response if the budget allows no disruption. */
 function refusalOf({ metadata, status }: Budget): ApiError | undefined {
   const name = metadata?.name ?? '';
   const { disruptionsAllowed = 0, disruptedPods = {}, desiredHealthy = 0, currentHealthy = 0 } = status ?? {};

@@ -1,4 +1,4 @@
-import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
 
 const pods = '/api/v1/namespaces/default/pods';
 const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
@@ -21,7 +21,7 @@ describe('eviction of a pod with a disruption budget', () => {
     const contentType = 'application/merge-patch+json';
     expect((await harness.call('PATCH', `${path}/status`, { contentType, body: { status } })).status).toBe(200);
   };
-  const evict = async (isReady: boolean, status: object, spec: object = {}): Promise<Answer> => {
+  const evict = async (isReady: boolean, status: object, spec: object = {}): Promise<TestResponse> => {
     const containers = [{ name: 'main', image: 'web' }];
     await harness.call('POST', pods, {
       body: { metadata: { name: 'web', labels: { app: 'web' } }, spec: { containers } },

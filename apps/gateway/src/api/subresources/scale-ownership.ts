@@ -11,7 +11,7 @@ const scaleVersion = 'autoscaling/v1';
 
 type Entries = DeepReadonly<ManagedFieldsEntry[]>;
 
-/** Converts a workload's managedFields to those of its Scale: the managers of the replicas. */
+/** Converts a workload's managedFields to the managedFields of its Scale: the managers of the replicas. */
 export function ownersOfScale(entries: Entries = []): ManagedFieldsEntry[] {
   return (entries as ManagedFieldsEntry[])
     .filter((entry) => ownsReplicas(entry))

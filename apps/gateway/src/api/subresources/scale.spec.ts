@@ -56,8 +56,8 @@ describe('apply to scale', () => {
 
   it('takes over only the replicas when forced', async () => {
     await applyTo(`${deployments}/b`, deployment('b'), 'fieldManager=author');
-    const answer = await applyTo(`${deployments}/b/scale`, scale('b', 3), 'fieldManager=scaler&force=true');
-    expect(answer.body).toMatchObject({ kind: 'Scale', spec: { replicas: 3 } });
+    const response = await applyTo(`${deployments}/b/scale`, scale('b', 3), 'fieldManager=scaler&force=true');
+    expect(response.body).toMatchObject({ kind: 'Scale', spec: { replicas: 3 } });
     expect(await ownersOf('b')).toEqual(['scaler Apply apps/v1 scale']);
     const { body } = await harness.call('GET', `${deployments}/b`);
     expect(body.spec.replicas).toBe(3);
@@ -85,7 +85,7 @@ describe('apply to scale', () => {
 
   it('requires a Scale', async () => {
     await harness.call('POST', deployments, { body: deployment('d') });
-    const answer = await applyTo(`${deployments}/d/scale`, deployment('d'), 'fieldManager=scaler');
-    expect(answer.body.message).toBe('invalid object type: apps/v1, Kind=Deployment');
+    const response = await applyTo(`${deployments}/d/scale`, deployment('d'), 'fieldManager=scaler');
+    expect(response.body.message).toBe('invalid object type: apps/v1, Kind=Deployment');
   });
 });

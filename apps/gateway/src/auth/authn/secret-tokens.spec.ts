@@ -30,11 +30,11 @@ describe('tokens in Secrets', () => {
 
   const whoAmI = async (): Promise<unknown> => {
     const headers = { authorization: `Bearer ${token}` };
-    const answer = await harness.call('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
+    const response = await harness.call('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
       body: {},
       headers,
     });
-    return answer.status === 201 ? answer.body.status.userInfo : answer.status;
+    return response.status === 201 ? response.body.status.userInfo : response.status;
   };
 
   it('authenticate their ServiceAccount', async () => {

@@ -10,7 +10,7 @@ import {
 import { type EncodedParts, partBytes } from './encoded-parts';
 
 /**
- * An immutable object at one revision, with its encoded bytes from the store. Answers and watch events are assembled
+ * An immutable object at one revision, with its encoded bytes from the store. Responses and watch events are assembled
  * from these bytes, so each object is encoded only once.
  *
  * The stored form is `{"kind":…,"apiVersion":…,"metadata":{…},…}` without a resourceVersion, since that is the store's

@@ -36,8 +36,8 @@ describe('objects in the API', () => {
     ];
     for (const [contentType, grace, text] of patches) {
       const query = contentType === apply ? '?fieldManager=m&force=true' : '';
-      const answer = await harness.call('PATCH', `${path}/d${query}`, { body: text, contentType });
-      expect([contentType, answer.status, graceIn(answer.text)]).toEqual([contentType, 200, grace]);
+      const response = await harness.call('PATCH', `${path}/d${query}`, { body: text, contentType });
+      expect([contentType, response.status, graceIn(response.text)]).toEqual([contentType, 200, grace]);
     }
     for (const url of [path, `${path}/d`, `${path}/d?pretty=true`]) {
       expect(graceIn((await harness.call('GET', url)).text)).toBe('3546343826724305833');
@@ -79,12 +79,12 @@ describe('objects in the API', () => {
       query: string,
       body: { kind: string; metadata?: object },
     ): Promise<{ metadata: { resourceVersion: string } }> => {
-      const answer = await harness.call('PATCH', `${url}${query}`, {
+      const response = await harness.call('PATCH', `${url}${query}`, {
         body: { apiVersion, ...body, metadata: { ...body.metadata, name: 'again' } },
         contentType: apply,
       });
-      expect([200, 201]).toContain(answer.status);
-      return answer.body as { metadata: { resourceVersion: string } };
+      expect([200, 201]).toContain(response.status);
+      return response.body as { metadata: { resourceVersion: string } };
     };
     const first = await put('?fieldManager=one', config);
     expect(await put('?fieldManager=one', config)).toEqual(first);

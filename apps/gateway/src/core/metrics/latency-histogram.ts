@@ -39,7 +39,7 @@ export class LatencyHistogram {
     private readonly bounds: readonly number[],
     registry: Registry,
   ) {
-    // The registry only calls the methods below, but prom-client's type is that of its own metrics.
+    // The registry only calls the methods below, but prom-client's type describes its own metrics.
     registry.registerMetric(this as unknown as Metric);
   }
 

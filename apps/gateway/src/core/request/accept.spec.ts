@@ -16,7 +16,7 @@ function choose(header: string, offer: Offer): string {
   }
 }
 
-// The expected values are kube-apiserver's answers.
+// The expected values are kube-apiserver's responses.
 describe('negotiation of the representation', () => {
   it.each([
     ['', 'json'],

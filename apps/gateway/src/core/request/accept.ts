@@ -31,7 +31,7 @@ interface Clause {
 const json: Representation = { encoding: 'json', as: '', version: 'v1' };
 const cache = new Map<string, readonly Clause[]>();
 const cacheLimit = 500;
-/** Sorting takes quadratic time, so further clauses are not considered. */
+/** Sorting takes quadratic time, so later clauses are not considered. */
 const maximumClauses = 100;
 /** Longer headers are not remembered. A client could otherwise fill the memory with them. */
 const maximumRememberedLength = 1024;

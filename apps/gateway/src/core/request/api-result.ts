@@ -3,7 +3,7 @@ import { type DeepReadonly, encodeJson, type KubernetesObject } from '#machinery
 import { type ServedResource } from '../resources/served-resource';
 import { type VersionedObject } from '../cache/versioned-object';
 
-/** A handler's answer before it is encoded for the transport. Errors are thrown as `ApiError`. */
+/** A handler's response before it is encoded for the transport. Errors are thrown as `ApiError`. */
 export type ApiResult = ObjectResult | ListResult | WatchResult | RawResult | StreamResult;
 
 interface Warned {
@@ -73,7 +73,7 @@ export interface RawResult extends Warned {
   readonly body: Buffer;
 }
 
-/** A stream of bytes: logs, or a backend's answer. */
+/** A stream of bytes: logs, or a backend's response. */
 export interface StreamResult extends Warned {
   readonly type: 'stream';
   readonly status: number;

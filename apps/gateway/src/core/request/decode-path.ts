@@ -1,5 +1,5 @@
 /**
- * Decodes a percent-encoded path. Bytes that are not UTF-8 become U+FFFD, as in upstream's answers.
+ * Decodes a percent-encoded path. Bytes that are not UTF-8 become U+FFFD, as in upstream's responses.
  * @returns undefined if a percent sign is not followed by two hexadecimal digits
  */
 export function decodePath(path: string): string | undefined {

@@ -23,12 +23,12 @@ export interface AuditTrail extends RequestAudit {
   /** The request is authenticated. Wait for the promise: the log limits how many events wait to be written. */
   receive(user: UserInfo): Promise<void> | undefined;
   impersonate(user: UserInfo): void;
-  /** The answer. `encode` returns its JSON; it is only called if the log has answers. */
-  answer(result: ApiResult, encode: () => string): void;
+  /** The response. `encode` returns its JSON; it is only called if the log has responses. */
+  respond(result: ApiResult, encode: () => string): void;
   fail(error: unknown): void;
   /** The headers of a stream are about to be sent. */
   start(code: number): void;
-  /** The answer is complete. Further calls have no effect. */
+  /** The response is complete. Further calls have no effect. */
   end(code: number): void;
 }
 

@@ -8,7 +8,7 @@ test('the first request of an iteration starts at once, and the others take each
     await Promise.resolve();
     steps.push(`store ${name}`);
   };
-  // Callbacks of one iteration of the event loop, like those of several sockets.
+  // Callbacks of one iteration of the event loop, as from several sockets.
   const arrive = (name: string): Promise<void> => new Promise((resolve) => setImmediate(() => resolve(handle(name))));
   await Promise.all(['a', 'b', 'c'].map(arrive));
   expect(steps).toEqual(['decode a', 'store a', 'decode b', 'decode c', 'store b', 'store c']);

@@ -16,14 +16,14 @@ export interface ResourceDescription {
 
 /**
  * All served resources, by group, version and plural. Built-in resources stay; custom resources come and go with their
- * definitions.
+ * CRDs.
  */
 @Injectable()
 export class ResourceTable {
   private readonly served = new Map<string, ServedResource>();
   /** Reduced forms of built-in resources for Nestor's components. They are served, but not part of `all` and discovery. */
   readonly views: readonly ServedResource[];
-  /** The custom resources of each definition. */
+  /** The custom resources of each CRD. */
   private readonly custom = new Map<string, readonly ServedResource[]>();
   private readonly listeners = new Set<() => void>();
   private groupVersions: ReadonlySet<string>;
@@ -69,7 +69,7 @@ export class ResourceTable {
     return (this.listed ??= this.all.map(({ definition }) => definition));
   }
 
-  /** Replaces the custom resources of a definition. An empty list removes them. Built-in resources have precedence. */
+  /** Replaces the custom resources of a CRD. An empty list removes them. Built-in resources have precedence. */
   replace(owner: string, descriptions: readonly ResourceDescription[]): void {
     const old = this.custom.get(owner) ?? [];
     for (const resource of old) this.served.delete(nameOf(resource.definition));
@@ -84,7 +84,7 @@ export class ResourceTable {
     for (const listener of this.listeners) listener();
   }
 
-  /** Calls back when custom resources have been added, changed or removed. */
+  /** Calls the listener when custom resources have been added, changed or removed. */
   onChange(listener: () => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);

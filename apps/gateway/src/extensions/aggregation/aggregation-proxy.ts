@@ -17,27 +17,27 @@ const discoveryMs = 5000;
 const redirected = 'the backend attempted to redirect this request, which is not permitted';
 
 /**
- * Forwards a request to an extension API server. The body of the answer is not buffered, except for callers on the bus.
- * Errors are answered in plain text, as upstream does.
+ * Forwards a request to an extension API server. The body of the response is not buffered, except for callers on the bus.
+ * Errors are served in plain text, as upstream does.
  */
-export async function forwardToServer(request: ApiRequest, { definition, server }: RemoteApi): Promise<ApiResult> {
-  if (!isAvailable(definition)) return failure(request, 503, 'service unavailable');
+export async function forwardToServer(request: ApiRequest, { apiService, server }: RemoteApi): Promise<ApiResult> {
+  if (!isAvailable(apiService)) return failure(request, 503, 'service unavailable');
   refuseDots(request.path);
   if (request.wire === undefined && isWatch(request)) throw badRequest('extension APIs cannot be watched on the bus');
   try {
     if (server.isSimulated()) return simulatedResponse(request);
-    const answer = await server.send(outgoing(request));
-    const status = answer.statusCode ?? 502;
+    const response = await server.send(outgoing(request));
+    const status = response.statusCode ?? 502;
     if (status >= 300 && status < 400 && status !== 304) {
-      answer.destroy();
+      response.destroy();
       return failure(request, 502, redirected, '');
     }
-    if (request.wire === undefined) return await buffered(request, answer);
+    if (request.wire === undefined) return await buffered(request, response);
     return {
       type: 'stream',
       status,
-      headers: returnedHeaders(answer),
-      body: answer,
+      headers: returnedHeaders(response),
+      body: response,
       endsOnStop: isWatch(request),
     };
   } catch (error) {
@@ -51,11 +51,11 @@ export async function forwardToServer(request: ApiRequest, { definition, server 
 export async function upgradeToServer(
   request: ApiRequest,
   wire: WireRequest,
-  { definition, server }: RemoteApi,
+  { apiService, server }: RemoteApi,
   client: Duplex,
   head: Buffer,
 ): Promise<void> {
-  if (!isAvailable(definition)) throw serviceUnavailable('service unavailable');
+  if (!isAvailable(apiService)) throw serviceUnavailable('service unavailable');
   refuseDots(request.path);
   const { method, signal } = request;
   const [endpoint] = server.endpoints();
@@ -120,14 +120,14 @@ function wireOf(request: ApiRequest): WireRequest {
   };
 }
 
-/** The whole answer, for callers on the bus. @throws BadRequest for watches and for answers that are too large */
-async function buffered(request: ApiRequest, answer: IncomingMessage): Promise<ApiResult> {
+/** The whole response, for callers on the bus. @throws BadRequest for watches and for responses that are too large */
+async function buffered(request: ApiRequest, response: IncomingMessage): Promise<ApiResult> {
   const { maximumListBytes = Infinity } = request;
-  const type = answer.headers['content-type'] ?? '';
-  const body = await readBody(answer, maximumListBytes).catch((error: unknown) => {
+  const type = response.headers['content-type'] ?? '';
+  const body = await readBody(response, maximumListBytes).catch((error: unknown) => {
     throw error instanceof RangeError ? badRequest(error.message) : error;
   });
-  return { type: 'raw', status: answer.statusCode ?? 502, headers: { 'content-type': type }, body };
+  return { type: 'raw', status: response.statusCode ?? 502, headers: { 'content-type': type }, body };
 }
 
 /** Clients get plain text, as from upstream. Callers on the bus expect an `ApiError`. */

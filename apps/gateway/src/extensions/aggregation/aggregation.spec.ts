@@ -6,7 +6,7 @@ import { createBusClient } from '#client';
 import { systemClock } from '#machinery';
 import { createCa, frontProxyRequest, issueCertificate, type KeyPair, kubeletClientRequest } from '#pki';
 import { type ExtensionServerFixture, startExtensionServer } from '../../testing/extension-server';
-import { type Answer, type CallOptions, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type CallOptions, type Harness, startHarness } from '../../testing/harness';
 import { type NodeAgentFixture, startNodeAgent } from '../../testing/node-agent';
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
@@ -26,13 +26,13 @@ describe('API aggregation', () => {
   let server: ExtensionServerFixture;
   let frontProxy: KeyPair;
 
-  const call = (method: string, path: string, options?: CallOptions): Promise<Answer> =>
+  const call = (method: string, path: string, options?: CallOptions): Promise<TestResponse> =>
     harness.call(method, path, options);
   const create = async (path: string, body: object): Promise<void> => {
-    const answer = await call('POST', path, { body });
-    expect([answer.status, answer.text]).toEqual([201, expect.anything()]);
+    const response = await call('POST', path, { body });
+    expect([response.status, response.text]).toEqual([201, expect.anything()]);
   };
-  const patch = (path: string, body: object): Promise<Answer> =>
+  const patch = (path: string, body: object): Promise<TestResponse> =>
     call('PATCH', path, { body, contentType: 'application/merge-patch+json' });
   /** Waits for a reason of the condition `Available`. @returns its status and message */
   const availability = async (reason: string): Promise<[string, string]> => {
@@ -175,7 +175,7 @@ describe('API aggregation', () => {
 
   it('forwards requests as the authenticated user', async () => {
     server.received.length = 0;
-    const answer = await call('GET', `${widgets}?limit=5&x=%2F`, {
+    const response = await call('GET', `${widgets}?limit=5&x=%2F`, {
       headers: {
         'x-remote-user': 'eve',
         'x-remote-group': 'system:masters',
@@ -186,7 +186,7 @@ describe('API aggregation', () => {
         'impersonate-extra-example.com%2fteam': 'a',
       },
     });
-    expect(answer.body).toMatchObject({ kind: 'WidgetList' });
+    expect(response.body).toMatchObject({ kind: 'WidgetList' });
     const [request] = server.received;
     expect(request).toMatchObject({ method: 'GET', url: `${widgets}?limit=5&x=%2F`, client: 'front-proxy-client' });
     const { authorization, ...headers } = request?.headers ?? {};

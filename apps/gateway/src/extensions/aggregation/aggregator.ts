@@ -32,7 +32,7 @@ export class Aggregator {
   }
 
   /**
-   * @param path of the API: that of the request, or the part of it after `/openapi/v3`
+   * @param path of the API: the path of the request, or the part of it after `/openapi/v3`
    * @returns undefined if no extension API server has the path; `request` must have been authorized
    */
   handle(request: ApiRequest, path = request.path): Promise<ApiResult> | undefined {

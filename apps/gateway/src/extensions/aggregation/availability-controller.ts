@@ -78,7 +78,7 @@ export class AvailabilityController implements OnApplicationBootstrap, BeforeApp
     const onEvents = (events: readonly CacheEvent[]): void => {
       const changed = new Set(events.map(({ object: { object } }) => serviceKey(object, serviceOf(object))));
       for (const name of apis.names) {
-        const { namespace = '', name: service = '' } = apis.get(name)?.definition.spec?.service ?? {};
+        const { namespace = '', name: service = '' } = apis.get(name)?.apiService.spec?.service ?? {};
         if (changed.has(`${namespace}/${service}`)) this.queue.add(name);
       }
     };
@@ -111,14 +111,14 @@ export class AvailabilityController implements OnApplicationBootstrap, BeforeApp
     // The APIService has changed meanwhile, and is in the queue again.
     if (current?.server !== api.server) return true;
     apis.describe(name, found);
-    await this.report(current.definition, availability);
+    await this.report(current.apiService, availability);
     this.queue.addAfter(name, recheckMs);
     return availability.reason !== 'FailedDiscoveryCheck';
   }
 
   private async ask(api: RemoteApi): Promise<DiscoveryCheck> {
     const { table } = this;
-    const reference = api.definition.spec?.service ?? {};
+    const reference = api.apiService.spec?.service ?? {};
     const { namespace = '', name = '' } = reference;
     const services = table.require(resources.services);
     const service: DeepReadonly<Service> | undefined = services.cache.get(services.key(namespace, name))?.object;
@@ -131,15 +131,15 @@ export class AvailabilityController implements OnApplicationBootstrap, BeforeApp
   }
 
   /** Writes the condition if it has changed. */
-  private async report(definition: DeepReadonly<APIService>, availability: Availability): Promise<void> {
+  private async report(apiService: DeepReadonly<APIService>, availability: Availability): Promise<void> {
     const { client, clock, metrics } = this;
-    const old = findCondition(definition.status, 'Available');
+    const old = findCondition(apiService.status, 'Available');
     const { status, reason, message } = availability;
     if (old?.status === status && old.reason === reason && old.message === message) return;
-    const conditions = withCondition(definition.status, { type: 'Available', ...availability }, clock.now());
-    const written = { ...definition, status: { ...definition.status, conditions } };
+    const conditions = withCondition(apiService.status, { type: 'Available', ...availability }, clock.now());
+    const written = { ...apiService, status: { ...apiService.status, conditions } };
     await client.update(resources.apiServices, written, { subresource: 'status' });
-    if (isAvailable(definition) && status !== 'True') metrics.lost(definition.metadata?.name ?? '', reason);
+    if (isAvailable(apiService) && status !== 'True') metrics.lost(apiService.metadata?.name ?? '', reason);
   }
 }
 

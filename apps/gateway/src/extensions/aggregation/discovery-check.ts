@@ -19,8 +19,8 @@ export interface DiscoveryCheck {
 }
 
 /** Asks the server for the resources of its API. It is available if one of its endpoints answers. */
-export async function checkDiscovery({ definition, server }: RemoteApi): Promise<DiscoveryCheck> {
-  const { group = '', version = '' } = definition.spec ?? {};
+export async function checkDiscovery({ apiService, server }: RemoteApi): Promise<DiscoveryCheck> {
+  const { group = '', version = '' } = apiService.spec ?? {};
   const path = `/apis/${group}/${version}`;
   const failures: string[] = [];
   const ask = async (endpoint: Backend): Promise<FetchedDocument> => {
@@ -32,7 +32,7 @@ export async function checkDiscovery({ definition, server }: RemoteApi): Promise
     } catch (error) {
       failures.push(`failing or missing response from ${url}: Get ${goQuote(url)}: ${unreachableReason(error)}`);
     }
-    throw new Error('no answer');
+    throw new Error('no response');
   };
   try {
     if (server.isSimulated()) return { availability: simulated, resources: [] };

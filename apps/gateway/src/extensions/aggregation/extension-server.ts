@@ -26,14 +26,14 @@ export class ExtensionServer {
 
   constructor(
     /** With `spec.service`. */
-    private readonly definition: DeepReadonly<APIService>,
+    private readonly apiService: DeepReadonly<APIService>,
     private readonly backends: Pick<Backends, 'endpointsOf'>,
     private readonly frontProxy: GatewayConfig['frontProxy'],
   ) {}
 
   /** The ready endpoints of the Service, in random order. @throws ServiceUnavailable if there are none */
   endpoints(): readonly Backend[] {
-    const { namespace = '', name = '', port = 443 } = this.definition.spec?.service ?? {};
+    const { namespace = '', name = '', port = 443 } = this.apiService.spec?.service ?? {};
     return this.backends.endpointsOf(namespace, name, port);
   }
 
@@ -43,12 +43,12 @@ export class ExtensionServer {
   }
 
   /**
-   * Sends a request to an endpoint. Redirects are not followed. Resolves when the headers of the answer arrive.
+   * Sends a request to an endpoint. Redirects are not followed. Resolves when the headers of the response arrive.
    * @throws ServiceUnavailable if the server cannot be reached, InternalError if `caBundle` is unreadable
    */
   async send(request: ServerRequest, endpoint = this.endpoints()[0]!): Promise<IncomingMessage> {
     const { method, body } = request;
-    if (!repeatable.has(method) || body !== undefined) return answerTo(await this.openAlone(request, endpoint), body);
+    if (!repeatable.has(method) || body !== undefined) return responseTo(await this.openAlone(request, endpoint), body);
     const destination = { key: endpoint.authority, connect: (signal: AbortSignal) => this.connect(endpoint, signal) };
     try {
       return await this.connections.send(destination, optionsOf(request, endpoint));
@@ -79,7 +79,7 @@ export class ExtensionServer {
   }
 
   private tlsOptions(): TlsOptions {
-    const { service, caBundle = '', insecureSkipTLSVerify = false } = this.definition.spec ?? {};
+    const { service, caBundle = '', insecureSkipTLSVerify = false } = this.apiService.spec ?? {};
     const ca = Buffer.from(caBundle, 'base64').toString('utf8');
     if (ca !== '' && !ca.includes('-----BEGIN CERTIFICATE-----')) {
       throw internalError('unable to load root certificates: unable to parse bytes as PEM block');
@@ -101,11 +101,11 @@ function optionsOf(
   return { method, path, signal, headers: { ...headers, host: authority } };
 }
 
-function answerTo(outgoing: ClientRequest, body?: Readable): Promise<IncomingMessage> {
+function responseTo(outgoing: ClientRequest, body?: Readable): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     outgoing.once('response', resolve);
     outgoing.on('error', (error) => reject(unreachable(unreachableReason(error))));
-    // Errors while sending show up as a missing or failed answer.
+    // Errors while sending show up as a missing or failed response.
     if (body === undefined) outgoing.end();
     else pipeline(body, outgoing, () => undefined);
   });

@@ -15,7 +15,7 @@ export interface FetchedDocument {
 
 /**
  * Reads a document of an extension API server: discovery or OpenAPI.
- * @throws ServiceUnavailable if the server does not answer within 5 s, RangeError if the document is too large
+ * @throws ServiceUnavailable if the server does not respond within 5 s, RangeError if the document is too large
  */
 export async function fetchDocument(
   server: ExtensionServer,
@@ -25,6 +25,6 @@ export async function fetchDocument(
 ): Promise<FetchedDocument> {
   const headers = { accept: 'application/json', 'user-agent': 'kube-apiserver', ...identityHeaders(aggregator) };
   const signal = AbortSignal.timeout(timeoutMs);
-  const answer = await server.send({ method: 'GET', path, headers, signal }, endpoint);
-  return { status: answer.statusCode ?? 502, body: await readBody(answer, maximumBytes) };
+  const response = await server.send({ method: 'GET', path, headers, signal }, endpoint);
+  return { status: response.statusCode ?? 502, body: await readBody(response, maximumBytes) };
 }

@@ -9,18 +9,18 @@ import { ExtensionServer } from './extension-server';
 
 /** A group version that an extension API server serves. */
 export interface RemoteApi {
-  readonly definition: DeepReadonly<APIService>;
+  readonly apiService: DeepReadonly<APIService>;
   readonly server: ExtensionServer;
 }
 
 /**
- * The group versions with an APIService that names a Service, except for those of built-in resources, which the gateway
+ * The group versions with an APIService that names a Service, except for group versions of built-in resources, which the gateway
  * always serves itself.
  */
 @Injectable()
 export class RemoteApis implements BeforeApplicationShutdown {
   private readonly byName = new Map<string, RemoteApi>();
-  /** The resources of each API in the form of aggregated discovery, while its server answers. */
+  /** The resources of each API in the form of aggregated discovery, while its server responds. */
   private readonly discovered = new Map<string, readonly object[]>();
   private readonly listeners = new Set<(names: readonly string[]) => void>();
   private described: readonly RemoteVersion[] | undefined;
@@ -57,14 +57,14 @@ export class RemoteApis implements BeforeApplicationShutdown {
 
   /** For discovery. The array is the same until something changes. */
   get versions(): readonly RemoteVersion[] {
-    return (this.described ??= [...this.byName].map(([name, { definition }]) => {
-      const { group = '', version = '', groupPriorityMinimum = 0, versionPriority = 0 } = definition.spec ?? {};
-      const found = isAvailable(definition) ? this.discovered.get(name) : undefined;
+    return (this.described ??= [...this.byName].map(([name, { apiService }]) => {
+      const { group = '', version = '', groupPriorityMinimum = 0, versionPriority = 0 } = apiService.spec ?? {};
+      const found = isAvailable(apiService) ? this.discovered.get(name) : undefined;
       return { group, version, groupPriorityMinimum, versionPriority, ...(found && { resources: found }) };
     }));
   }
 
-  /** @param found undefined if the server does not answer */
+  /** @param found undefined if the server does not respond */
   describe(name: string, found: readonly object[] | undefined): void {
     if (jsonEquals(found, this.discovered.get(name))) return;
     if (found === undefined) this.discovered.delete(name);
@@ -72,7 +72,7 @@ export class RemoteApis implements BeforeApplicationShutdown {
     this.described = undefined;
   }
 
-  /** Calls back with the names of APIs that are new, removed, or served by another server than before. */
+  /** Calls the listener with the names of APIs that are new, removed, or served by another server than before. */
   onChange(listener: (names: readonly string[]) => void): void {
     this.listeners.add(listener);
   }
@@ -87,21 +87,21 @@ export class RemoteApis implements BeforeApplicationShutdown {
     const seen = new Set<string>();
     const changed: string[] = [];
     for (const { object } of cache.range(cache.prefix)) {
-      const definition = object as DeepReadonly<APIService>;
-      const { spec, metadata } = definition;
+      const apiService = object as DeepReadonly<APIService>;
+      const { spec, metadata } = apiService;
       if (spec?.service === undefined || this.table.hasGroupVersion(spec.group ?? '', spec.version ?? '')) continue;
       const name = metadata?.name ?? '';
       seen.add(name);
       const known = this.byName.get(name);
-      const isSameServer = known !== undefined && jsonEquals(known.definition.spec, spec);
+      const isSameServer = known !== undefined && jsonEquals(known.apiService.spec, spec);
       if (!isSameServer) {
         known?.server.retire();
         changed.push(name);
       }
       const server = isSameServer
         ? known.server
-        : new ExtensionServer(definition, this.backends, this.config.frontProxy);
-      this.byName.set(name, { definition, server });
+        : new ExtensionServer(apiService, this.backends, this.config.frontProxy);
+      this.byName.set(name, { apiService, server });
     }
     for (const [name, { server }] of this.byName) {
       if (seen.has(name)) continue;

@@ -25,7 +25,7 @@ interface Kept {
 
 /**
  * The OpenAPI documents of extension API servers. They are read when a client asks for them, and at most once a minute.
- * The last document of a server remains while it does not answer.
+ * The last document of a server remains while it does not respond.
  */
 export class RemoteDocuments {
   private readonly kept = new Map<string, Kept>();
@@ -52,7 +52,7 @@ export class RemoteDocuments {
     const api = this.apis.get(name);
     const kept = this.kept.get(name);
     const now = this.clock.monotonic();
-    if (api === undefined || !isAvailable(api.definition) || (kept !== undefined && now - kept.fetchedAt < freshMs)) {
+    if (api === undefined || !isAvailable(api.apiService) || (kept !== undefined && now - kept.fetchedAt < freshMs)) {
       return kept?.document;
     }
     const next = await this.fetch(api, kept).catch(() => ({ hash: '', document: kept?.document }));
@@ -61,7 +61,7 @@ export class RemoteDocuments {
   }
 
   private async fetch(
-    { definition, server }: RemoteApi,
+    { apiService, server }: RemoteApi,
     kept: Kept | undefined,
   ): Promise<Pick<Kept, 'hash' | 'document'>> {
     const { status, body } = await fetchDocument(server, this.path, maximumBytes);
@@ -69,7 +69,7 @@ export class RemoteDocuments {
     if (status !== 200) return { hash: '', document: undefined };
     const hash = createHash('sha256').update(body).digest('base64');
     if (kept?.hash === hash) return kept;
-    const { group = '', version = '' } = definition.spec ?? {};
+    const { group = '', version = '' } = apiService.spec ?? {};
     const content = JSON.parse(body.toString('utf8')) as OpenApiObject | null;
     return { hash, document: content === null ? undefined : { prefix: `/apis/${group}/${version}`, content } };
   }

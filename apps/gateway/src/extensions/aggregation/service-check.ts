@@ -6,7 +6,7 @@ export type Availability = Required<Pick<APIServiceCondition, 'status' | 'reason
 
 /**
  * Checks the Service that an APIService names, without connecting to it.
- * @param slices those of the Service
+ * @param slices the EndpointSlices of the Service
  * @returns undefined if the server might answer
  */
 export function checkService(

@@ -2,7 +2,7 @@ import { type EventMessage, eventSubject } from '#bus';
 import { createBusClient } from '#client';
 import { systemClock } from '#machinery';
 import { request } from 'undici';
-import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
 import { startWebhookServer, type WebhookServerFixture } from '../../testing/webhook-server';
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -83,7 +83,7 @@ describe('a conversion webhook', () => {
     await server.stop();
   });
 
-  const create = (path: string, name: string, spec: object): Promise<Answer> =>
+  const create = (path: string, name: string, spec: object): Promise<TestResponse> =>
     harness.call('POST', path, {
       body: { apiVersion: path.split('/').slice(2, 4).join('/'), kind: 'Tab', metadata: { name }, spec },
     });
@@ -181,8 +181,8 @@ describe('a conversion webhook', () => {
       'returned invalid object at index 0: invalid groupVersion (expected example.com/v1, received example.com/v2)',
       (review) => ({ ...convert(review), convertedObjects: review.request.objects }),
     ],
-  ])('%s', async (message, answer) => {
-    respond = answer;
+  ])('%s', async (message, respondWith) => {
+    respond = respondWith;
     const refused = await create(v2, 'f', { host: 'f', port: '1' });
     expect([refused.status, refused.body.message]).toEqual([
       500,
@@ -190,7 +190,7 @@ describe('a conversion webhook', () => {
     ]);
   });
 
-  it('fails requests with an answer that is no JSON', async () => {
+  it('fails requests with a response that is no JSON', async () => {
     respond = () => 'hello';
     const refused = await create(v2, 'f', { host: 'f', port: '1' });
     const problem = "couldn't get version/kind; json parse error: invalid character 'h' looking for beginning of value";
@@ -231,7 +231,7 @@ describe('a conversion webhook', () => {
     ]);
   });
 
-  it('is not needed to delete a definition with its objects', async () => {
+  it('is not needed to delete a CRD with its objects', async () => {
     respond = () => 'hello';
     await harness.call('DELETE', `${definitions}/tabs.example.com`);
     for (;;) {

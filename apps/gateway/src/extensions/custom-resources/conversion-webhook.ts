@@ -30,7 +30,7 @@ const reviewVersions = ['v1', 'v1beta1'];
 
 type Convertible = DeepReadonly<KubernetesObject>;
 
-/** Converts custom resources between versions with the webhook of their definition: `ConversionReview`. */
+/** Converts custom resources between versions with the webhook of their CRD: `ConversionReview`. */
 export class ConversionWebhook {
   constructor(
     private readonly config: DeepReadonly<WebhookConversion>,

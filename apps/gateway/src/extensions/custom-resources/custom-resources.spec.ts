@@ -1,4 +1,4 @@
-import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
 
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const free = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
@@ -29,14 +29,14 @@ describe('custom resources', () => {
   });
   afterAll(() => harness.stop());
 
-  const until = async (path: string, isDone: (answer: Answer) => boolean): Promise<Answer> => {
+  const until = async (path: string, isDone: (response: TestResponse) => boolean): Promise<TestResponse> => {
     for (;;) {
-      const answer = await harness.call('GET', path);
-      if (isDone(answer)) return answer;
+      const response = await harness.call('GET', path);
+      if (isDone(response)) return response;
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   };
-  /** Creates a definition. @returns the path of its resource when it is served */
+  /** Creates a CRD. @returns the path of its resource when it is served */
   const install = async (plural: string, kind: string, ...versions: object[]): Promise<string> => {
     const body = definition(plural, kind, versions.length === 0 ? [{}] : versions);
     const created = await harness.call('POST', definitions, { body });
@@ -45,13 +45,13 @@ describe('custom resources', () => {
     await until(path, ({ status }) => status === 200);
     return path;
   };
-  const create = (path: string, kind: string, name: string, content: object = {}): Promise<Answer> =>
+  const create = (path: string, kind: string, name: string, content: object = {}): Promise<TestResponse> =>
     harness.call('POST', path, { body: { apiVersion: 'example.com/v1', kind, metadata: { name }, ...content } });
 
-  it('are in discovery, OpenAPI and APIServices as long as their definition exists', async () => {
+  it('are in discovery, OpenAPI and APIServices as long as their CRD exists', async () => {
     const path = await install('shorts', 'Short');
     const group = '/apis/example.com/v1';
-    const names = ({ body }: Answer): string[] =>
+    const names = ({ body }: TestResponse): string[] =>
       ((body?.resources ?? []) as { name: string }[]).map(({ name }) => name);
     expect(names(await harness.call('GET', group))).toContain('shorts');
     expect(JSON.parse((await harness.call('GET', '/openapi/v3')).text).paths).toHaveProperty(['apis/example.com/v1']);
@@ -160,21 +160,21 @@ describe('custom resources', () => {
     expect((await harness.call('GET', `${path}/a`)).body).toMatchObject({ spec: { count: 5 }, status: { count: 1 } });
   });
 
-  it('wait for their names if another definition has them', async () => {
+  it('wait for their names if another CRD has them', async () => {
     await install('firsts', 'Taken');
     await harness.call('POST', definitions, { body: definition('seconds', 'Taken', [{}]) });
-    const conditionsOf = ({ body }: Answer): string[] =>
+    const conditionsOf = ({ body }: TestResponse): string[] =>
       ((body.status.conditions ?? []) as { type: string; reason: string }[]).map(
         ({ type, reason }) => `${type}: ${reason}`,
       );
     const second = `${definitions}/seconds.example.com`;
-    const waiting = await until(second, (answer) => conditionsOf(answer).length > 0);
+    const waiting = await until(second, (response) => conditionsOf(response).length > 0);
     expect(conditionsOf(waiting)).toEqual(['NamesAccepted: ListKindConflict', 'Established: NotAccepted']);
     await harness.call('DELETE', `${definitions}/firsts.example.com`);
-    await until(second, (answer) => conditionsOf(answer).includes('Established: InitialNamesAccepted'));
+    await until(second, (response) => conditionsOf(response).includes('Established: InitialNamesAccepted'));
   });
 
-  it('cannot be created while their definition is deleted', async () => {
+  it('cannot be created while their CRD is deleted', async () => {
     const path = await install('ending', 'Ending');
     const held = { metadata: { name: 'held', finalizers: ['example.com/held'] } };
     await harness.call('POST', path, { body: { apiVersion: 'example.com/v1', kind: 'Ending', ...held } });

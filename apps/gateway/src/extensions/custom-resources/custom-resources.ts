@@ -7,9 +7,9 @@ import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
 import { WebhookCaller } from '../proxy/webhook-caller';
 import type * as strategies from './custom-strategy';
-import { isTerminating } from './definition-status';
+import { isTerminating } from './crd-status';
 
-type Definition = DeepReadonly<CustomResourceDefinition>;
+type Crd = DeepReadonly<CustomResourceDefinition>;
 
 /** Loads the validation of custom resources on demand: most clusters have none. */
 function loadStrategies(): typeof strategies {
@@ -21,7 +21,7 @@ function loadStrategies(): typeof strategies {
 /** Keeps the resource table in step with the established CustomResourceDefinitions. */
 @Injectable()
 export class CustomResources {
-  private readonly served = new Map<string, Definition>();
+  private readonly served = new Map<string, Crd>();
 
   /** @param webhooks calls the webhooks that convert objects between versions */
   constructor(
@@ -38,42 +38,42 @@ export class CustomResources {
 
   private readAll(): void {
     const { cache } = this.table.require(resources.customResourceDefinitions);
-    const found = [...cache.range(cache.prefix)].map(({ object }) => object as Definition);
+    const found = [...cache.range(cache.prefix)].map(({ object }) => object as Crd);
     const names = new Set(found.map(({ metadata }) => metadata?.name));
     for (const name of this.served.keys()) if (!names.has(name)) this.remove(name);
-    for (const definition of found) this.serve(definition);
+    for (const crd of found) this.serve(crd);
   }
 
   private follow({ type, object }: CacheEvent): void {
-    const definition = object.object as Definition;
-    if (type === 'DELETED') this.remove(definition.metadata?.name ?? '');
-    else this.serve(definition);
+    const crd = object.object as Crd;
+    if (type === 'DELETED') this.remove(crd.metadata?.name ?? '');
+    else this.serve(crd);
   }
 
   /** A CRD that cannot be served must not keep the API from starting, or it could never be deleted. */
-  private serve(definition: Definition): void {
-    const name = definition.metadata?.name ?? '';
+  private serve(crd: Crd): void {
+    const name = crd.metadata?.name ?? '';
     try {
-      this.replace(name, definition);
+      this.replace(name, crd);
     } catch (error) {
       this.logger.error({ err: error, name }, 'cannot serve a CRD; correct or delete it');
       this.remove(name);
     }
   }
 
-  private replace(name: string, definition: Definition): void {
+  private replace(name: string, crd: Crd): void {
     const old = this.served.get(name);
-    if (old !== undefined && isSame(old, definition)) return;
-    const served = customResources(definition);
+    if (old !== undefined && isSame(old, crd)) return;
+    const served = customResources(crd);
     const [first] = served;
     if (first === undefined) return;
-    const stored = { ...first, version: storedVersion(definition).name };
-    this.served.set(name, definition);
+    const stored = { ...first, version: storedVersion(crd).name };
+    this.served.set(name, crd);
     const { customStrategy, VersionConversion } = loadStrategies();
-    const conversions = new VersionConversion(definition, this.webhooks);
+    const conversions = new VersionConversion(crd, this.webhooks);
     this.table.replace(
       name,
-      definition.spec.versions.flatMap((version) => {
+      crd.spec.versions.flatMap((version) => {
         const resource = served.find((one) => one.version === version.name);
         if (resource === undefined) return [];
         const { typed: schema } = conversions.schemaOf(`${resource.group}/${resource.version}`);
@@ -81,7 +81,7 @@ export class CustomResources {
         return [
           {
             definition: resource,
-            strategy: customStrategy({ custom: definition, version, resource, conversion }),
+            strategy: customStrategy({ custom: crd, version, resource, conversion }),
             schema,
           },
         ];
@@ -94,8 +94,8 @@ export class CustomResources {
   }
 }
 
-/** Whether two states of a definition are served in the same way. */
-function isSame(a: Definition, b: Definition): boolean {
+/** Whether two states of a CRD are served in the same way. */
+function isSame(a: Crd, b: Crd): boolean {
   return (
     jsonEquals(a.spec, b.spec) &&
     jsonEquals(a.status?.acceptedNames, b.status?.acceptedNames) &&

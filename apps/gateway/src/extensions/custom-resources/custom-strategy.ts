@@ -13,7 +13,7 @@ import {
   withValidationBudget,
 } from '#machinery';
 import { applyDefaults, maximumDefaultBytes } from './defaults';
-import { isTerminating } from './definition-status';
+import { isTerminating } from './crd-status';
 import { validateEmbeddedObjects } from './embedded-objects';
 import { finalizerWarnings } from './finalizer-warnings';
 import { validateListTypes } from './list-types';

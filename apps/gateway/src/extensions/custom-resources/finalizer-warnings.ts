@@ -2,7 +2,7 @@ import { type DeepReadonly, goQuote, type KubernetesObject } from '#machinery';
 
 const standard = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
-/** Warns of new finalizers without a domain, which may collide with those of other controllers. */
+/** Warns of new finalizers without a domain, which may collide with other controllers' finalizers. */
 export function finalizerWarnings(
   { metadata }: DeepReadonly<KubernetesObject>,
   old: DeepReadonly<KubernetesObject> | undefined,

@@ -107,7 +107,7 @@ function convertAll(properties: Schema['properties'] = {}, dialect: Dialect): Re
   return Object.fromEntries(Object.entries(properties).map(([name, schema]) => [name, convert(schema, dialect)]));
 }
 
-/** `apiVersion` and `kind`, described as those of built-in kinds. */
+/** `apiVersion` and `kind`, described as in built-in kinds. */
 function typeMeta(): Record<string, OpenApiObject> {
   const { apiVersion, kind } = schemaFor('', 'v1', 'ConfigMap').fields;
   return {

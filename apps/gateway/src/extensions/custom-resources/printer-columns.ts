@@ -13,7 +13,7 @@ import { compileJsonPath } from './json-path';
 
 type Definition = DeepReadonly<CustomResourceColumnDefinition>;
 
-/** The columns that every table may have. Their descriptions are those of the metadata of any kind. */
+/** The columns that every table may have. Their descriptions come from the metadata of any kind. */
 const common = columnsOf(resources.configMaps, [nameColumn, ageColumn]);
 
 /** The table of a custom resource: its name and its `additionalPrinterColumns`, or its age if it has none. */

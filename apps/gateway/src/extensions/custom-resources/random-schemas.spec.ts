@@ -84,17 +84,17 @@ describe('schemas of custom resources', () => {
   };
 
   it('are accepted or refused, whatever they are', async () => {
-    const answers = [201, 400, 422];
+    const responses = [201, 400, 422];
     const settings = { seed: 20_261, numRuns: 60 };
     const anything = fc.oneof(schemas.schema, fc.jsonValue());
     await fc.assert(
-      fc.asyncProperty(anything, async (schema) => expect(answers).toContain(await check(schema))),
+      fc.asyncProperty(anything, async (schema) => expect(responses).toContain(await check(schema))),
       settings,
     );
     const object = { type: 'object' };
     await fc.assert(
       fc.asyncProperty(schemas.schema, async (a) =>
-        expect(answers).toContain(await check({ ...object, properties: { a } })),
+        expect(responses).toContain(await check({ ...object, properties: { a } })),
       ),
       settings,
     );

@@ -19,7 +19,7 @@ interface VersionSchema {
 }
 
 /**
- * Converts the objects of a definition between its versions. As upstream, an object gets the defaults of the version in which it was
+ * Converts the objects of a CRD between its versions. As upstream, an object gets the defaults of the version in which it was
  * stored, and then loses the fields that the other version does not have.
  */
 export class VersionConversion {
@@ -27,10 +27,10 @@ export class VersionConversion {
   private readonly webhook: ConversionWebhook | undefined;
 
   constructor(
-    private readonly definition: DeepReadonly<CustomResourceDefinition>,
+    private readonly crd: DeepReadonly<CustomResourceDefinition>,
     caller: WebhookCaller,
   ) {
-    const { strategy, webhook } = definition.spec.conversion ?? {};
+    const { strategy, webhook } = crd.spec.conversion ?? {};
     if (strategy === 'Webhook' && webhook !== undefined) this.webhook = new ConversionWebhook(webhook, caller);
   }
 
@@ -64,7 +64,7 @@ export class VersionConversion {
   schemaOf(apiVersion: string): VersionSchema {
     let found = this.schemas.get(apiVersion);
     if (found === undefined) {
-      const { group, names, versions } = this.definition.spec;
+      const { group, names, versions } = this.crd.spec;
       const own = versions.find(({ name }) => `${group}/${name}` === apiVersion)?.schema?.openAPIV3Schema;
       this.schemas.set(apiVersion, (found = { own, typed: typedSchema(own, names.kind) }));
     }

@@ -34,28 +34,28 @@ export interface Passage {
   readonly path: string;
   readonly place: Place;
   readonly wire: WireRequest;
-  /** Headers that the gateway adds to those of the client. */
+  /** Headers that the gateway adds to the client's headers. */
   readonly ownHeaders?: OutgoingHttpHeaders;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** Forwards a request and returns the backend's answer. @throws ServiceUnavailable if the backend does not answer */
+/** Forwards a request and returns the backend's response. @throws ServiceUnavailable if the backend does not respond */
 export async function forward(passage: Passage, backend: Backend): Promise<StreamResult> {
   const outgoing = await open(passage, backend, { connection: 'close', ...bodyFraming(passage.wire) });
-  const answer = new Promise<IncomingMessage>((resolve, reject) => {
+  const response = new Promise<IncomingMessage>((resolve, reject) => {
     outgoing.once('response', resolve);
     outgoing.on('error', (error) => reject(unreachable(error.message)));
   });
-  // Errors while sending show up as a missing or failed answer.
+  // Errors while sending show up as a missing or failed response.
   pipeline(passage.wire.body, outgoing, () => undefined);
-  return returned(await answer, passage);
+  return returned(await response, passage);
 }
 
 /**
- * Forwards an upgrade request. The backend's answer and everything after it pass through unchanged. Resolves when the
+ * Forwards an upgrade request. The backend's response and everything after it pass through unchanged. Resolves when the
  * connection ends.
- * @throws ServiceUnavailable if the backend does not answer
+ * @throws ServiceUnavailable if the backend does not respond
  */
 export async function forwardUpgrade(passage: Passage, backend: Backend, client: Duplex, head: Buffer): Promise<void> {
   const { upgrade } = passage.wire.headers;
@@ -103,7 +103,7 @@ async function open(passage: Passage, backend: Backend, own: OutgoingHttpHeaders
   });
 }
 
-/** The headers for the backend: those of the client without credentials and hop-by-hop headers, and the proxy's own. */
+/** The headers for the backend: the client's headers without credentials and hop-by-hop headers, and the proxy's own. */
 export function forwardedHeaders(passage: Omit<Passage, 'signal' | 'method'>): OutgoingHttpHeaders {
   const { path, place, ownHeaders } = passage;
   const { headers, remoteAddress } = passage.wire;
@@ -128,7 +128,7 @@ function withoutToken(protocols: string): string {
   return names.filter((name) => !tokenProtocol.test(name)).join(', ');
 }
 
-/** The headers of an answer for the client, without hop-by-hop headers. */
+/** The headers of a response for the client, without hop-by-hop headers. */
 export function returnedHeaders(response: IncomingMessage): Record<string, string | readonly string[]> {
   const headers: Record<string, string | readonly string[]> = {};
   for (const [name, value] of Object.entries(response.headers))

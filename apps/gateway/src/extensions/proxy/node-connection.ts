@@ -50,7 +50,7 @@ export class NodeConnection {
     return { host, port: daemonEndpoints?.kubeletEndpoint?.Port ?? 10250 };
   }
 
-  /** Sends a GET request. Resolves when the headers of the answer arrive. The caller must read or destroy the body. */
+  /** Sends a GET request. Resolves when the headers of the response arrive. The caller must read or destroy the body. */
   get(agent: AgentAddress, path: string, signal: AbortSignal): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const request = https.request({ ...this.options(agent), path, method: 'GET', signal });
@@ -97,10 +97,10 @@ export class NodeConnection {
   async tunnel(agent: AgentAddress, pod: DeepReadonly<Pod>, port: number): Promise<Duplex> {
     const { namespace = '', name = '' } = pod.metadata ?? {};
     const path = `/podTunnel/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}?port=${port}`;
-    const answer = await this.upgrade(agent, path, { upgrade: 'tcp' });
-    if (!answer.switched) throw await refusalOf(answer.response);
-    if (answer.head.length > 0) answer.socket.unshift(answer.head);
-    return answer.socket;
+    const response = await this.upgrade(agent, path, { upgrade: 'tcp' });
+    if (!response.switched) throw await refusalOf(response.response);
+    if (response.head.length > 0) response.socket.unshift(response.head);
+    return response.socket;
   }
 
   /**
@@ -147,7 +147,7 @@ export class NodeConnection {
   }
 }
 
-/** The agent's error answer to an upgrade request. */
+/** The agent's error response to an upgrade request. */
 export async function refusalOf(response: IncomingMessage): Promise<ApiError> {
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk as Buffer);

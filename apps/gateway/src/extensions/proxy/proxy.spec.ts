@@ -5,7 +5,7 @@ import { type AddressInfo, type Server } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { type KeyPair, createCa, issueCertificate, kubeletClientRequest } from '#pki';
-import { type Answer, type CallOptions, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type CallOptions, type Harness, startHarness } from '../../testing/harness';
 import { type NodeAgentFixture, startNodeAgent } from '../../testing/node-agent';
 
 const pods = '/api/v1/namespaces/default/pods';
@@ -22,16 +22,16 @@ describe('proxies', () => {
   let agent: NodeAgentFixture;
   let tunnels: string[];
 
-  const call = (method: string, path: string, options?: CallOptions): Promise<Answer> =>
+  const call = (method: string, path: string, options?: CallOptions): Promise<TestResponse> =>
     harness.call(method, path, options);
   const made = async (path: string, body: { metadata: { name: string }; status?: object }): Promise<void> => {
     const { status, body: object } = await call('POST', path, { body });
     expect(status).toBe(201);
     if (body.status === undefined) return;
-    const answer = await call('PUT', `${path}/${body.metadata.name}/status`, {
+    const response = await call('PUT', `${path}/${body.metadata.name}/status`, {
       body: { ...(object as object), status: body.status },
     });
-    expect(answer.status).toBe(200);
+    expect(response.status).toBe(200);
   };
 
   beforeAll(async () => {
@@ -106,11 +106,11 @@ describe('proxies', () => {
   ])('forwards %s', async (path, tunnel) => {
     tunnels.length = 0;
     const headers = { 'impersonate-user': 'admin', 'impersonate-group': 'system:masters' };
-    const answer = await call('POST', path, { body: '{"a":1}', headers });
-    expect(answer.status).toBe(207);
-    expect(answer.headers['set-cookie']).toEqual(['a=1', 'b=2']);
+    const response = await call('POST', path, { body: '{"a":1}', headers });
+    expect(response.status).toBe(207);
+    expect(response.headers['set-cookie']).toEqual(['a=1', 'b=2']);
     const [uri] = path.split('?');
-    expect(answer.body).toEqual({ method: 'POST', url: '/a/b%20c?x=%2F&y', body: '{"a":1}', uri });
+    expect(response.body).toEqual({ method: 'POST', url: '/a/b%20c?x=%2F&y', body: '{"a":1}', uri });
     expect(tunnels).toEqual([tunnel]);
   });
 
@@ -165,7 +165,7 @@ describe('proxies', () => {
     expect((await call('GET', `/api/v1/nodes/n1:${agent.port}/proxy/pods/?a=b`)).text).toBe('agent /pods/?a=b');
   });
 
-  it("takes the kubelet's usual port for that of the node agent", async () => {
+  it("takes the kubelet's usual port for the port of the node agent", async () => {
     expect((await call('GET', '/api/v1/nodes/n1:10250/proxy/pods')).text).toBe('agent /pods');
   });
 

@@ -15,7 +15,7 @@ const refusedIdentifiers = [
  * Verifies a server as Go does, after a handshake with `rejectUnauthorized: false`. OpenSSL's verdict counts, with one
  * exception. It takes a certificate whose subject equals its issuer for self-signed, and does not look for a CA. Pepr's
  * certificates are like that, since both names are empty.
- * @param ca the trusted certificates as PEM; undefined for those of the system
+ * @param ca the trusted certificates as PEM; undefined for the system's defaults
  * @returns why the server is not trusted, with OpenSSL's code; undefined if it is
  */
 export function verifyServer(socket: tls.TLSSocket, host: string, ca: string | undefined): Error | undefined {

@@ -35,7 +35,7 @@ export class WebhookCaller implements OnApplicationShutdown {
 
   /**
    * @param review the request as JSON
-   * @returns the text of the answer
+   * @returns the text of the response
    * @throws WebhookError with upstream's text
    */
   async post(
@@ -68,9 +68,9 @@ export class WebhookCaller implements OnApplicationShutdown {
           secure(await endpoint.connect(closing), { host: serverName, ...(ca.trim() === '' ? {} : { ca }) }),
       };
       const options = { method: 'POST', path: target.pathname + target.search, headers, signal };
-      const answer = await this.connections.send(destination, options, review);
-      const text = (await readBody(answer, maximumBytes)).toString('utf8');
-      if (answer.statusCode === 200) return text;
+      const response = await this.connections.send(destination, options, review);
+      const text = (await readBody(response, maximumBytes)).toString('utf8');
+      if (response.statusCode === 200) return text;
       throw new WebhookError(
         `an error on the server (${goQuote(text.slice(0, maximumShown).trim())}) has prevented the request from succeeding`,
       );

@@ -16,7 +16,7 @@ const caKeys = ['client-ca-file', 'requestheader-client-ca-file'];
 
 /**
  * Maintains the ConfigMap from which extension API servers learn whose certificates authenticate clients, and who may
- * name the user of a request. Certificates and names of other gateways stay, so that authorities can be replaced.
+ * name the user of a request. Certificates and names of other gateways stay, so that CAs can be replaced.
  */
 export async function ensureExtensionAuthentication(
   bootstrap: Bootstrap,

@@ -20,7 +20,7 @@ export async function ensureLocalApiServices(bootstrap: Bootstrap, table: Resour
   ]);
 }
 
-/** Creates and removes the APIServices of custom resources when their definitions change. @returns ends it */
+/** Creates and removes the APIServices of custom resources when their CRDs change. @returns ends it */
 export function keepLocalApiServices(bootstrap: Bootstrap, table: ResourceTable, logger: Logger): () => void {
   let running: Promise<void> = Promise.resolve();
   const ensure = (): void => {

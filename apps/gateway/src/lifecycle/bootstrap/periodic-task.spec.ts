@@ -10,7 +10,7 @@ describe('PeriodicTask', () => {
     const task = new PeriodicTask(
       () => {
         rounds++;
-        if (rounds === 1) return Promise.reject(new Error('the store is away'));
+        if (rounds === 1) return Promise.reject(new Error('the store is down'));
         return new Promise((resolve) => (finish = resolve));
       },
       clock,

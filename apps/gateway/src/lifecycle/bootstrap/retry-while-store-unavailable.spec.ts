@@ -14,7 +14,7 @@ const setUp = (failures: Error[]) => {
   const patience = { clock, random: () => 0.5, logger: silentLogger() };
   return { clock, calls: () => calls, running: retryWhileStoreUnavailable(act, patience) };
 };
-const away = (): Error => serviceUnavailable('the store did not answer in time');
+const away = (): Error => serviceUnavailable('the store did not respond in time');
 
 test('retries while the store is unavailable', async () => {
   const { clock, calls, running } = setUp([away(), away()]);
@@ -28,7 +28,7 @@ test('retries while the store is unavailable', async () => {
 
 test('gives up after six attempts', async () => {
   const { clock, calls, running } = setUp(Array.from({ length: 9 }, away));
-  const rejected = expect(running).rejects.toThrow('did not answer');
+  const rejected = expect(running).rejects.toThrow('did not respond');
   await clock.advance(60_000);
   await rejected;
   expect(calls()).toBe(6);

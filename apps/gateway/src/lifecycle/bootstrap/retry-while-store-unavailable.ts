@@ -25,7 +25,7 @@ export async function retryWhileStoreUnavailable(
       return await act();
     } catch (error) {
       if (attempt >= ATTEMPTS || !hasReason(error, 'ServiceUnavailable')) throw error;
-      logger.warn({ err: error, attempt }, 'the store does not answer yet, trying again');
+      logger.warn({ err: error, attempt }, 'the store does not respond yet, trying again');
       await delay(clock, FIRST_MS * 2 ** (attempt - 1) * (0.5 + random()));
     }
   }

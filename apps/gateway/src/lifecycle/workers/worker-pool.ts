@@ -107,7 +107,7 @@ class WorkerPool implements SharedServing {
     const ownMetrics = await Promise.all(
       [poolMetrics, own, processMetrics()].map((registry) => registry.getMetricsAsJSON()),
     );
-    // Metrics that make no sense as a sum are those of this process.
+    // Metrics that make no sense as a sum come from this process.
     for (const metric of ownMetrics.flat()) if (metric.aggregator === 'omit') metric.aggregator = 'first';
     const others = await Promise.all(this.workers.map((worker) => worker.metrics()));
     return AggregatorRegistry.aggregate([...ownMetrics, ...others.flat()]).metrics();
@@ -136,7 +136,7 @@ class WorkerPool implements SharedServing {
       // The last worker must serve before another one is considered.
       if (this.workers.length > this.serving || this.workers.length >= most) return;
       if (!demand.sample(utilization, rate)) return;
-      this.logger.info({ rate, utilization }, 'starting a further process for the API');
+      this.logger.info({ rate, utilization }, 'starting an additional process for the API');
       this.addWorker(port);
     });
   }

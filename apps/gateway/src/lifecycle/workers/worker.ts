@@ -66,7 +66,7 @@ export class Worker implements Taker {
       isOver = true;
       this.isReady = false;
       release();
-      this.answerMetrics([]);
+      this.resolveMetrics([]);
       if (this.isStopping) return;
       logger.error(details, 'a worker of the gateway has ended; starting another');
       this.restart = this.options.clock.setTimer(restartMs, () => this.start());
@@ -116,11 +116,11 @@ export class Worker implements Taker {
     });
   }
 
-  /** Empty if the worker does not answer. */
+  /** Empty if the worker does not respond. */
   metrics(): Promise<readonly PlainMetrics[]> {
     if (!this.isReady) return Promise.resolve([]);
     return new Promise((resolve) => {
-      const timer = this.options.clock.setTimer(metricsMs, () => this.answerMetrics([]));
+      const timer = this.options.clock.setTimer(metricsMs, () => this.resolveMetrics([]));
       this.waiting.push((metrics) => {
         timer.cancel();
         resolve(metrics);
@@ -147,12 +147,12 @@ export class Worker implements Taker {
       this.isReady = true;
       this.options.onReady();
     } else if (message.type === 'closed') this.load--;
-    else if (message.type === 'metrics') this.answerMetrics(message.metrics);
+    else if (message.type === 'metrics') this.resolveMetrics(message.metrics);
     else if (message.type === 'allMetrics') this.options.onMetricsRequest(this);
   }
 
-  private answerMetrics(metrics: readonly PlainMetrics[]): void {
-    for (const answer of this.waiting.splice(0)) answer(metrics);
+  private resolveMetrics(metrics: readonly PlainMetrics[]): void {
+    for (const respond of this.waiting.splice(0)) respond(metrics);
   }
 }
 

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Condition, type IPAddress, type Service, type ServiceCIDR, type ServiceSpec, type Status } from '#api';
-import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
 
 const networking = '/apis/networking.k8s.io/v1';
 const services = '/api/v1/namespaces/default/services';
@@ -12,7 +12,7 @@ describe('addresses of Services', () => {
   });
   afterAll(() => harness.stop());
 
-  const create = (name: string, clusterIP?: string): Promise<Answer> =>
+  const create = (name: string, clusterIP?: string): Promise<TestResponse> =>
     harness.call('POST', services, { body: { metadata: { name }, spec: { clusterIP, ports: [{ port: 80 }] } } });
   const parentOf = async (address: string): Promise<unknown> =>
     (await harness.call('GET', `${networking}/ipaddresses/${address}`)).body.spec?.parentRef;
@@ -76,7 +76,7 @@ describe('addresses of Services in a cluster with both IP families', () => {
   afterAll(() => harness.stop());
 
   const web = `${services}/web`;
-  const patch = (spec: ServiceSpec): Promise<Answer> =>
+  const patch = (spec: ServiceSpec): Promise<TestResponse> =>
     harness.call('PATCH', web, { contentType: 'application/merge-patch+json', body: { spec } });
   const familyOf = async (address = ''): Promise<string | undefined> => {
     const { body } = await harness.call('GET', `${networking}/ipaddresses/${address}`);

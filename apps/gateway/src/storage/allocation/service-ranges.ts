@@ -11,7 +11,7 @@ import { contains, parseCidr } from './service-cidr';
 /** The ServiceCIDR with the configured range. */
 export const defaultServiceCidr = 'kubernetes';
 
-/** The ranges from which cluster IPs are allocated: those of all ServiceCIDRs that are ready (KEP-1880). */
+/** The ranges from which cluster IPs are allocated: the ranges of all ServiceCIDRs that are ready (KEP-1880). */
 @Injectable()
 export class ServiceRanges {
   /** The IP families of the cluster. Services without a preference get the first one. */

@@ -31,9 +31,9 @@ const prefix = '/nestor/changes/';
 const MAX_PENDING_BYTES = 64 << 20;
 /** For larger objects, only the fact of the change is recorded, so that both fit in one transaction. */
 const MAX_OBJECT_BYTES = 1 << 20;
-/** Keeps an answer below the size limit of messages on the bus. */
-const MAX_ANSWER_BYTES = 512 << 10;
-const MAX_ANSWER = 500;
+/** Keeps a response below the size limit of messages on the bus. */
+const MAX_RESPONSE_BYTES = 512 << 10;
+const MAX_RESPONSE = 500;
 
 /**
  * Keeps changes of objects until a reader has acknowledged them. A change is written in the transaction of the object, so that neither exists
@@ -75,7 +75,7 @@ export class ChangeLog {
     const { kvs: found, more } = await this.store.range({
       key: prefix,
       rangeEnd: prefixEnd(prefix),
-      limit: MAX_ANSWER,
+      limit: MAX_RESPONSE,
     });
     if (!more) this.pendingBytes = 0;
     const lost = found.filter(isUnreadable);
@@ -83,7 +83,7 @@ export class ChangeLog {
     if (lost.length > 0) await this.acknowledge(lost.map(({ key }) => key.slice(prefix.length)));
     const kvs = found.filter((kv) => !lost.includes(kv));
     let bytes = 0;
-    const fitting = kvs.filter(({ value }, index) => (bytes += value.length) <= MAX_ANSWER_BYTES || index === 0);
+    const fitting = kvs.filter(({ value }, index) => (bytes += value.length) <= MAX_RESPONSE_BYTES || index === 0);
     return fitting.map(({ key, value, modRevision }) => ({
       ...(JSON.parse(Buffer.from(value).toString('utf8')) as ChangeRecord),
       id: key.slice(prefix.length),
@@ -107,7 +107,7 @@ export class ChangeLog {
     return renewTime !== undefined && now < Date.parse(renewTime) + leaseDurationSeconds * 1000;
   }
 
-  /** A reader that is away for long must not fill the store. */
+  /** A reader that is down for long must not fill the store. */
   private isFull(): boolean {
     if (this.pendingBytes < MAX_PENDING_BYTES) return false;
     if (!this.isCounting) void this.count();

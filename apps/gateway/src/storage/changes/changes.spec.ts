@@ -1,4 +1,4 @@
-import { type Answer, type Harness, configMap, configMaps, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, configMap, configMaps, startHarness } from '../../testing/harness';
 
 describe('the log of changes', () => {
   let harness: Harness;
@@ -7,7 +7,7 @@ describe('the log of changes', () => {
   });
   afterAll(() => harness.stop());
 
-  const next = (acknowledged: readonly string[]): Promise<Answer> =>
+  const next = (acknowledged: readonly string[]): Promise<TestResponse> =>
     harness.call('POST', '/nestor/v1/changes', { body: { acknowledged } });
   const read = async (renewTime: string): Promise<void> => {
     const body = {

@@ -83,12 +83,12 @@ describe('encryption at rest', () => {
     const body = { status: { hard, used: { secrets: '0' } } };
     await harness.call('PATCH', `${quotas}/q/status`, { body, contentType: 'application/merge-patch+json' });
     const names = Array.from({ length: 8 }, (_, index) => `s${index}`);
-    const answers = await Promise.all(names.map((name) => harness.call('POST', secrets, { body: secret(name) })));
-    expect(answers.filter(({ status }) => status === 201)).toHaveLength(5);
+    const responses = await Promise.all(names.map((name) => harness.call('POST', secrets, { body: secret(name) })));
+    expect(responses.filter(({ status }) => status === 201)).toHaveLength(5);
     expect((await harness.call('GET', `${quotas}/q`)).body.status.used).toEqual(hard);
   });
 
-  it("answers with upstream's errors if no key fits", async () => {
+  it("responds with upstream's errors if no key fits", async () => {
     const first = await start(`{aesgcm: {keys: [${keyNamed('key1', 1)}]}}`);
     await first.call('POST', secrets, { body: secret('a') });
     const second = await start(`{aesgcm: {keys: [${keyNamed('key2', 2)}]}}`, '{identity: {}}');

@@ -10,9 +10,9 @@ it('asks the store once for all reads that arrive while it answers, and not befo
   let requests = 0;
   const range: typeof store.range = async (request) => {
     requests++;
-    const answer = await store.range(request);
+    const response = await store.range(request);
     await new Promise((resolve) => setImmediate(resolve));
-    return answer;
+    return response;
   };
   const freshness = new Freshness({ ...store, range }, new CacheFeed(store, clock, silentLogger()));
   const first = freshness.readIndex();

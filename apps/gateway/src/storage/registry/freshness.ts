@@ -11,7 +11,7 @@ const cacheWaitMs = 3000;
 /** Makes reads from the cache linearizable: gets the store's revision, then waits until the cache has reached it. */
 @Injectable()
 export class Freshness {
-  /** Settles when the last request to the store has been answered. */
+  /** Settles when the last request to the store has been served. */
   private current: Promise<unknown> = Promise.resolve();
   private next: Promise<number> | undefined;
 
@@ -27,9 +27,9 @@ export class Freshness {
   readIndex(): Promise<number> {
     this.next ??= this.current.then(() => {
       this.next = undefined;
-      const answer = guard(this.store.range({ key: '/registry/', limit: 1, countOnly: true }));
-      this.current = answer.catch(() => undefined);
-      return answer.then(({ revision }) => revision);
+      const response = guard(this.store.range({ key: '/registry/', limit: 1, countOnly: true }));
+      this.current = response.catch(() => undefined);
+      return response.then(({ revision }) => revision);
     });
     return this.next;
   }

@@ -49,7 +49,7 @@ export class Reader {
     name: string,
     resourceVersion: string,
   ): Promise<VersionedObject> {
-    // Upstream has no cache for events, and its store words the error like that of a list.
+    // Upstream has no cache for events, and its store words the error as for a list.
     const revision = parseRevision(resourceVersion, resource.definition.plural === 'events' ? 'list' : 'other');
     let found: VersionedObject | undefined;
     if (resourceVersion === '') found = await this.find(resource, namespace, name);
@@ -242,7 +242,7 @@ function assemblePage(
   return { metadata, items };
 }
 
-/** 410 with a token that continues after the last key, at the latest revision instead of that of the first page. */
+/** 410 with a token that continues after the last key, at the latest revision instead of the revision of the first page. */
 function continueExpired(start: string): ApiError {
   const { status } = expired(
     'The provided continue parameter is too old to display a consistent list result. You can start a new list without ' +

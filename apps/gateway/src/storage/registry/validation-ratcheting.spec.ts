@@ -1,4 +1,4 @@
-import { type Answer, type Harness, startHarness } from '../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../testing/harness';
 
 const path = '/api/v1/persistentvolumes/old';
 
@@ -42,7 +42,7 @@ describe('objects of older versions, which have fewer checks', () => {
   });
   afterAll(() => harness.stop());
 
-  const patch = (body: object, of = path): Promise<Answer> =>
+  const patch = (body: object, of = path): Promise<TestResponse> =>
     harness.call('PATCH', of, { body, contentType: 'application/merge-patch+json' });
 
   it('can be changed, but not get more errors', async () => {

@@ -11,7 +11,7 @@ import { validateFinalizers, validateObjectMetaUpdate } from './object-meta-vali
 import { type ServedResource } from '../../core/resources/served-resource';
 
 /**
- * Validation ratcheting: removes the errors that the stored object already has from those of an update. An older version
+ * Validation ratcheting: removes the errors that the stored object already has from the errors of an update. An older version
  * with fewer checks may have written the object. It must remain possible to change it, for example to remove finalizers.
  */
 export function withoutStored(

@@ -26,11 +26,11 @@ const replayWaitMs = 3000;
 
 /** The running API server on the bus. */
 export interface RunningBusServer {
-  /** Stops accepting requests. Resolves when all requests sent before have been answered, or after `graceMs`. */
+  /** Stops accepting requests. Resolves when all requests sent before have been served, or after `graceMs`. */
   drain(clock: Clock, graceMs: number): Promise<void>;
 }
 
-/** Answers API requests on the bus. */
+/** Serves API requests on the bus. */
 @Controller()
 @UseGuards(SenderGuard)
 @UseFilters(ErrorFilter)
@@ -69,7 +69,7 @@ class BusRequests {
           ? { status: 200, body: await replayWhenReached(result, request, feed) }
           : toPayload(result);
       status = reply.status;
-      audit?.answer(result, () => encodeJson(reply.body));
+      audit?.respond(result, () => encodeJson(reply.body));
       return reply;
     } catch (error) {
       status = statusOf(error).code;
@@ -106,8 +106,8 @@ export async function serveBus(bus: Bus, options: BusRequestOptions): Promise<Ru
       let timer: Timer | undefined;
       const late = new Promise<void>((resolve) => (timer = clock.setTimer(graceMs, resolve)));
       // After the flush, all requests that the broker had accepted before have arrived here.
-      const answered = bus.flush().then(() => senders.idle());
-      await Promise.race([answered, late]).finally(() => timer?.cancel());
+      const responded = bus.flush().then(() => senders.idle());
+      await Promise.race([responded, late]).finally(() => timer?.cancel());
     },
   };
 }

@@ -19,7 +19,7 @@ interface BusRequest {
 
 /** Leaves room for JSON around the objects: a plain NATS server takes messages of at most 1 MiB. */
 const MAX_LIST_BYTES = 768 << 10;
-/** The default of `#client`, after which callers no longer wait for an answer. */
+/** The default of `#client`, after which callers no longer wait for a response. */
 const CALLER_WAITS_MS = 10_000;
 /** The limit for request lines over HTTP. */
 const MAX_TEXT = 16 << 10;
@@ -45,7 +45,7 @@ export function readBusRequest(payload: Payload, user: UserInfo): ApiRequest {
     user,
     maximumListBytes: MAX_LIST_BYTES,
     ...(fence === undefined ? {} : { fence }),
-    // Callers on the bus cannot abort. Without an end, requests to servers that do not answer would pile up. Created
+    // Callers on the bus cannot abort. Without an end, requests to servers that do not respond would pile up. Created
     // lazily, since it is rarely used and costs more than the rest of the request.
     get signal() {
       return AbortSignal.timeout(CALLER_WAITS_MS);

@@ -3,7 +3,7 @@ import { type Observable, of } from 'rxjs';
 import { statusOf } from '../../api/api-server';
 import { type Reply } from './request-context';
 
-/** Answers with the `Status` of an error. */
+/** Responds with the `Status` of an error. */
 @Catch()
 export class ErrorFilter implements RpcExceptionFilter {
   catch(error: unknown): Observable<Reply> {

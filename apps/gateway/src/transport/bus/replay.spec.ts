@@ -87,9 +87,11 @@ describe('replays on the bus', () => {
   it('omit the contents of Secrets', async () => {
     const secret = { metadata: { namespace: 'default', name: 's' }, stringData: { password: 'hush' } };
     const { metadata } = await client.create(resources.secrets, secret);
-    const answer = await replay(`/api/v1/secrets?watch=true&resourceVersion=${Number(metadata?.resourceVersion) - 1}`);
-    expect(answer.events.map(({ object }) => object.metadata?.name)).toEqual(['s']);
-    expect(JSON.stringify(answer)).not.toMatch(/hush|aHVzaA/);
+    const response = await replay(
+      `/api/v1/secrets?watch=true&resourceVersion=${Number(metadata?.resourceVersion) - 1}`,
+    );
+    expect(response.events.map(({ object }) => object.metadata?.name)).toEqual(['s']);
+    expect(JSON.stringify(response)).not.toMatch(/hush|aHVzaA/);
   });
 
   it.each([

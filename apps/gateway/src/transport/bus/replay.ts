@@ -4,12 +4,12 @@ import { type WatchEvent, type WatchResult } from '../../core/request/api-result
 import { VersionedObject } from '../../core/cache/versioned-object';
 import { publishedObject } from './published-object';
 
-/** Events per answer. The caller requests the rest with another replay. */
+/** Events per response. The caller requests the rest with another replay. */
 const maximumEvents = 1000;
 const maximumBytes = 512 << 10;
 
 /**
- * The events after revision `from`, as one interval. On the bus a watch request is answered with this replay; later
+ * The events after revision `from`, as one interval. On the bus a watch request is served with this replay; later
  * events come through the event stream. A long history is cut between two revisions, and `more` is set.
  * @param current the revision that the caches have reached
  * @throws Expired if the history is no longer available; BadRequest without a revision to start from

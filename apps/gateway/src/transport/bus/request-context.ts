@@ -26,7 +26,7 @@ export interface BusRequestContext extends BaseRpcContext<[string]> {
   request?: ApiRequest;
 }
 
-/** The answer to a request; `body` is an object of the API or a `Status`. */
+/** The response to a request; `body` is an object of the API or a `Status`. */
 export interface Reply {
   readonly status: number;
   readonly body: unknown;

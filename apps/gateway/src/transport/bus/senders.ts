@@ -6,7 +6,7 @@ import { Injectable } from '@nestjs/common';
  */
 const maximumRequests = 1000;
 
-/** Counts the requests that are being answered, by sender. */
+/** Counts the requests that are being served, by sender. */
 @Injectable()
 export class Senders {
   private readonly pending = new Map<string, number>();
@@ -29,7 +29,7 @@ export class Senders {
     this.waiting.clear();
   }
 
-  /** Resolves when all requests that have arrived are answered. */
+  /** Resolves when all requests that have arrived are served. */
   async idle(): Promise<void> {
     if (this.pending.size > 0) await new Promise<void>((resolve) => this.waiting.add(resolve));
   }

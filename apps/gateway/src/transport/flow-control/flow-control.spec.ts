@@ -20,7 +20,7 @@ describe('flow control', () => {
   const uidOf = async (path: string): Promise<string> =>
     String((await harness.call('GET', `${base}/${path}`)).body.metadata.uid);
 
-  it('names the flow schema and the priority level of each answer', async () => {
+  it('names the flow schema and the priority level of each response', async () => {
     const { headers } = await harness.call('GET', configMaps, asBob);
     expect(headers).toMatchObject({
       'x-kubernetes-pf-flowschema-uid': await uidOf('flowschemas/global-default'),
@@ -97,9 +97,9 @@ describe('flow control', () => {
     });
     expect((await harness.call('GET', configMaps)).status).toBe(200);
     body.end('{"name":"a"}}');
-    const answer = await pending;
-    await answer.body.dump();
-    expect(answer.statusCode).toBe(201);
+    const response = await pending;
+    await response.body.dump();
+    expect(response.statusCode).toBe(201);
     expect((await harness.call('GET', configMaps, asBob)).status).toBe(200);
     expect((await harness.call('GET', '/metrics')).text).toContain(
       'apiserver_flowcontrol_rejected_requests_total{priority_level="narrow",flow_schema="bob",reason="concurrency-limit"} 1',

@@ -24,7 +24,7 @@ export interface Ticket {
   readonly headers: Readonly<Record<string, string>>;
   /** Set if the request is rejected: the number of seconds after which the client may try again. */
   readonly retryAfterSeconds?: number;
-  /** Call it when the request is answered; for a watch, when it has started. Further calls have no effect. */
+  /** Call it when the request is served; for a watch, when it has started. Further calls have no effect. */
   end(): void;
 }
 
@@ -39,7 +39,7 @@ export class FlowControl implements OnApplicationShutdown {
   private readonly metrics: FlowMetrics;
   private classify: Classifier = () => undefined;
   private isOutdated = true;
-  /** Requests that keep their seats after the answer. */
+  /** Requests that keep their seats after the response. */
   private readonly lingering = new Set<Timer>();
 
   constructor(

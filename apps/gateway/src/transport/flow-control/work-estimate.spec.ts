@@ -24,7 +24,7 @@ it.each<[string, Partial<ResourceLoad>, number]>([
   [`${pods}/a`, { objects: 450 }, 1],
 ])('%s with %j takes %d seats', (url, load, seats) => expect(estimate('GET', url, load)).toEqual([seats, 0]));
 
-it('writes take seats by the number of watchers, also for a while after the answer', () => {
+it('writes take seats by the number of watchers, also for a while after the response', () => {
   expect(estimate('POST', pods, { watchers: 9 })).toEqual([1, 0]);
   expect(estimate('POST', pods, { watchers: 25 })).toEqual([3, 5]);
   expect(estimate('PUT', `${pods}/a`, { watchers: 1000 })).toEqual([10, 50]);

@@ -4,7 +4,7 @@ import { type RequestInfo } from '../../core/request/request-info';
 /** What a request costs, by upstream's estimate. */
 export interface WorkEstimate {
   readonly seats: number;
-  /** How long the request keeps its seats after the answer, because watchers are told about its write. */
+  /** How long the request keeps its seats after the response, because watchers are told about its write. */
   readonly extraMs: number;
   /** Whether it is a list. */
   readonly isList: boolean;

@@ -1,7 +1,7 @@
 import { type ServerResponse } from 'node:http';
 import { type Connection } from './http-request';
 
-/** The connection of a client that waits for an answer. */
+/** The connection of a client that waits for a response. */
 export class ClientConnection implements Connection {
   hasTimedOut = false;
   private gone: AbortController | undefined;
@@ -10,7 +10,7 @@ export class ClientConnection implements Connection {
     if (response.socket === null) closeWithConnection(response);
   }
 
-  /** Aborts when the client disconnects before it has the whole answer. */
+  /** Aborts when the client disconnects before it has the whole response. */
   get signal(): AbortSignal {
     if (this.gone === undefined) {
       const { response } = this;
@@ -31,7 +31,7 @@ export class ClientConnection implements Connection {
   }
 }
 
-/** Node.js emits `close` only for the first answer of a connection, not for those to pipelined requests, which wait for it. */
+/** Node.js emits `close` only for the first response of a connection, not for those to pipelined requests, which wait for it. */
 function closeWithConnection(response: ServerResponse): void {
   const { socket } = response.req;
   const onClose = (): void => {

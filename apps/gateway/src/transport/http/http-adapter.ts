@@ -33,15 +33,15 @@ import { addWarnings, type Head, refuseBody, refuseForNow, send, sendPlain } fro
 import { streamWatch } from './watch-response';
 
 /** Bytes that a client has not received yet. */
-const largeAnswer = 256 * 1024;
+const largeResponse = 256 * 1024;
 
-/** Translates between HTTP and the API server: authenticates requests and encodes answers. */
+/** Translates between HTTP and the API server: authenticates requests and encodes responses. */
 @Injectable()
 export class HttpAdapter {
   private readonly watches = new Set<{ end?: () => void }>();
   private readonly largeBodies = new LargeBodies();
   private isClosing = false;
-  /** Connections to close after their next answer. */
+  /** Connections to close after their next response. */
   private readonly closing = new WeakSet<Socket>();
 
   constructor(
@@ -54,8 +54,8 @@ export class HttpAdapter {
     private readonly audit: AuditService,
   ) {}
 
-  /** Sends `Connection: close` with the next answer. @param connections default: all, including new ones */
-  closeAfterNextAnswer(connections?: readonly Socket[]): void {
+  /** Sends `Connection: close` with the next response. @param connections default: all, including new ones */
+  closeAfterNextResponse(connections?: readonly Socket[]): void {
     if (connections === undefined) this.isClosing = true;
     else for (const connection of connections) this.closing.add(connection);
   }
@@ -65,7 +65,7 @@ export class HttpAdapter {
     for (const { end } of [...this.watches]) end?.();
   }
 
-  /** Answers one request. Never rejects. */
+  /** Serves one request. Never rejects. */
   async handle(incoming: IncomingMessage, response: ServerResponse): Promise<void> {
     const { url = '/' } = incoming;
     const finish = this.metrics.begin(incoming.method ?? '', url);
@@ -93,7 +93,7 @@ export class HttpAdapter {
       if (connection.hasTimedOut) throw timedOut();
       Object.assign(head, ticket?.headers);
       if (ticket?.retryAfterSeconds !== undefined) refuseForNow(response, head, ticket.retryAfterSeconds);
-      else await this.answer(request, incoming, response, head, ticket);
+      else await this.respond(request, incoming, response, head, ticket);
     } catch (error) {
       const hasTimedOut = request?.hasTimedOut === true;
       audit?.fail(hasTimedOut ? timedOut() : error);
@@ -158,7 +158,7 @@ export class HttpAdapter {
     return this.clock.setTimer(leftMs, expire);
   }
 
-  private async answer(
+  private async respond(
     request: ApiRequest,
     incoming: IncomingMessage,
     response: ServerResponse,
@@ -170,7 +170,7 @@ export class HttpAdapter {
     if (request.body.isLarge === true) await nextStep();
     if (request.hasTimedOut === true) throw timedOut();
     addWarnings(head, result.warnings);
-    request.audit?.answer(result, () => jsonOf(result, options));
+    request.audit?.respond(result, () => jsonOf(result, options));
     if (result.type === 'stream') {
       request.audit?.start(result.status);
       // The headers of a backend may have any case. `setHeader` lets them replace ours.
@@ -179,7 +179,7 @@ export class HttpAdapter {
       response.flushHeaders();
       const watch = { end: () => response.destroy() };
       if (result.endsOnStop === true) this.watches.add(watch);
-      // A disconnected client is not an error. If the node disconnects, the answer is truncated.
+      // A disconnected client is not an error. If the node disconnects, the response is truncated.
       await pipeline(result.body, response).catch(() => response.destroy());
       this.watches.delete(watch);
       return;
@@ -187,9 +187,10 @@ export class HttpAdapter {
     if (result.type !== 'watch') {
       const items = encodeItems(result, options);
       const { status, headers, body } = render(result, options, items && (await items));
-      const timer = body.length < largeAnswer ? undefined : this.clock.setTimer(maximumRequestMs, () => ticket?.end());
+      const timer =
+        body.length < largeResponse ? undefined : this.clock.setTimer(maximumRequestMs, () => ticket?.end());
       try {
-        // A copy: if Node.js rejects one of these headers, the answer with that error must not have it.
+        // A copy: if Node.js rejects one of these headers, the response with that error must not have it.
         return await send(incoming, response, status, { ...head, ...headers }, body);
       } finally {
         timer?.cancel();
@@ -213,10 +214,10 @@ export class HttpAdapter {
   }
 
   /**
-   * A large answer keeps its seats until the client has received it. Otherwise many of them could fill the memory.
+   * A large response keeps its seats until the client has received it. Otherwise many of them could fill the memory.
    */
   private release(ticket: Ticket, response: ServerResponse): void {
-    if (response.destroyed || response.writableLength < largeAnswer) return ticket.end();
+    if (response.destroyed || response.writableLength < largeResponse) return ticket.end();
     const timer = this.clock.setTimer(maximumRequestMs, () => ticket.end());
     response.once('close', () => {
       timer.cancel();
@@ -256,7 +257,7 @@ export class HttpAdapter {
   }
 }
 
-/** Encodes a Status as the client requests. If it accepts none of the encodings, the answer is indented JSON, as upstream's. */
+/** Encodes a Status as the client requests. If it accepts none of the encodings, the response is indented JSON, as upstream's. */
 function renderError(status: number, object: KubernetesObject, options: RenderOptions): Rendered {
   const isAccepted = negotiate(options.accept, 'document') !== undefined;
   return render({ type: 'object', status, object }, isAccepted ? options : { ...options, accept: '', pretty: true });
@@ -275,7 +276,7 @@ function sourcesOf({ headers, socket }: IncomingMessage): readonly string[] {
   return [...addresses.filter((address) => address !== own), own].filter((address) => isIP(address) !== 0);
 }
 
-/** An answer in JSON for the audit log, whatever the client gets; '' if it has no object. */
+/** A response in JSON for the audit log, whatever the client gets; '' if it has no object. */
 function jsonOf(result: ApiResult, options: RenderOptions): string {
   if (result.type === 'watch' || result.type === 'stream') return '';
   if (result.type === 'raw') {

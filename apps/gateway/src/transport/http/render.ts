@@ -15,7 +15,7 @@ import { type Representation, negotiate, offerOf, representation } from '../../c
 import { type ApiResult, type ListResult, type ObjectResult, type WatchEvent } from '../../core/request/api-result';
 import { type EncodedParts, groupParts } from '../../core/cache/encoded-parts';
 import { VersionedObject } from '../../core/cache/versioned-object';
-import type * as protobuf from './protobuf/answers';
+import type * as protobuf from './protobuf/responses';
 import { bookmarkTable, partialObject, tableOf } from './transform';
 
 export interface RenderOptions {
@@ -26,7 +26,7 @@ export interface RenderOptions {
   readonly nowMs: number;
 }
 
-/** An encoded answer. */
+/** An encoded response. */
 export interface Rendered {
   readonly status: number;
   readonly headers: Record<string, string>;
@@ -47,14 +47,14 @@ const maximumLayoutCost = 4 * 1024 * 1024;
 /** The YAML writer needs as long for a value as for so many characters. */
 const yamlValueCost = 200;
 
-/** Encodes the items of a list that `render` will need in Protobuf. Undefined for other answers. */
+/** Encodes the items of a list that `render` will need in Protobuf. Undefined for other responses. */
 export function encodeItems(result: ApiResult, { accept }: RenderOptions): Promise<readonly Buffer[]> | undefined {
   if (result.type !== 'list' || negotiate(accept, offerOf(result.resource))?.encoding !== 'protobuf') return undefined;
   return result.resource.isCustom ? undefined : loadProtobuf().encodeItems(result);
 }
 
 /**
- * Encodes an answer that is neither a watch nor a stream. Lists in Protobuf need `encodedItems`, the result of `encodeItems`.
+ * Encodes a response that is neither a watch nor a stream. Lists in Protobuf need `encodedItems`, the result of `encodeItems`.
  * @throws NotAcceptable
  */
 export function render(
@@ -101,7 +101,7 @@ function protobufBody(
 function loadProtobuf(): typeof protobuf {
   // Not `import()`: the tools disagree about the file extension that it needs for TypeScript sources.
   // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./protobuf/answers') as typeof protobuf;
+  return require('./protobuf/responses') as typeof protobuf;
 }
 
 /** Encodes one watch event: in JSON as a line with its newline, in Protobuf with its length before it. */
@@ -197,7 +197,7 @@ function wholeObject(result: ObjectResult | ListResult): object {
   };
 }
 
-/** Go's name of the internal type, as in upstream's 406 answers. */
+/** Go's name of the internal type, as in upstream's 406 responses. */
 function internalName(resource: ServedResource): string {
   const { group, kind } = resource.definition;
   return `${group === '' ? 'core' : (group.split('.')[0] ?? group)}.${kind}`;

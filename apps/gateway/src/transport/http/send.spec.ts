@@ -34,7 +34,7 @@ test.each([
   }
 });
 
-test('a large answer arrives completely, whatever the sizes of its pieces', async () => {
+test('a large response arrives completely, whatever the sizes of its pieces', async () => {
   const sizes = [10, partBytes - 5, 3, 3 * partBytes, 1, partBytes, 7];
   const pieces = sizes.map((size, index) => Buffer.alloc(size, index + 65));
   const server = createServer((incoming, response) => void send(incoming, response, 200, {}, groupParts(pieces)));

@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { type EncodedParts, joinParts, partBytes } from '../../core/cache/encoded-parts';
 
-/** Smaller answers are not compressed (upstream's threshold). */
+/** Smaller responses are not compressed (upstream's threshold). */
 const gzipThreshold = 128 * 1024;
 /** Node.js copies a body that it encrypts together with the head. From this size on, that takes longer than sending the head first. */
 const separateThreshold = 128 * 1024;
@@ -13,7 +13,7 @@ const warningsLength = 4096;
 const cutWarningLength = 256;
 
 /**
- * The headers of an answer, with lower-case names. They are collected here and passed to `writeHead` at once: Node.js would validate and
+ * The headers of a response, with lower-case names. They are collected here and passed to `writeHead` at once: Node.js would validate and
  * copy headers from `setHeader` a second time.
  */
 export type Head = Record<string, string | number | string[]>;
@@ -42,7 +42,7 @@ function fitWarnings(warnings: readonly string[]): readonly string[] {
 }
 
 /**
- * Sends an answer. Large ones are compressed if the client accepts that. Resolves when the answer has been passed to the connection; one of
+ * Sends a response. Large ones are compressed if the client accepts that. Resolves when the response has been passed to the connection; one of
  * several parts is passed no faster than the client receives it.
  */
 export async function send(
@@ -78,7 +78,7 @@ async function sendParts(response: ServerResponse, body: EncodedParts): Promise<
   response.end();
 }
 
-/** Sends an answer as it is. */
+/** Sends a response as it is. */
 export function sendPlain(
   { method }: IncomingMessage,
   response: ServerResponse,
@@ -117,7 +117,7 @@ export function refuseForNow(response: ServerResponse, head: Head, seconds: numb
 
 /**
  * Answers before the client has sent its whole body, then closes the connection after a delay. Closing a socket with
- * unread data resets the connection, and the client might lose the answer (RFC 9112, section 9.6).
+ * unread data resets the connection, and the client might lose the response (RFC 9112, section 9.6).
  */
 export function refuseBody(
   incoming: IncomingMessage,

@@ -58,7 +58,7 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
         get size() {
           return listener.size;
         },
-        shed: (count) => this.http.closeAfterNextAnswer(listener.oldest(count)),
+        shed: (count) => this.http.closeAfterNextResponse(listener.oldest(count)),
       });
       // Node.js only follows connections from this event on. Without it, neither the timeout of headers nor `closeIdleConnections` works.
       server.emit('listening');
@@ -73,7 +73,7 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
     if (this.listener === undefined) return;
     this.status.isStopping = true;
     this.unsubscribeRenewal?.();
-    this.http.closeAfterNextAnswer();
+    this.http.closeAfterNextResponse();
     await delay(this.clock, this.config.shutdownDelayMs ?? 0);
   }
 

@@ -9,10 +9,10 @@ const chunks = new WeakMap<Buffer, Buffer>();
 const corked: Socket[] = [];
 
 /**
- * Writes an event to a watcher. Events of one step reach a client in one packet, and before the answers to the requests that caused them.
+ * Writes an event to a watcher. Events of one step reach a client in one packet, and before the responses to the requests that caused them.
  *
  * `ServerResponse.write` takes longer, since it passes three buffers for each chunk to the socket, and it sends them only after all pending
- * microtasks: answers to writers, and what controllers do because of the same events.
+ * microtasks: responses to writers, and what controllers do because of the same events.
  */
 export function writeEvent(output: Writable, event: Buffer): void {
   const socket = output instanceof ServerResponse && output.chunkedEncoding ? output.socket : null;

@@ -5,7 +5,7 @@ import { type Upgrade } from './negotiate';
 const maximumMessageBytes = 4 * 1024 * 1024;
 
 /**
- * Completes a WebSocket handshake. An invalid handshake is answered with an error, the connection is closed, and the
+ * Completes a WebSocket handshake. An invalid handshake is served with an error, the connection is closed, and the
  * promise never settles.
  */
 export function acceptWebSocket({ incoming, client, head }: Upgrade, protocol: string): Promise<WebSocket> {

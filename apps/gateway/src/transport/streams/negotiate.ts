@@ -72,13 +72,13 @@ function listed(header: string): string[] {
   return header.split(',').map((name) => name.trim());
 }
 
-/** The answer 101, which switches the connection to another protocol. */
+/** The response 101, which switches the connection to another protocol. */
 export function switchingProtocols(headers: Readonly<Record<string, string>>): string {
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
   return ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', ...lines, '\r\n'].join('\r\n');
 }
 
-/** An error answer instead of 101. */
+/** An error response instead of 101. */
 export function refusal(code: number, body: object): string {
   const text = `${JSON.stringify(body)}\n`;
   return [

@@ -91,19 +91,19 @@ export class PodStreams {
    * channel.
    */
   private async passOn({ incoming, client, head }: Upgrade, protocol: string, agent: AgentAddress, path: string) {
-    const answer = await this.nodes.upgrade(agent, path, {
+    const response = await this.nodes.upgrade(agent, path, {
       'sec-websocket-version': '13',
       'sec-websocket-key': randomBytes(16).toString('base64'),
       'sec-websocket-protocol': protocol === tunnelProtocol ? tunnelProtocol : agentProtocol,
     });
-    if (!answer.switched) throw await refusalOf(answer.response);
+    if (!response.switched) throw await refusalOf(response.response);
     const key = acceptKey(incoming);
     client.write(
       switchingProtocols({ Upgrade: 'websocket', 'Sec-WebSocket-Accept': key, 'Sec-WebSocket-Protocol': protocol }),
     );
-    if (answer.head.length > 0) client.write(answer.head);
-    if (head.length > 0) answer.socket.write(head);
-    this.joined(path, client, answer.socket);
+    if (response.head.length > 0) client.write(response.head);
+    if (head.length > 0) response.socket.write(head);
+    this.joined(path, client, response.socket);
   }
 
   /** Connects both ends. When one closes, the other is closed too. */

@@ -17,7 +17,7 @@ import { ProxyHandler } from '../../extensions/proxy/proxy-handler';
 import { type HttpAdapter } from '../http/http-adapter';
 import { isWebSocket, refusal, type Upgrade } from './negotiate';
 import { isStreamed, PodStreams } from './pod-streams';
-import { answerByWebSocket } from './websocket-answer';
+import { respondByWebSocket } from './websocket-response';
 
 const switchingProtocols = 101;
 
@@ -81,7 +81,7 @@ export class UpgradeProxy {
     }
     if (!isWebSocket(upgrade.incoming) || (info.subresource !== 'log' && info.verb !== 'watch'))
       throw genericServerResponse(404);
-    await answerByWebSocket(upgrade, await this.api.handle(request), http.renderOptions(request));
+    await respondByWebSocket(upgrade, await this.api.handle(request), http.renderOptions(request));
   }
 
   private refuse(client: Duplex, error: unknown): void {

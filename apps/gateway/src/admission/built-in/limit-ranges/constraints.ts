@@ -85,7 +85,7 @@ function aboveRatio(item: Item, name: string, maximum: Quantity, { requests, lim
   return ratio * 1000 > Number(milliValue(maximum)) ? `${rule}, but provided ratio is ${ratio.toFixed(6)}` : undefined;
 }
 
-/** Pod-level requests and limits take precedence over those of the containers (KEP-2837). */
+/** Pod-level requests and limits take precedence over the containers' requests and limits (KEP-2837). */
 function podResources(spec: NonNullable<DeepReadonly<Pod>['spec']>, list: 'requests' | 'limits'): Amounts {
   const podLevel = [...amounts(spec.resources?.[list])].filter(([name]) => name === 'cpu' || name === 'memory');
   return new Map([...containerResources({ spec }, list), ...podLevel]);

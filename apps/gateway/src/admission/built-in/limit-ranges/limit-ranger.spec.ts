@@ -1,5 +1,5 @@
 import { type LimitRangeItem } from '#api';
-import { type Answer, type Harness, startHarness } from '../../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../../testing/harness';
 
 describe('limitRanger', () => {
   let harness: Harness;
@@ -19,7 +19,7 @@ describe('limitRanger', () => {
     expect(await harness.call('POST', `${namespace}/limitranges`, { body })).toMatchObject({ status: 201 });
     return namespace;
   };
-  const createPod = (namespace: string, spec: object): Promise<Answer> =>
+  const createPod = (namespace: string, spec: object): Promise<TestResponse> =>
     harness.call('POST', `${namespace}/pods`, { body: { metadata: { name: 'p' }, spec } });
   const container = (resources?: object, name = 'c') => ({ name, image: 'i', ...(resources && { resources }) });
 
@@ -89,7 +89,7 @@ describe('limitRanger', () => {
   it('rejects resizing a container beyond the maximum', async () => {
     const namespace = await limited({ type: 'Container', max: { cpu: '1' } });
     expect(await createPod(namespace, { containers: [container()] })).toMatchObject({ status: 201 });
-    const resize = (cpu: string): Promise<Answer> =>
+    const resize = (cpu: string): Promise<TestResponse> =>
       harness.call('PATCH', `${namespace}/pods/p/resize`, {
         contentType: 'application/strategic-merge-patch+json',
         body: { spec: { containers: [{ name: 'c', resources: { requests: { cpu }, limits: { cpu } } }] } },
@@ -106,7 +106,7 @@ describe('limitRanger', () => {
       min: { storage: '1Gi' },
       max: { storage: '2Gi' },
     });
-    const claim = (storage: string): Promise<Answer> =>
+    const claim = (storage: string): Promise<TestResponse> =>
       harness.call('POST', `${namespace}/persistentvolumeclaims`, {
         body: {
           metadata: { name: 'c' },

@@ -60,7 +60,7 @@ export function readStandard(
   return { level: known ?? (level === undefined ? standard.level : ifInvalid), version: parsed ?? Infinity };
 }
 
-/** Without a label of its own, `warn` is at least as strict as that of `enforce`, so that workloads cause warnings. */
+/** Without a label of its own, `warn` is at least as strict as the level of `enforce`, so that workloads cause warnings. */
 function strictestWarning(labels: Readonly<Record<string, string>>, enforce: Standard, warn: Standard): Standard {
   const isEnforced = levels.some((name) => name === labels[`${prefix}enforce`]);
   if (labels[`${prefix}warn`] !== undefined || !isEnforced) return warn;

@@ -31,7 +31,7 @@ interface Account {
   readonly expected: Map<string, VersionedObject>;
   /** Whether a transaction has failed, so that `expected` is wrong. */
   isOutdated: boolean;
-  /** How many further charges wait for the transactions before them, because others write the same quotas. */
+  /** How many additional charges wait for the transactions before them, because others write the same quotas. */
   cautious: number;
 }
 
@@ -159,7 +159,7 @@ export class QuotaLedger {
   }
 }
 
-/** The revision of a quota whose transaction has not been answered yet. */
+/** The revision of a quota whose transaction has not been served yet. */
 const unknownRevision = 0;
 
 /**

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Answer, type Harness, startHarness } from '../../../testing/harness';
+import { type TestResponse, type Harness, startHarness } from '../../../testing/harness';
 import { startTokenIssuer, type TokenIssuer } from '../../../testing/token-issuer';
 
 describe('users of an AuthenticationConfiguration', () => {
@@ -9,7 +9,7 @@ describe('users of an AuthenticationConfiguration', () => {
   let harness: Harness;
   let directory: string;
 
-  const whoAmI = (token: string): Promise<Answer> =>
+  const whoAmI = (token: string): Promise<TestResponse> =>
     harness.call('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
       body: { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' },
       headers: { authorization: token },

@@ -21,7 +21,7 @@ interface Accepted {
 /** The signature algorithms that upstream accepts for issuers of an AuthenticationConfiguration. */
 const algorithms = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512'];
 
-/** Authenticates the tokens of other issuers, as `--oidc-*` or an AuthenticationConfiguration say. */
+/** Authenticates OIDC tokens, as `--oidc-*` or an AuthenticationConfiguration say. */
 export class JwtAuthentication implements TokenAuthenticator {
   private accepted: readonly Accepted[] = [];
   private anonymous: AnonymousConfig | undefined;

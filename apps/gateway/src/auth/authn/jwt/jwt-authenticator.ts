@@ -23,7 +23,7 @@ export interface UserValidationRule {
   readonly message?: string;
 }
 
-/** Which tokens are accepted, and which users they stand for. The fields are those of an AuthenticationConfiguration. */
+/** Which tokens are accepted, and which users they stand for. The fields are the same as in an AuthenticationConfiguration. */
 export interface JwtAuthenticator {
   readonly issuer: {
     readonly url: string;

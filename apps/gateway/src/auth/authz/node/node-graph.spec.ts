@@ -52,7 +52,7 @@ const questions: readonly Vertex[] = names.flatMap((one) => [
   vertex('persistentvolumeclaims', 'n', one),
   vertex('persistentvolumes', '', one),
 ]);
-const answers = (graph: NodeGraph) =>
+const responses = (graph: NodeGraph) =>
   nodes.flatMap((node) => questions.filter((to) => graph.isRelated(node, to)).map((to) => `${node} ${to}`));
 
 describe('NodeGraph', () => {
@@ -73,7 +73,7 @@ describe('NodeGraph', () => {
         }
         const fresh = new NodeGraph();
         for (const { kind, object } of last.values()) contributions[kind](fresh, object);
-        expect(answers(graph)).toEqual(answers(fresh));
+        expect(responses(graph)).toEqual(responses(fresh));
         for (const key of last.keys()) graph.remove(key);
         expect(graph.size).toBe(0);
       }),

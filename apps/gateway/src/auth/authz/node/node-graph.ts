@@ -45,7 +45,7 @@ export class NodeGraph {
   private readonly volumes = new Map<Vertex, Volume>();
   /** Number of sources that relate a vertex to a node. */
   private readonly relations = new Map<Vertex, Map<string, number>>();
-  /** Claims that relate a vertex to further nodes, and how often. */
+  /** Claims that relate a vertex to other nodes, and how often. */
   private readonly claims = new Map<Vertex, Map<string, number>>();
 
   /** Relates `source` and everything that it references to `node`. Replaces earlier relations of `source`. */

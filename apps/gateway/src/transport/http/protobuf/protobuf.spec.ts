@@ -11,7 +11,7 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const widgets = '/apis/example.com/v1/namespaces/default/widgets';
 
-/** An answer in Protobuf as the JSON that it stands for. */
+/** A response in Protobuf as the JSON that it stands for. */
 function decode(body: Buffer): Record<string, unknown> {
   const { apiVersion, kind, message } = openProtobufEnvelope(body);
   const { group, version } = parseGroupVersion(apiVersion === '' ? 'v1' : apiVersion);
@@ -26,7 +26,7 @@ function fieldOf(message: Buffer, wanted: number): Buffer {
   throw new Error(`no field ${wanted}`);
 }
 
-describe('answers in Protobuf', () => {
+describe('responses in Protobuf', () => {
   let harness: Harness;
   beforeAll(async () => {
     harness = await startHarness();
@@ -51,14 +51,14 @@ describe('answers in Protobuf', () => {
     method: 'GET' | 'DELETE' | 'POST' = 'GET',
     sent?: object,
   ): Promise<{ status: number; type: unknown; body: Buffer }> => {
-    const answer = await request(`${harness.gateway.url}${path}`, {
+    const response = await request(`${harness.gateway.url}${path}`, {
       method,
       dispatcher: harness.dispatcher,
       headers: { accept, 'content-type': json, authorization: 'Bearer admin' },
       ...(sent === undefined ? {} : { body: JSON.stringify(sent) }),
     });
-    const body = Buffer.from(await answer.body.arrayBuffer());
-    return { status: answer.statusCode, type: answer.headers['content-type'], body };
+    const body = Buffer.from(await response.body.arrayBuffer());
+    return { status: response.statusCode, type: response.headers['content-type'], body };
   };
 
   it.each([
@@ -103,13 +103,13 @@ describe('answers in Protobuf', () => {
     [protobuf, 'ConfigMap'],
     [protobuf + partial, 'PartialObjectMetadata'],
   ])('are watch events with their length before them: %s', async (accept, kind) => {
-    const answer = await request(`${harness.gateway.url}${configMaps}?watch=true&resourceVersion=0`, {
+    const response = await request(`${harness.gateway.url}${configMaps}?watch=true&resourceVersion=0`, {
       dispatcher: harness.dispatcher,
       headers: { accept, authorization: 'Bearer admin' },
     });
-    expect(answer.headers['content-type']).toBe(`${protobuf};stream=watch`);
+    expect(response.headers['content-type']).toBe(`${protobuf};stream=watch`);
     const chunks: Buffer[] = [];
-    for await (const chunk of answer.body as AsyncIterable<Buffer>) {
+    for await (const chunk of response.body as AsyncIterable<Buffer>) {
       chunks.push(chunk);
       const received = Buffer.concat(chunks);
       if (received.length >= 4 && received.length >= 4 + received.readUInt32BE()) break;

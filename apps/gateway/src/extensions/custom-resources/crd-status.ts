@@ -1,22 +1,22 @@
 import { type CustomResourceDefinition, type CustomResourceDefinitionCondition } from '#api';
 import { type DeepReadonly, goQuote, isConditionTrue, jsonEquals, withCondition } from '#machinery';
 
-type Definition = DeepReadonly<CustomResourceDefinition>;
+type Crd = DeepReadonly<CustomResourceDefinition>;
 type Condition = DeepReadonly<CustomResourceDefinitionCondition>;
 type Verdict = Pick<Condition, 'type' | 'status' | 'reason' | 'message'>;
 
 const APPROVAL = 'api-approved.kubernetes.io';
 
 /**
- * The status of a definition after its names have been compared with those that other definitions of its group use, as upstream's
+ * The status of a CRD after its names have been compared with the names that other CRDs of its group use, as upstream's
  * naming, approval and establishing controllers compute it together.
  * @param now the time for conditions that change
  */
-export function acceptNames(definition: Definition, others: readonly Definition[], now: number): Definition {
-  const { spec, status } = definition;
+export function acceptNames(crd: Crd, others: readonly Crd[], now: number): Crd {
+  const { spec, status } = crd;
   const accepted = status?.acceptedNames ?? { plural: '', kind: '' };
   const taken = others
-    .filter((other) => other.spec.group === spec.group && other.metadata?.name !== definition.metadata?.name)
+    .filter((other) => other.spec.group === spec.group && other.metadata?.name !== crd.metadata?.name)
     .map((other) => other.status?.acceptedNames);
   const resources = new Set(taken.flatMap((names) => [names?.plural, names?.singular, ...(names?.shortNames ?? [])]));
   const kinds = new Set(taken.flatMap((names) => [names?.kind, names?.listKind]));
@@ -39,7 +39,7 @@ export function acceptNames(definition: Definition, others: readonly Definition[
   };
   const wasEstablished = isConditionTrue(status, 'Established');
   const verdicts: Verdict[] = [
-    ...approvalOf(definition),
+    ...approvalOf(crd),
     {
       type: 'NamesAccepted',
       status: conflict === undefined ? 'True' : 'False',
@@ -55,8 +55,8 @@ export function acceptNames(definition: Definition, others: readonly Definition[
       : { type: 'Established', status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' },
   ];
   const acceptedNames = Object.fromEntries(Object.entries(names).filter(([, value]) => value !== undefined));
-  return withStatus(definition, {
-    acceptedNames: acceptedNames as unknown as NonNullable<Definition['status']>['acceptedNames'],
+  return withStatus(crd, {
+    acceptedNames: acceptedNames as unknown as NonNullable<Crd['status']>['acceptedNames'],
     conditions: verdicts.reduce(
       (conditions, verdict) => withCondition({ conditions }, verdict, now),
       status?.conditions ?? [],
@@ -64,19 +64,19 @@ export function acceptNames(definition: Definition, others: readonly Definition[
   });
 }
 
-/** The definition with a condition. */
-export function withVerdict(definition: Definition, verdict: Verdict, now: number): Definition {
-  return withStatus(definition, { conditions: withCondition(definition.status, verdict, now) });
+/** The CRD with a condition. */
+export function withVerdict(crd: Crd, verdict: Verdict, now: number): Crd {
+  return withStatus(crd, { conditions: withCondition(crd.status, verdict, now) });
 }
 
-function withStatus(definition: Definition, status: Partial<NonNullable<Definition['status']>>): Definition {
-  const { acceptedNames = { plural: '', kind: '' }, storedVersions = [], conditions = [] } = definition.status ?? {};
-  const next = { ...definition.status, acceptedNames, storedVersions, conditions, ...status };
-  return jsonEquals(next, definition.status) ? definition : { ...definition, status: next };
+function withStatus(crd: Crd, status: Partial<NonNullable<Crd['status']>>): Crd {
+  const { acceptedNames = { plural: '', kind: '' }, storedVersions = [], conditions = [] } = crd.status ?? {};
+  const next = { ...crd.status, acceptedNames, storedVersions, conditions, ...status };
+  return jsonEquals(next, crd.status) ? crd : { ...crd, status: next };
 }
 
 /** Groups of the Kubernetes project name the review of their API in an annotation, which validation requires. */
-function approvalOf({ metadata, spec }: Definition): readonly Verdict[] {
+function approvalOf({ metadata, spec }: Crd): readonly Verdict[] {
   if (!/(^|[.])(k8s|kubernetes)[.]io$/.test(spec.group)) return [];
   const type = 'KubernetesAPIApprovalPolicyConformant';
   const value = metadata?.annotations?.[APPROVAL] ?? '';
@@ -86,12 +86,12 @@ function approvalOf({ metadata, spec }: Definition): readonly Verdict[] {
   return [{ type, status: 'True', reason: 'ApprovedAnnotation', message: `approved in ${value}` }];
 }
 
-/** Whether no other definition uses the names of this one. */
-export function hasItsNames({ status }: Definition): boolean {
+/** Whether no other CRD uses the names of this one. */
+export function hasItsNames({ status }: Crd): boolean {
   return isConditionTrue(status, 'NamesAccepted');
 }
 
-/** Whether a definition is being deleted. Its custom resources go first, and no new ones can be created. */
-export function isTerminating({ status }: Definition): boolean {
+/** Whether a CRD is being deleted. Its custom resources go first, and no new ones can be created. */
+export function isTerminating({ status }: Crd): boolean {
   return isConditionTrue(status, 'Terminating');
 }

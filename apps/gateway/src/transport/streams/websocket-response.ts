@@ -15,7 +15,7 @@ const byteProtocols: readonly string[] = ['', 'binary.k8s.io', 'base64.binary.k8
 /**
  * Sends a watch or a log as WebSocket messages. Rejects with `ApiError` if it fails before the handshake is complete.
  */
-export async function answerByWebSocket(upgrade: Upgrade, result: ApiResult, options: RenderOptions): Promise<void> {
+export async function respondByWebSocket(upgrade: Upgrade, result: ApiResult, options: RenderOptions): Promise<void> {
   const offered = offeredProtocols(upgrade.incoming);
   if (result.type === 'watch') {
     const form = watchRepresentation(options.accept, offerOf(result.resource));
@@ -34,9 +34,9 @@ export async function answerByWebSocket(upgrade: Upgrade, result: ApiResult, opt
   }
   const socket = await acceptWebSocket(upgrade, protocol);
   const form = protocol.startsWith('base64') ? 'base64' : 'binary';
-  // The empty message marks the start of the answer.
+  // The empty message marks the start of the response.
   socket.send('', { binary: form === 'binary' });
-  // A disconnected client is not an error. If the node disconnects, the answer is truncated.
+  // A disconnected client is not an error. If the node disconnects, the response is truncated.
   await pipeline(result.body, messages(socket, form)).catch(() => socket.terminate());
 }
 

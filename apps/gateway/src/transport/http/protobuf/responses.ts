@@ -5,7 +5,7 @@ import { type ListResult, type WatchEventType } from '../../../core/request/api-
 import { VersionedObject } from '../../../core/cache/versioned-object';
 import { EncodedObjects } from './encoded-objects';
 
-// Answers of type `application/vnd.kubernetes.protobuf`, as upstream's Protobuf serializer writes them.
+// Responses of type `application/vnd.kubernetes.protobuf`, as upstream's Protobuf serializer writes them.
 
 const { bytesField, encodeProtobufMessage, envelopeEnd, envelopeStart, stringField, varint } = protobufEncoder();
 
@@ -16,7 +16,7 @@ const maximumRememberedBytes = 64 * 1024 * 1024;
 
 const objects = new EncodedObjects(({ object }) => encodeContent(object), maximumRememberedBytes);
 
-/** The parts of an answer with one object: of a stored kind, a Status, a review or a discovery document. */
+/** The parts of a response with one object: of a stored kind, a Status, a review or a discovery document. */
 export function protobufObject(object: VersionedObject | DeepReadonly<KubernetesObject>): readonly Buffer[] {
   const { apiVersion = '', kind = '' } = object instanceof VersionedObject ? object.object : object;
   const content = object instanceof VersionedObject ? objects.get(object) : encodeContent(object);
@@ -38,7 +38,7 @@ export async function encodeItems({ items }: ListResult): Promise<readonly Buffe
 
 const maximumTurnMs = 10;
 
-/** The parts of an answer with a list. `encodedItems` are those of `encodeItems`. */
+/** The parts of a response with a list. `encodedItems` come from `encodeItems`. */
 export function protobufList({ resource, metadata }: ListResult, encodedItems: readonly Buffer[]): readonly Buffer[] {
   const { apiVersion, definition } = resource;
   const encoded = encodeProtobufMessage({ metadata }, schemaOf(apiVersion, definition.listKind));
@@ -55,7 +55,7 @@ export function protobufList({ resource, metadata }: ListResult, encodedItems: r
 }
 
 /**
- * The parts of an answer with a PartialObjectMetadataList of a built-in kind. The metadata is the first field of every message, so it
+ * The parts of a response with a PartialObjectMetadataList of a built-in kind. The metadata is the first field of every message, so it
  * is copied from the encoded objects.
  */
 export function protobufMetadataList(

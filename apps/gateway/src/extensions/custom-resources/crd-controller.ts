@@ -2,36 +2,36 @@ import { type CustomResourceDefinition, customResources, resources, storedVersio
 import { cleanupFinalizer } from '#kinds';
 import { type DeepReadonly, hasFinalizer, hasReason, withoutFinalizer } from '#machinery';
 import { ResourceController } from '../../core/resources/resource-controller';
-import { acceptNames, hasItsNames, withVerdict } from './definition-status';
+import { acceptNames, hasItsNames, withVerdict } from './crd-status';
 
-type Definition = DeepReadonly<CustomResourceDefinition>;
+type Crd = DeepReadonly<CustomResourceDefinition>;
 
 /** Objects that are deleted at the same time. */
 const deletions = 20;
 
-/** Accepts the names of CustomResourceDefinitions, and deletes all custom resources before their definition. */
-export class DefinitionController extends ResourceController<CustomResourceDefinition> {
+/** Accepts the names of CustomResourceDefinitions, and deletes all custom resources before their CRD. */
+export class CrdController extends ResourceController<CustomResourceDefinition> {
   protected readonly resource = resources.customResourceDefinitions;
 
-  /** A definition that changes or disappears may free names that others wait for. */
+  /** A CRD that changes or disappears may free names that others wait for. */
   protected override dependents(): readonly string[] {
     return this.all()
-      .filter((definition) => !hasItsNames(definition))
+      .filter((crd) => !hasItsNames(crd))
       .map(({ metadata }) => metadata?.name ?? '');
   }
 
-  protected async reconcile(definition: Definition): Promise<boolean> {
-    if (definition.metadata?.deletionTimestamp !== undefined) return this.finalize(definition);
-    const next = acceptNames(definition, this.all(), this.clock.now());
-    if (next !== definition) await this.client.update(this.resource, next, { subresource: 'status' });
+  protected async reconcile(crd: Crd): Promise<boolean> {
+    if (crd.metadata?.deletionTimestamp !== undefined) return this.finalize(crd);
+    const next = acceptNames(crd, this.all(), this.clock.now());
+    if (next !== crd) await this.client.update(this.resource, next, { subresource: 'status' });
     return true;
   }
 
-  private async finalize(definition: Definition): Promise<boolean> {
+  private async finalize(crd: Crd): Promise<boolean> {
     const { table, client, clock } = this;
-    if (!hasFinalizer(definition, cleanupFinalizer)) return true;
+    if (!hasFinalizer(crd, cleanupFinalizer)) return true;
     const progress = withVerdict(
-      definition,
+      crd,
       {
         type: 'Terminating',
         status: 'True',
@@ -40,14 +40,14 @@ export class DefinitionController extends ResourceController<CustomResourceDefin
       },
       clock.now(),
     );
-    if (progress !== definition) {
+    if (progress !== crd) {
       await client.update(resources.customResourceDefinitions, progress, { subresource: 'status' });
-      // The next state of the definition is in the queue when the cache has it. Then no new objects can be created.
+      // The next state of the CRD is in the queue when the cache has it. Then no new objects can be created.
       return false;
     }
-    const versions = customResources(definition);
+    const versions = customResources(crd);
     // Objects in their stored version need no conversion webhook, which may be gone already.
-    const resource = versions.find(({ version }) => version === storedVersion(definition).name) ?? versions[0];
+    const resource = versions.find(({ version }) => version === storedVersion(crd).name) ?? versions[0];
     const served = resource === undefined ? undefined : table.find(resource.group, resource.version, resource.plural);
     if (resource !== undefined && served !== undefined && served.cache.size > 0) {
       const objects = [...served.cache.range(served.cache.prefix)].filter(
@@ -65,7 +65,7 @@ export class DefinitionController extends ResourceController<CustomResourceDefin
       }
       return false;
     }
-    await client.update(resources.customResourceDefinitions, withoutFinalizer(definition, cleanupFinalizer));
+    await client.update(resources.customResourceDefinitions, withoutFinalizer(crd, cleanupFinalizer));
     return true;
   }
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { etcdserverpb } from '#protocols/etcd';
 import { type KeyValue } from '#store';
-import { RangeAnswer } from './range-answer';
+import { EncodableRange } from './range-response';
 import { toKeyValue } from './responses';
 
 const header = { clusterId: 2n ** 64n - 1n, memberId: 1n, revision: 7n, raftTerm: 2n };
@@ -21,11 +21,11 @@ it('encodes to the same bytes as the generated encoder', () => {
   const kvs = fc.array(keyValue, { maxLength: 8 });
   fc.assert(
     fc.property(kvs, fc.boolean(), revision, (found, more, count) => {
-      const answer = new RangeAnswer(header, { revision: 7, kvs: found, more, count });
+      const response = new EncodableRange(header, { revision: 7, kvs: found, more, count });
       const message = { header, kvs: found.map(toKeyValue), more, count: BigInt(count) };
-      const { kvs: theirs, more: isMore, count: all } = answer;
-      expect({ header: answer.header, kvs: theirs, more: isMore, count: all }).toEqual(message);
-      expect(answer.encode().equals(etcdserverpb.RangeResponse.encode(message).finish())).toBe(true);
+      const { kvs: theirs, more: isMore, count: all } = response;
+      expect({ header: response.header, kvs: theirs, more: isMore, count: all }).toEqual(message);
+      expect(response.encode().equals(etcdserverpb.RangeResponse.encode(message).finish())).toBe(true);
     }),
   );
 });

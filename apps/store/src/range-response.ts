@@ -11,7 +11,7 @@ const KeyTag = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x
  * The response to a Range request. For gRPC clients it is encoded directly from the store's objects, because many responses are
  * long lists. Protobuf messages are created only if the getters are used, as by the JSON gateway.
  */
-export class RangeAnswer implements etcdserverpb.RangeResponse {
+export class EncodableRange implements etcdserverpb.RangeResponse {
   constructor(
     readonly header: etcdserverpb.ResponseHeader,
     private readonly response: RangeResponse,
