@@ -1,6 +1,5 @@
 import { type Job, type Pod } from '#api';
-import { type DeepReadonly, hasFinalizer } from '#machinery';
-import { podCondition } from '#pods';
+import { type DeepReadonly, findCondition, hasFinalizer } from '#machinery';
 import { type FailureAction, matchFailurePolicy } from './pod-failure-policy';
 
 export type PodView = DeepReadonly<Pod>;
@@ -59,7 +58,7 @@ export function finishedAt(pod: PodView): number {
   const { metadata, status } = pod;
   const ends = (status?.containerStatuses ?? []).map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? ''));
   if (ends.length > 0 && !ends.some(Number.isNaN)) return Math.max(...ends);
-  const ready = podCondition(pod, 'Ready');
+  const ready = findCondition(pod.status, 'Ready');
   if (ready?.status === 'False' && ready.lastTransitionTime !== undefined) return Date.parse(ready.lastTransitionTime);
   if (metadata?.deletionTimestamp !== undefined) {
     return Date.parse(metadata.deletionTimestamp) - (metadata.deletionGracePeriodSeconds ?? 0) * 1000;

@@ -1,6 +1,5 @@
 import { type PodDisruptionBudget } from '#api';
-import { type DeepReadonly, labelSelectorMatcher } from '#machinery';
-import { podCondition } from '#pods';
+import { type DeepReadonly, findCondition, labelSelectorMatcher } from '#machinery';
 import { count, fitError } from './fit-error';
 import { type Snapshot } from './framework';
 import { type NodeInfo } from './node-info';
@@ -84,7 +83,7 @@ function whyIneligible(
 }
 
 function isBeingPreempted({ pod }: PodInfo): boolean {
-  const condition = podCondition(pod, 'DisruptionTarget');
+  const condition = findCondition(pod.status, 'DisruptionTarget');
   const isTerminating = pod.metadata?.deletionTimestamp !== undefined;
   return isTerminating && condition?.status === 'True' && condition.reason === 'PreemptionByScheduler';
 }

@@ -1,6 +1,5 @@
 import { type Pod, type Service } from '#api';
-import { type DeepReadonly } from '#machinery';
-import { podCondition } from '#pods';
+import { type DeepReadonly, findCondition } from '#machinery';
 
 interface LastTriggers {
   service: string;
@@ -20,7 +19,7 @@ export class TriggerTimes {
     const news: string[] = [];
     const times = new Map<string, string>();
     for (const pod of pods) {
-      const time = podCondition(pod, 'Ready')?.lastTransitionTime;
+      const time = findCondition(pod.status, 'Ready')?.lastTransitionTime;
       if (time === undefined) continue;
       const name = pod.metadata?.name ?? '';
       times.set(name, time);

@@ -1,6 +1,6 @@
 import { type Pod } from '#api';
-import { type DeepReadonly } from '#machinery';
-import { isPodActive, isPodReady, podCondition } from './pod-state';
+import { type DeepReadonly, findCondition } from '#machinery';
+import { isPodActive, isPodReady } from './pod-state';
 
 type PodView = DeepReadonly<Pod>;
 
@@ -47,7 +47,7 @@ export function podsToDelete(pods: readonly PodView[], count: number, ranking?: 
       isReady: isPodReady(pod) ? 1 : 0,
       cost: ranking === undefined ? 0 : deletionCost(pod),
       crowd: crowds.get(pod.spec?.nodeName ?? '') ?? 0,
-      readySince: isPodReady(pod) ? timeOf(podCondition(pod, 'Ready')?.lastTransitionTime) : 0,
+      readySince: isPodReady(pod) ? timeOf(findCondition(pod.status, 'Ready')?.lastTransitionTime) : 0,
       ...restartsOf(pod),
       created: timeOf(pod.metadata?.creationTimestamp),
     }))

@@ -1,5 +1,5 @@
 import { type Pod } from '#api';
-import { type DeepReadonly, findCondition } from '#machinery';
+import { type DeepReadonly, findCondition, isConditionTrue } from '#machinery';
 
 type PodView = DeepReadonly<Pod>;
 
@@ -26,7 +26,7 @@ export function podCondition(
 }
 
 export function isPodReady(pod: PodView): boolean {
-  return podCondition(pod, 'Ready')?.status === 'True';
+  return isConditionTrue(pod.status, 'Ready');
 }
 
 /**
@@ -34,7 +34,7 @@ export function isPodReady(pod: PodView): boolean {
  * @param now wall-clock milliseconds
  */
 export function msUntilAvailable(pod: PodView, minReadySeconds: number, now: number): number | undefined {
-  const condition = podCondition(pod, 'Ready');
+  const condition = findCondition(pod.status, 'Ready');
   if (condition?.status !== 'True') return undefined;
   if (minReadySeconds === 0) return 0;
   if (condition.lastTransitionTime === undefined) return undefined;

@@ -1,6 +1,5 @@
 import { type Pod } from '#api';
-import { type DeepReadonly } from '#machinery';
-import { podCondition } from '#pods';
+import { type DeepReadonly, findCondition } from '#machinery';
 import { type PodMetric, type PodMetrics } from './pod-metrics';
 
 /** Upstream's `--horizontal-pod-autoscaler-cpu-initialization-period`. */
@@ -46,7 +45,7 @@ export function groupPods(
 
 /** Whether the CPU usage may still come from the pod's initialization. */
 function isStarting(pod: DeepReadonly<Pod>, metric: PodMetric, now: number): boolean {
-  const ready = podCondition(pod, 'Ready');
+  const ready = findCondition(pod.status, 'Ready');
   const startTime = pod.status?.startTime;
   if (ready === undefined || startTime === undefined) return true;
   const started = Date.parse(startTime);

@@ -1,8 +1,8 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { InjectClient, InjectClock, type ReconcileResult, Reconciler } from '#controller';
-import { type Clock, type Stored, formatTime, objectKey } from '#machinery';
-import { isPodActive, podCondition } from '#pods';
+import { type Clock, type Stored, findCondition, formatTime, objectKey } from '#machinery';
+import { isPodActive } from '#pods';
 
 const TYPE = 'DisruptionTarget';
 const TIMEOUT_MS = 120_000;
@@ -17,7 +17,7 @@ export class StaleDisruptionReconciler implements Reconciler<Pod> {
 
   async reconcile(pod: Stored<Pod>): Promise<ReconcileResult | void> {
     const now = this.clock.now();
-    const since = Date.parse(podCondition(pod, TYPE)?.lastTransitionTime ?? '') || 0;
+    const since = Date.parse(findCondition(pod.status, TYPE)?.lastTransitionTime ?? '') || 0;
     if (since + TIMEOUT_MS > now) return { requeueAfterMs: since + TIMEOUT_MS - now };
     const condition = { type: TYPE, status: 'False', lastTransitionTime: formatTime(now), reason: null, message: null };
     const patch = { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } };
@@ -27,6 +27,6 @@ export class StaleDisruptionReconciler implements Reconciler<Pod> {
 
 /** The kubelet's own condition may precede the deletion by any time. */
 function isMarked(pod: Stored<Pod>): boolean {
-  const condition = podCondition(pod, TYPE);
+  const condition = findCondition(pod.status, TYPE);
   return isPodActive(pod) && condition?.status === 'True' && condition.reason !== 'TerminationByKubelet';
 }

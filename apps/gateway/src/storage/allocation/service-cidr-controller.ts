@@ -1,12 +1,6 @@
 import { type Condition, type IPAddress, resources, type ServiceCIDR } from '#api';
-import {
-  type DeepReadonly,
-  findCondition,
-  formatTime,
-  hasFinalizer,
-  withFinalizer,
-  withoutFinalizer,
-} from '#machinery';
+import { addFinalizer, removeFinalizer } from '#controller';
+import { type DeepReadonly, findCondition, formatTime, hasFinalizer } from '#machinery';
 import { type Address, parseAddress } from '#network';
 import { ResourceController } from '../../core/resources/resource-controller';
 import { isAllocated } from './ip-addresses';
@@ -30,7 +24,7 @@ export class ServiceCidrController extends ResourceController<ServiceCIDR> {
     const ready = findCondition(status, 'Ready');
     if (deletionTimestamp === undefined) {
       if (!hasFinalizer(object, serviceCidrFinalizer)) {
-        await this.client.update(this.resource, withFinalizer(object, serviceCidrFinalizer));
+        await addFinalizer(this.client, this.resource, object, serviceCidrFinalizer, 'update');
         // The change brings the object back into the queue.
         return true;
       }
@@ -48,7 +42,7 @@ export class ServiceCidrController extends ResourceController<ServiceCIDR> {
     }
     const wait = Date.parse(deletionTimestamp) + GRACE_MS - this.clock.now();
     if (wait > 0) return wait;
-    await this.client.update(this.resource, withoutFinalizer(object, serviceCidrFinalizer));
+    await removeFinalizer(this.client, this.resource, object, serviceCidrFinalizer, 'update');
     return true;
   }
 
