@@ -52,8 +52,8 @@ export { chargeValidation, validationStopped, withValidationBudget } from './src
 export { aggregate, field, formatFieldError } from './src/field-errors';
 export { type FieldError, type FieldErrorReason } from './src/field-error';
 export { FieldPath } from './src/field-path';
-export { escapeFieldValue, type FieldRequirement, fieldsMatch, parseFieldSelector } from './src/field-selector';
-export { goNumber, goQuote, goValue } from './src/go-text';
+export { type FieldRequirement, fieldsMatch, parseFieldSelector } from './src/field-selector';
+export { compareText, goNumber, goQuote, goValue } from './src/go-text';
 export { goJsonKind } from './src/go-types';
 export { type IntOrString, scaledValue } from './src/int-or-string';
 export { applyJsonPatch, type JsonPatchResult } from './src/json-patch';
@@ -162,6 +162,7 @@ export {
 export { applyStrategicMergePatch } from './src/strategic-merge';
 export { nodesOf, strictErrorsOf } from './src/strict-errors';
 export { parseYaml, parseYamlDocuments, YamlSyntaxError } from './src/yaml-text';
+export { readAtMost } from './src/read-at-most';
 export { KeyedMutex, Semaphore } from './src/semaphore';
 export { type BackoffLimits, backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';

@@ -231,7 +231,7 @@ function isOmitted(value: JsonValue, { schema, required, written, omitEmpty, omi
   );
 }
 
-function isEmptyObject(value: object): boolean {
+export function isEmptyObject(value: object): boolean {
   for (const _ in value) return false;
   return true;
 }

@@ -38,11 +38,6 @@ function unescapeValue(value: string): string {
   });
 }
 
-/** Escapes a value for `parseFieldSelector`. */
-export function escapeFieldValue(value: string): string {
-  return value.replace(/[\\,=]/g, '\\$&');
-}
-
 /** Whether all requirements match the values that `valueOf` returns. It returns '' for an absent field. */
 export function fieldsMatch(requirements: readonly FieldRequirement[], valueOf: (field: string) => string): boolean {
   return requirements.every(({ field, negated, value }) => (valueOf(field) === value) !== negated);

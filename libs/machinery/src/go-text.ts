@@ -52,3 +52,8 @@ export function goValue(value: unknown): string {
 export function goNumber(value: number | bigint): string {
   return String(value).replace(/e([+-])(\d)$/, 'e$10$2');
 }
+
+/** Orders strings by code units, whatever the locale. For ASCII that is Go's order, by bytes. */
+export function compareText(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

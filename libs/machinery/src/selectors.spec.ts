@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { formatFieldError } from './field-errors';
 import { FieldPath } from './field-path';
-import { escapeFieldValue, fieldsMatch, parseFieldSelector } from './field-selector';
+import { fieldsMatch, parseFieldSelector } from './field-selector';
 import { labelSelectorMatcher, labelsMatcher, parseLabelSelector } from './label-selector';
 import { validateLabelSelector } from './label-validation';
 
@@ -115,10 +115,10 @@ describe('field selectors', () => {
     ['a=1=2', 'invalid field selector: unescaped character in value: 61'],
   ])('rejects %j', (text, message) => expect(() => parseFieldSelector(text)).toThrow(message));
 
-  it('escapes any value', () => {
+  it('reads any escaped value', () => {
     fc.assert(
       fc.property(fc.string(), (value) => {
-        const requirements = parseFieldSelector(`a=${escapeFieldValue(value)}`);
+        const requirements = parseFieldSelector(`a=${value.replace(/[\\,=]/g, '\\$&')}`);
         expect(requirements).toEqual([{ field: 'a', negated: false, value }]);
         expect(fieldsMatch(requirements, () => value)).toBe(true);
       }),

@@ -34,11 +34,6 @@ export function adminRequest(): CertificateRequest {
   return { commonName: 'kubernetes-admin', organizations: ['system:masters'], usages: ['client'] };
 }
 
-/** The client certificate of a component; `kube-scheduler` is user `system:kube-scheduler`. */
-export function componentRequest(component: string): CertificateRequest {
-  return { commonName: `system:${component}`, usages: ['client'] };
-}
-
 /** A node agent's certificate, both as a client of the API server and for its own HTTPS server. */
 export function nodeRequest(node: string, ipAddresses: readonly string[]): CertificateRequest {
   return {

@@ -4,6 +4,7 @@ import { constants, existsSync } from 'node:fs';
 import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, delay, type Timer } from '#machinery';
+import { ignoreMissing } from '#process/host';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { type Account, chooseAccount } from './account';
 import { PostgresError } from './postgres-error';
@@ -206,10 +207,7 @@ export async function endLocalServer(directory: string, clock: Clock): Promise<v
 
 /** Major version of the data. Undefined if there is none. */
 async function majorOf(data: string): Promise<number | undefined> {
-  const text = await readFile(join(data, 'PG_VERSION'), 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const text = await readFile(join(data, 'PG_VERSION'), 'utf8').catch(ignoreMissing);
   return text === undefined ? undefined : Number.parseInt(text, 10);
 }
 

@@ -1,6 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, delay } from '#machinery';
+import { ignoreMissing } from '#process/host';
 import { PostgresError } from './postgres-error';
 
 const POLL_MS = 20;
@@ -16,10 +17,7 @@ interface Postmaster {
 
 /** Undefined if the file is missing or incomplete. */
 async function readPostmaster(data: string): Promise<Postmaster | undefined> {
-  const text = await readFile(join(data, 'postmaster.pid'), 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return '';
-    throw error;
-  });
+  const text = (await readFile(join(data, 'postmaster.pid'), 'utf8').catch(ignoreMissing)) ?? '';
   const lines = text.split('\n');
   const pid = Number(lines[0]);
   return pid > 1 ? { pid, isReady: lines[7]?.trim() === 'ready' } : undefined;

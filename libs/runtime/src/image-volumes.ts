@@ -4,6 +4,7 @@ import path from 'node:path';
 import { promisify } from 'node:util';
 import { type ImageStore } from '#images';
 import { errorMessage } from '#machinery';
+import { exists, ignoreMissing } from '#process/host';
 import { RuntimeError } from './container-runtime';
 
 const run = promisify(execFile);
@@ -76,21 +77,7 @@ function lowerOf(directory: string): string {
 }
 
 async function isMounted(directory: string): Promise<boolean> {
-  const [own, parent] = await Promise.all([fs.stat(directory), fs.stat(path.dirname(directory))]).catch(
-    (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [undefined, undefined];
-      throw error;
-    },
-  );
+  const stats = Promise.all([fs.stat(directory), fs.stat(path.dirname(directory))]);
+  const [own, parent] = (await stats.catch(ignoreMissing)) ?? [];
   return own?.dev !== parent?.dev;
-}
-
-async function exists(directory: string): Promise<boolean> {
-  return fs.stat(directory).then(
-    () => true,
-    (error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return false;
-      throw error;
-    },
-  );
 }

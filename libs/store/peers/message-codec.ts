@@ -1,5 +1,5 @@
 import { type ConfState, type Entry, type Message, type ProposedEntry, type SnapshotMetadata } from '#raft';
-import { ByteReader } from '../src/byte-reader';
+import { ByteReader, readList } from '../src/byte-reader';
 import { ByteWriter } from '../src/byte-writer';
 import { PREFIX_BYTES } from './frames';
 
@@ -206,13 +206,6 @@ function writeId(writer: ByteWriter, id: bigint): void {
 function writeList<T>(writer: ByteWriter, items: readonly T[], write: (writer: ByteWriter, item: T) => void): void {
   writer.varint(items.length);
   for (const item of items) write(writer, item);
-}
-
-/** Ends with a RangeError at the end of the data, whatever length the list claims to have. */
-function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
-  const items: T[] = [];
-  for (let left = reader.varint(); left > 0; left--) items.push(read(reader));
-  return items;
 }
 
 function readFlag(reader: ByteReader): boolean {

@@ -1,5 +1,5 @@
 import { type IncomingMessage } from 'node:http';
-import { type Clock } from '#machinery';
+import { type Clock, readAtMost } from '#machinery';
 import { Refusal } from './refusal';
 
 /** A request without data for this long, while it is being read, has stalled. */
@@ -7,14 +7,7 @@ const STALL_TIMEOUT_MS = 30_000;
 
 /** Reads a whole body. @throws Refusal if it exceeds `maxBytes` */
 export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > maxBytes) throw new Refusal(413, `the request exceeds ${maxBytes} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  return readAtMost(request, maxBytes, () => new Refusal(413, `the request exceeds ${maxBytes} bytes`));
 }
 
 /**

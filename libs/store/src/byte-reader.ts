@@ -91,3 +91,10 @@ export class ByteReader {
       throw new RangeError(`${length} bytes wanted at ${this.at}, ${this.end - this.at} left`);
   }
 }
+
+/** Ends with a RangeError at the end of the data, whatever length the list claims to have. */
+export function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
+  const items: T[] = [];
+  for (let left = reader.varint(); left > 0; left--) items.push(read(reader));
+  return items;
+}

@@ -1,5 +1,5 @@
 import { readAuthChange, readAuthor, readToken, writeAuthChange, writeAuthor, writeToken } from './auth/auth-codec';
-import { ByteReader } from './byte-reader';
+import { ByteReader, readList } from './byte-reader';
 import { ByteWriter } from './byte-writer';
 import { type Command, type LeaseCheckpoint } from './command';
 import {
@@ -281,12 +281,6 @@ function readOperation(reader: ByteReader): RequestOp {
     case 'txn':
       return { type, request: readTxn(reader) };
   }
-}
-
-function readList<T>(reader: ByteReader, read: () => T): T[] {
-  const list: T[] = [];
-  for (let left = reader.varint(); left > 0; left--) list.push(read());
-  return list;
 }
 
 function pick<T>(names: readonly T[], position: number): T {

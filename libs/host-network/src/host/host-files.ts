@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import os from 'node:os';
+import { ignoreMissing } from '#process/host';
 
 /** Access to /proc/sys and /sys, replaced in tests. Paths are absolute. */
 export interface HostFiles {
@@ -15,14 +16,7 @@ export interface HostFiles {
 export const hostFiles: HostFiles = {
   read: async (path) => (await fs.readFile(path, 'utf8')).trim(),
   write: (path, value) => fs.writeFile(path, value),
-  async list(path) {
-    try {
-      return await fs.readdir(path);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-      throw error;
-    }
-  },
+  list: async (path) => (await fs.readdir(path).catch(ignoreMissing)) ?? [],
   interfaces: async () =>
     Object.entries(os.networkInterfaces()).flatMap(([name, addresses]) =>
       (addresses ?? []).flatMap(({ family, address }) => (family === 'IPv4' ? [{ name, address }] : [])),

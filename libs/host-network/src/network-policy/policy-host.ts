@@ -1,4 +1,5 @@
 import { nftTableName } from '#network';
+import { ignoreMissing } from '#process/host';
 import { createRunCommand, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
 import { listNftTables } from '../host/nft-tables';
@@ -76,12 +77,8 @@ export async function removePolicyTables(host: PolicyHost): Promise<void> {
 
 /** Removes the rules of the cluster's network policies from this host. Does nothing if there are none. */
 export async function removeNetworkPolicies(options: PolicyHostOptions): Promise<void> {
-  try {
-    await removePolicyTables(createPolicyHost(options));
-  } catch (error) {
-    // Without nft there are no rules.
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  }
+  // Without nft there are no rules.
+  await removePolicyTables(createPolicyHost(options)).catch(ignoreMissing);
 }
 
 export interface NetworkPolicyConfig {

@@ -7,6 +7,7 @@ import {
   overlayChanges,
   overlayDeviceName,
 } from '#network';
+import { ignoreMissing } from '#process/host';
 import { type Logger } from '#telemetry';
 import { createRunCommand, type RunCommand } from '../host/command';
 import { type HostFiles, hostFiles } from '../host/host-files';
@@ -69,12 +70,9 @@ export function createOverlayHost(options: OverlayHostOptions): OverlayHost {
 
 /** Removes the cluster's overlay from this host. Does nothing if there is none. */
 export async function removeOverlay(options: Omit<OverlayHostOptions, 'localIp'>): Promise<void> {
-  try {
-    await createOverlayHost({ ...options, localIp: '' }).apply({ routes: [], neighbours: [], forwarding: [] });
-  } catch (error) {
-    // Without `ip` there is no overlay.
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  }
+  const host = createOverlayHost({ ...options, localIp: '' });
+  // Without `ip` there is no overlay.
+  await host.apply({ routes: [], neighbours: [], forwarding: [] }).catch(ignoreMissing);
 }
 
 class LinuxOverlayHost implements OverlayHost {

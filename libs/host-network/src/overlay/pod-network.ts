@@ -1,4 +1,5 @@
 import { type OverlayBackend, overlayMtu } from '#network';
+import { ignoreMissing } from '#process/host';
 import { type PodNetworkConfig } from '#runtime';
 import { type HostFiles, hostFiles } from '../host/host-files';
 
@@ -30,12 +31,7 @@ async function mtuOf(address: string, files: HostFiles): Promise<number | undefi
   const found = (await files.interfaces()).find((one) => one.address === address);
   // The MTU of loopback does not apply to a network.
   if (found === undefined || found.name === 'lo') return undefined;
-  try {
-    const mtu = Number(await files.read(`/sys/class/net/${found.name}/mtu`));
-    return Number.isInteger(mtu) && mtu > 0 ? mtu : undefined;
-  } catch (error) {
-    // Not Linux, or /sys belongs to another network namespace.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  // Missing if this is not Linux, or /sys belongs to another network namespace.
+  const mtu = Number(await files.read(`/sys/class/net/${found.name}/mtu`).catch(ignoreMissing));
+  return Number.isInteger(mtu) && mtu > 0 ? mtu : undefined;
 }

@@ -1,5 +1,6 @@
 import { errorMessage } from '#machinery';
 import { nftTableName, renderNftRemoval, type RuleSet } from '#network';
+import { ignoreMissing } from '#process/host';
 import { type Logger } from '#telemetry';
 import { ownAddresses } from './announced-addresses/own-addresses';
 import { BridgePorts } from './bridge-ports';
@@ -122,10 +123,8 @@ export async function removeServiceRules(
   if (ipv6ClusterCidr !== undefined) {
     await new HostFirewall({ cluster, clusterCidr: ipv6ClusterCidr, logger, run }).removeRules();
   }
-  await ownAddresses({ cluster, run, logger }, []).catch((error: unknown) => {
-    // Without `ip` there are none.
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  });
+  // Without `ip` there are none.
+  await ownAddresses({ cluster, run, logger }, []).catch(ignoreMissing);
 }
 
 /** Only if it exists: the kernel may have no IPv6. */

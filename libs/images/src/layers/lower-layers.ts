@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import { type Stats } from 'node:fs';
+import { ignoreMissing } from '#process/host';
 import { kernelPath } from './layer-files';
 
 /** Directories of unpacked layers, highest first. The functions below merge them like overlayfs. */
@@ -109,10 +110,5 @@ export function isWhiteout(stats: Stats): boolean {
 }
 
 async function lstatIfThere(path: Buffer): Promise<Stats | undefined> {
-  try {
-    return await fs.lstat(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return fs.lstat(path).catch(ignoreMissing);
 }

@@ -4,6 +4,7 @@ import path from 'node:path';
 import tls from 'node:tls';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { ignoring } from '#process/host';
 import { type ImageFile, type LocalImage } from './docker-archive';
 import { type Architecture } from './pause-program';
 import { librariesOf, unusualDirectories } from './shared-libraries';
@@ -223,12 +224,7 @@ function withDirectories(files: readonly ImageFile[]): ImageFile[] {
 }
 
 async function exists(file: string): Promise<boolean> {
-  try {
-    await access(file);
-    return true;
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR' || code === 'EACCES') return false;
-    throw error;
-  }
+  return access(file)
+    .then(() => true, ignoring('ENOENT', 'ENOTDIR', 'EACCES'))
+    .then(Boolean);
 }

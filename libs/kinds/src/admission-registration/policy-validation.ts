@@ -38,8 +38,7 @@ import {
 import { validateConditions } from '../validation/conditions';
 import { type Validation } from '../validation/validation';
 import { type ExpressionScope } from './expression-types';
-import type * as expressionValidation from './expression-validation';
-import { validateRule as validateRequestRule } from './webhook-validation';
+import { loadExpressions, validateRule as validateRequestRule } from './webhook-validation';
 
 const spec = FieldPath.of('spec');
 const failurePolicies = ['Fail', 'Ignore'];
@@ -123,12 +122,6 @@ function validateAnnotations(
       return problems;
     }),
   ];
-}
-
-/** Loads the language on demand: most clusters have no policies. */
-function loadExpressions(): typeof expressionValidation {
-  // eslint-disable-next-line @typescript-eslint/no-require-imports
-  return require('./expression-validation') as typeof expressionValidation;
 }
 
 function validateParamKind(kind: DeepReadonly<ParamKind> | undefined): FieldError[] {

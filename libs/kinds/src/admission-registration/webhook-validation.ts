@@ -76,8 +76,8 @@ function validateWebhook(webhook: Webhook, path: FieldPath): FieldError[] {
   return errors;
 }
 
-/** Loads the language on demand: most webhooks have no conditions. */
-function loadExpressions(): typeof expressionValidation {
+/** Loads the language on demand: most clusters have no policies, and most webhooks no conditions. */
+export function loadExpressions(): typeof expressionValidation {
   // eslint-disable-next-line @typescript-eslint/no-require-imports
   return require('./expression-validation') as typeof expressionValidation;
 }

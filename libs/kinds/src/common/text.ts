@@ -1,4 +1,4 @@
-import { type DeepReadonly, type LabelSelector } from '#machinery';
+import { compareText, type DeepReadonly, type LabelSelector } from '#machinery';
 
 /** Text of an empty cell. */
 export const NONE = '<none>';
@@ -32,11 +32,6 @@ function requirementText(key: string, operator: string, values: readonly string[
     default:
       return `${key} ${operator.toLowerCase()} (${[...values].sort(compareText).join(',')})`;
   }
-}
-
-/** Compares strings like Go, by bytes. For these names that equals the order of code units. */
-export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** Joins the first items of a list and adds the number of the others. */

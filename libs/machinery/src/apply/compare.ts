@@ -1,3 +1,4 @@
+import { isEmptyObject } from '../decode';
 import { isObject, jsonEquals, type JsonObject } from '../json-tree';
 import { type JsonValue } from '../objects';
 import { type ListSchema, type Schema } from '../schema';
@@ -104,7 +105,7 @@ function descend(before: JsonValue, after: JsonValue, schema: Schema | undefined
   if (schema === undefined) return undefined;
   if (isSharedObject(schema)) {
     const [left, right] = [asObject(before), asObject(after)];
-    if (left === undefined || right === undefined || (isEmpty(left) && isEmpty(right))) return undefined;
+    if (left === undefined || right === undefined || (isEmptyObject(left) && isEmptyObject(right))) return undefined;
     const below: Mutable = { added: {}, modified: {}, removed: {} };
     compareFields(below, left, right, schema);
     return below;
@@ -126,11 +127,6 @@ function asObject(value: JsonValue): JsonObject | undefined {
 function asList(value: JsonValue): readonly JsonValue[] | undefined {
   if (value === null) return [];
   return Array.isArray(value) ? value : undefined;
-}
-
-function isEmpty(value: JsonObject): boolean {
-  for (const _ in value) return false;
-  return true;
 }
 
 function compareElements(

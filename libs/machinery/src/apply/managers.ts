@@ -1,4 +1,4 @@
-import { goQuote } from '../go-text';
+import { compareText, goQuote } from '../go-text';
 import { type DeepReadonly, type JsonValue, type ManagedFieldsEntry } from '../objects';
 import { difference, emptySet, type FieldSet, fieldSetOf, parseFieldSet, sortedSet, union } from './field-set';
 
@@ -83,16 +83,12 @@ export function entryOf(owner: FieldManager): ManagedFieldsEntry {
 
 function byPrecedence(a: FieldManager, b: FieldManager): number {
   return (
-    compareTexts(a.operation, b.operation) ||
-    compareTexts(a.time ?? '', b.time ?? '') ||
-    compareTexts(a.manager, b.manager) ||
-    compareTexts(a.apiVersion, b.apiVersion) ||
-    compareTexts(a.subresource, b.subresource)
+    compareText(a.operation, b.operation) ||
+    compareText(a.time ?? '', b.time ?? '') ||
+    compareText(a.manager, b.manager) ||
+    compareText(a.apiVersion, b.apiVersion) ||
+    compareText(a.subresource, b.subresource)
   );
-}
-
-function compareTexts(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** Upstream's limit for entries of updates. */
@@ -105,7 +101,7 @@ export function capManagers(managers: FieldManagers): FieldManagers {
   if (excess <= 0) return managers;
   const capped = new Map(managers);
   const oldestOfVersion = new Map<string, string>();
-  updaters.sort(([a, left], [b, right]) => compareTexts(left.time ?? '', right.time ?? '') || compareTexts(a, b));
+  updaters.sort(([a, left], [b, right]) => compareText(left.time ?? '', right.time ?? '') || compareText(a, b));
   for (const [id, updater] of updaters) {
     if (excess <= 0) break;
     const { apiVersion, time, fields } = updater;

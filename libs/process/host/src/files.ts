@@ -1,18 +1,15 @@
 import { stat } from 'node:fs/promises';
 
-export async function exists(name: string): Promise<boolean> {
-  try {
-    await stat(name);
-    return true;
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ENOTDIR') return false;
-    throw error;
-  }
+/** A rejection handler that resolves with undefined for errors with one of these codes, and rethrows any other error. */
+export function ignoring(...codes: readonly string[]): (error: NodeJS.ErrnoException) => undefined {
+  return (error) => {
+    if (!codes.includes(error.code ?? '')) throw error;
+  };
 }
 
-/** A rejection handler that resolves with undefined if the file does not exist, and rethrows any other error. */
-export function ignoreMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code === 'ENOENT') return undefined;
-  throw error;
+/** A rejection handler for a file or program that may not exist. */
+export const ignoreMissing = ignoring('ENOENT');
+
+export async function exists(name: string): Promise<boolean> {
+  return (await stat(name).catch(ignoring('ENOENT', 'ENOTDIR'))) !== undefined;
 }

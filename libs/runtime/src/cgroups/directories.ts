@@ -1,5 +1,6 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
+import { ignoring } from '#process/host';
 
 const root = '/sys/fs/cgroup';
 
@@ -16,20 +17,13 @@ async function cgroupPlaces(cgroup: string): Promise<string[]> {
  * the cgroup and recording the container.
  */
 export async function removeCgroup(cgroup: string): Promise<void> {
-  for (const place of await cgroupPlaces(cgroup)) {
-    await rmdir(place).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT' && error.code !== 'ENOTDIR') throw error;
-    });
-  }
+  for (const place of await cgroupPlaces(cgroup)) await rmdir(place).catch(ignoring('ENOENT', 'ENOTDIR'));
 }
 
 /** The directories of a cgroup and of all groups below it, each after its children. */
 export async function cgroupTree(cgroup: string): Promise<string[]> {
   const below = async (directory: string): Promise<string[]> => {
-    const entries = await readdir(directory, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined;
-      throw error;
-    });
+    const entries = await readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT', 'ENOTDIR'));
     if (entries === undefined) return [];
     const children = entries
       .filter((entry) => entry.isDirectory())

@@ -3,6 +3,7 @@ import { type Duplex, type Readable } from 'node:stream';
 import { type ExecInspectInfo } from 'dockerode';
 import { type Clock, delay } from '#machinery';
 import { type ExecOptions, RuntimeError } from '../container-runtime';
+import { followSizes } from '../terminal-sizes';
 import { type Engine } from './engine';
 import { framesOf } from './multiplexed';
 import { killTree } from './process-tree';
@@ -116,15 +117,6 @@ function copyInput(stdin: Readable, socket: Duplex): () => void {
     stdin.unpipe(socket);
     stdin.off('error', onError);
   };
-}
-
-/** Ignores a failed resize: the command has probably just ended. */
-async function followSizes(sizes: AsyncIterator<Size>, setSize: (size: Size) => Promise<unknown>): Promise<void> {
-  try {
-    for (let next = await sizes.next(); next.done !== true; next = await sizes.next()) await setSize(next.value);
-  } catch (error) {
-    if (!(error instanceof RuntimeError)) return;
-  }
 }
 
 async function exitCodeOf(inspect: () => Promise<ExecInspectInfo>, clock: Clock): Promise<number> {

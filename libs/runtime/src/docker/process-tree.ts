@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { ignoring } from '#process/host';
 
 /**
  * Kills a process of the engine's host and all its descendants, because the engine has no call that ends a command in a
@@ -17,14 +18,8 @@ export async function killTree(pid: number): Promise<boolean> {
 }
 
 async function childrenOf(pid: number): Promise<number[]> {
-  try {
-    const text = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8');
-    return text.split(' ').filter(Boolean).map(Number);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ESRCH') return [];
-    throw error;
-  }
+  const text = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(ignoring('ENOENT', 'ESRCH'));
+  return text?.split(' ').filter(Boolean).map(Number) ?? [];
 }
 
 function signal(pid: number, name: NodeJS.Signals): boolean {

@@ -1,4 +1,5 @@
 import { rmdir } from 'node:fs/promises';
+import { ignoring } from '#process/host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
 import { isLocalImage } from '../local-image';
@@ -106,11 +107,8 @@ async function containerExists(docker: DockerApi, id: string): Promise<boolean> 
 
 /** The engine removes the control groups of containers, but not the parents that it created for them. systemd removes its own. */
 async function removeIfEmpty(directory: string): Promise<void> {
-  await rmdir(directory).catch((error: NodeJS.ErrnoException) => {
-    // It does not exist, another engine of this machine uses it, or only root may remove it. An empty group does no harm.
-    if (!['ENOENT', 'ENOTDIR', 'EBUSY', 'ENOTEMPTY', 'EACCES', 'EPERM', 'EROFS'].includes(error.code ?? ''))
-      throw error;
-  });
+  // It does not exist, another engine of this machine uses it, or only root may remove it. An empty group does no harm.
+  await rmdir(directory).catch(ignoring('ENOENT', 'ENOTDIR', 'EBUSY', 'ENOTEMPTY', 'EACCES', 'EPERM', 'EROFS'));
 }
 
 /** Removes the images of `nestor.local/`, unless a cluster has containers on this engine. */

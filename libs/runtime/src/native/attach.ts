@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type ExecOptions, RuntimeError } from '../container-runtime';
-import { followSizes } from './exec';
+import { followSizes } from '../terminal-sizes';
 import { type Supervisor } from './oci-runtime/supervisor';
 
 /**

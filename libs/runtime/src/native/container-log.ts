@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { open, stat, type FileHandle } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type Clock, delay } from '#machinery';
+import { ignoreMissing } from '#process/host';
 import { type LogOptions } from '../container-runtime';
 import { olderLogs } from './log-rotation';
 
@@ -156,12 +157,7 @@ async function filesAfter(file: string, known: bigint | undefined): Promise<LogF
 }
 
 async function inodeOf(name: string): Promise<bigint | undefined> {
-  try {
-    return (await stat(name, { bigint: true })).ino;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return (await stat(name, { bigint: true }).catch(ignoreMissing))?.ino;
 }
 
 /** Splits the content of consecutive files into lines without their newlines. */

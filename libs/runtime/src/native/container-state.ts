@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { exists } from '#process/host';
 import { type ContainerStatus, type SandboxStatus } from '../container-runtime';
 import { type Layout } from './layout';
 import { isAlive } from './processes';
@@ -79,13 +80,7 @@ async function ended(layout: Layout, id: string, startedAt: number, { code, at }
 
 /** Whether the kernel has killed a process of the container's cgroup for lack of memory. The supervisor then creates a file. */
 async function isOutOfMemory(layout: Layout, id: string): Promise<boolean> {
-  try {
-    await stat(path.join(layout.container(id), 'oom'));
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
-    throw error;
-  }
+  return exists(path.join(layout.container(id), 'oom'));
 }
 
 export async function sandboxStatusOf({

@@ -1,5 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreMissing } from '#process/host';
 import { type ContainerConfig, RuntimeError } from '../container-runtime';
 import { type OciDevice } from './oci/spec-types';
 
@@ -43,10 +44,7 @@ async function deviceAt(
   containerPath: string,
   permissions: string,
 ): Promise<ContainerDevice | undefined> {
-  const found = await stat(hostPath).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const found = await stat(hostPath).catch(ignoreMissing);
   if (found === undefined || !(found.isCharacterDevice() || found.isBlockDevice())) return undefined;
   const { mode, uid, gid, rdev } = found;
   const type = found.isBlockDevice() ? 'b' : 'c';

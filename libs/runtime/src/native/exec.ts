@@ -4,13 +4,12 @@ import { randomUUID } from 'node:crypto';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { tryProgram } from '#process/host';
+import { ignoreMissing, ignoring, tryProgram } from '#process/host';
 import { killTree } from '../docker/process-tree';
 import { type ExecOptions } from '../container-runtime';
 import { type OciProcess } from './oci/spec-types';
 import { type OciRuntime, readSpec } from './oci-runtime/oci-runtime';
-
-type Size = { readonly width: number; readonly height: number };
+import { type Size, followSizes } from '../terminal-sizes';
 
 const pollMs = 10;
 const maxPolls = 200;
@@ -108,15 +107,6 @@ export async function copyStreams(
   }
 }
 
-/** Applies each terminal size. Stops silently at the first error, which usually means that the command has just ended. */
-export async function followSizes(sizes: AsyncIterator<Size>, setSize: (size: Size) => Promise<void>): Promise<void> {
-  try {
-    for (let next = await sizes.next(); next.done !== true; next = await sizes.next()) await setSize(next.value);
-  } catch {
-    return;
-  }
-}
-
 /**
  * Resizes both terminals: the OCI runtime's, from which it forwards later changes, and the one in the container. The runtime
  * misses a change that happens while it creates the latter.
@@ -156,22 +146,11 @@ async function terminalOf(pid: number | undefined): Promise<string | undefined> 
 }
 
 async function unlessGone<T>(value: Promise<T>): Promise<T | undefined> {
-  try {
-    return await value;
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ESRCH') return undefined;
-    throw error;
-  }
+  return value.catch(ignoring('ENOENT', 'ESRCH'));
 }
 
 /** The process ID that the OCI runtime has written; undefined if it did not start the command. */
 async function readPid(file: string): Promise<number | undefined> {
-  try {
-    const pid = Number(await readFile(file, 'utf8'));
-    return pid > 1 ? pid : undefined;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const pid = Number(await readFile(file, 'utf8').catch(ignoreMissing));
+  return pid > 1 ? pid : undefined;
 }

@@ -1,4 +1,5 @@
 import { rename, stat } from 'node:fs/promises';
+import { ignoreMissing } from '#process/host';
 
 /** The kubelet's defaults (`containerLogMaxSize`, `containerLogMaxFiles`). */
 export const maxBytes = 10 * 2 ** 20;
@@ -26,10 +27,5 @@ export async function rotate(file: string, limit = maxBytes): Promise<boolean> {
 }
 
 async function sizeOf(file: string): Promise<number | undefined> {
-  try {
-    return (await stat(file)).size;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return (await stat(file).catch(ignoreMissing))?.size;
 }

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { ignoring } from '#process/host';
 
 /** Identifies a process even after its ID has been reused. */
 export interface ProcessRef {
@@ -36,12 +37,6 @@ export async function signalProcess(ref: ProcessRef | undefined, signal: NodeJS.
 
 /** The fields of /proc/pid/stat after the command name, which may contain spaces and parentheses (proc(5)). */
 async function statOf(pid: number): Promise<string[] | undefined> {
-  try {
-    const text = await readFile(`/proc/${pid}/stat`, 'utf8');
-    return text.slice(text.lastIndexOf(')') + 2).split(' ');
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ESRCH') return undefined;
-    throw error;
-  }
+  const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(ignoring('ENOENT', 'ESRCH'));
+  return text?.slice(text.lastIndexOf(')') + 2).split(' ');
 }

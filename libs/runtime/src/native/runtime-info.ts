@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { arch, release } from 'node:os';
+import { ignoreMissing } from '#process/host';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
 import { supportsRecursiveReadOnly } from '../recursive-read-only';
@@ -36,10 +37,6 @@ export async function runtimeInfo(
 
 /** The PRETTY_NAME of os-release(5). */
 async function operatingSystem(): Promise<string> {
-  try {
-    return /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(await readFile('/etc/os-release', 'utf8'))?.[1] ?? 'Linux';
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return 'Linux';
-    throw error;
-  }
+  const text = await readFile('/etc/os-release', 'utf8').catch(ignoreMissing);
+  return /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(text ?? '')?.[1] ?? 'Linux';
 }

@@ -1,14 +1,9 @@
 import { readFile } from 'node:fs/promises';
+import { ignoring } from '#process/host';
 
 /** The content of a file of the kernel; undefined: it does not exist, or is not accessible. */
 export async function readKernelFile(file: string): Promise<string | undefined> {
-  try {
-    return await readFile(file, 'utf8');
-  } catch (error) {
-    const { code = '' } = error as NodeJS.ErrnoException;
-    if (['ENOENT', 'ESRCH', 'EACCES', 'ENODEV', 'EOPNOTSUPP'].includes(code)) return undefined;
-    throw error;
-  }
+  return readFile(file, 'utf8').catch(ignoring('ENOENT', 'ESRCH', 'EACCES', 'ENODEV', 'EOPNOTSUPP'));
 }
 
 /** The value of a line `name value`; 0 if there is none. */

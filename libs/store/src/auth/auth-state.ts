@@ -1,3 +1,4 @@
+import { compareText } from '#machinery';
 import { type Key, type KeyRange } from '../key-value-store';
 import { type AuthChange, type Author, type Permission } from './auth-change';
 import { authErrors } from './auth-errors';
@@ -163,7 +164,7 @@ export class AuthState {
     const user = this.requireUser(name);
     if (role !== ROOT) this.requireRole(role);
     if (user.roles.includes(role)) return false;
-    this.loadUser({ ...user, roles: [...user.roles, role].sort(byBytes) });
+    this.loadUser({ ...user, roles: [...user.roles, role].sort(compareText) });
     return true;
   }
 
@@ -191,7 +192,7 @@ export class AuthState {
     else
       this.loadRole(
         name,
-        [...before, permission].sort((a, b) => byBytes(a.key, b.key)),
+        [...before, permission].sort((a, b) => compareText(a.key, b.key)),
       );
     return true;
   }
@@ -230,11 +231,6 @@ function isSameRange(a: { key: Key; rangeEnd: Key }, b: { key: Key; rangeEnd: Ke
   return a.key === b.key && a.rangeEnd === b.rangeEnd;
 }
 
-/** Compares code units, so that the order is the same on every member and in every locale. */
-function byBytes(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
-}
-
 function inOrder<T>(map: ReadonlyMap<string, T>): [string, T][] {
-  return [...map].sort(([a], [b]) => byBytes(a, b));
+  return [...map].sort(([a], [b]) => compareText(a, b));
 }

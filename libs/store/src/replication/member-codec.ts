@@ -1,4 +1,4 @@
-import { ByteReader } from '../byte-reader';
+import { ByteReader, readList } from '../byte-reader';
 import { ByteWriter } from '../byte-writer';
 import { type Member, Membership } from './membership';
 
@@ -26,7 +26,7 @@ export function writeUrls(writer: ByteWriter, urls: readonly string[]): void {
 }
 
 export function readUrls(reader: ByteReader): string[] {
-  return readMany(reader, () => reader.bytes().toString());
+  return readList(reader, () => reader.bytes().toString());
 }
 
 /** Encodes the membership for snapshots and for joining members. */
@@ -42,8 +42,8 @@ export function encodeMembership(membership: Membership): Buffer {
 
 export function decodeMembership(reader: ByteReader): Membership {
   const membership = new Membership();
-  for (const member of readMany(reader, () => readMember(reader))) membership.members.set(member.id, member);
-  for (const id of readMany(reader, () => reader.u64())) membership.removed.add(id);
+  for (const member of readList(reader, () => readMember(reader))) membership.members.set(member.id, member);
+  for (const id of readList(reader, () => reader.u64())) membership.removed.add(id);
   return membership;
 }
 
@@ -64,10 +64,4 @@ export function encodeDescription({ clusterId, membership }: ClusterDescription)
 export function decodeDescription(data: Buffer): ClusterDescription {
   const reader = new ByteReader(data);
   return { clusterId: reader.u64(), membership: decodeMembership(reader) };
-}
-
-function readMany<T>(reader: ByteReader, read: () => T): T[] {
-  const list: T[] = [];
-  for (let left = reader.varint(); left > 0; left--) list.push(read());
-  return list;
 }

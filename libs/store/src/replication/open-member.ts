@@ -220,6 +220,6 @@ function named(id: bigint, cluster: ClusterOptions | undefined): Member {
   return { id, name, peerUrls, clientUrls, isLearner: false };
 }
 
-function randomId(): bigint {
+export function randomId(): bigint {
   return crypto.randomBytes(8).readBigUInt64LE() | 1n;
 }

@@ -6,6 +6,7 @@ import { type Identity } from '../file-header';
 import { type Keyspace } from '../mvcc/keyspace';
 import { type ClusterOptions, foundingIdentity, foundingMembers } from '../replication/bootstrap';
 import { type Member, Membership } from '../replication/membership';
+import { randomId } from '../replication/open-member';
 import { Wal } from '../wal/wal';
 import { readSnapshotArchive } from './snapshot-archive';
 import { captureState } from './snapshot-sections';
@@ -105,8 +106,4 @@ function bump(keyspace: Keyspace, by: number): void {
   keyspace.revision += by;
   keyspace.compact(keyspace.revision);
   while (!keyspace.releaseSlice());
-}
-
-function randomId(): bigint {
-  return crypto.randomBytes(8).readBigUInt64LE() | 1n;
 }

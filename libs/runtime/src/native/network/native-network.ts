@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, writeFile } from 'node:fs/promises';
 import { errorMessage } from '#machinery';
-import { hasProgram, runProgram, tryProgram } from '#process/host';
+import { hasProgram, ignoreMissing, runProgram, tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
@@ -198,12 +198,8 @@ export async function purgeNetwork(
 
 /** The pod interfaces on a bridge; empty if the bridge does not exist. Ignores interfaces that others have attached. */
 async function portsOf(bridge: string): Promise<string[]> {
-  try {
-    return (await readdir(`/sys/class/net/${bridge}/brif`)).filter((name) => name.startsWith(interfacePrefix));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+  const names = await readdir(`/sys/class/net/${bridge}/brif`).catch(ignoreMissing);
+  return names?.filter((name) => name.startsWith(interfacePrefix)) ?? [];
 }
 
 const interfacePrefix = 'nsv';

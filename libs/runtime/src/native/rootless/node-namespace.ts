@@ -4,7 +4,15 @@ import { mkdir, open, readdir, readFile, readlink, rename, rm, writeFile } from 
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { idMapArguments, type IdMaps, ownIds, type User, withSubordinateIds } from '#process/host';
+import {
+  idMapArguments,
+  type IdMaps,
+  ignoreMissing,
+  ignoring,
+  ownIds,
+  type User,
+  withSubordinateIds,
+} from '#process/host';
 import { isAlive, processRef, type ProcessRef, signalProcess } from '../processes';
 import { outwardsAddress, resolverAddress, socketAddress } from './addresses';
 import { userNamespaceObstacles } from './user-namespace';
@@ -173,12 +181,7 @@ async function processesIn(user: string): Promise<ProcessRef[]> {
 
 /** The identity of a process's user namespace; undefined if the process has ended or belongs to another user. */
 async function userNamespaceOf(pid: number): Promise<string | undefined> {
-  try {
-    return await readlink(`/proc/${pid}/ns/user`);
-  } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
-  }
+  return readlink(`/proc/${pid}/ns/user`).catch(ignoring('ENOENT', 'ESRCH', 'EACCES', 'EPERM'));
 }
 
 function recordOf(directory: string, suffix = ''): string {
@@ -191,10 +194,5 @@ async function readRecord(directory: string): Promise<Holder | undefined> {
 }
 
 async function readOptional(file: string): Promise<string | undefined> {
-  try {
-    return await readFile(file, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return readFile(file, 'utf8').catch(ignoreMissing);
 }

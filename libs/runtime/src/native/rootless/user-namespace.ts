@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { type IdMaps, parseIdMap } from '#process/host';
+import { type IdMaps, ignoring, parseIdMap } from '#process/host';
 
 /** The user namespace of an unprivileged user in which this process is root. */
 export interface UserNamespace extends IdMaps {
@@ -59,11 +59,6 @@ export async function userNamespaceObstacles(read: ReadSetting = readSysctl): Pr
 }
 
 async function readSysctl(setting: string): Promise<string | undefined> {
-  try {
-    return await readFile(`/proc/sys/${setting.replaceAll('.', '/')}`, 'utf8');
-  } catch (error) {
-    // ENOENT: the kernel does not have the setting. EACCES: only root may read it, so its value is unknown.
-    if (['ENOENT', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return undefined;
-    throw error;
-  }
+  // ENOENT: the kernel does not have the setting. EACCES: only root may read it, so its value is unknown.
+  return readFile(`/proc/sys/${setting.replaceAll('.', '/')}`, 'utf8').catch(ignoring('ENOENT', 'EACCES'));
 }
