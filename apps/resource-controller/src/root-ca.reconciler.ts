@@ -4,15 +4,15 @@ import {
   deepEqualSemantic,
   InjectClient,
   InjectConfig,
-  type Lister,
   InjectLister,
   InjectWatches,
+  isNamespaceTerminating,
+  type Lister,
   Reconciler,
   type Watches,
 } from '#controller';
 import { type Stored, hasReason } from '#machinery';
 import { type ResourceControllerConfig } from './identities';
-import { isNamespaceTerminating } from './namespace/terminating';
 
 const NAME = 'kube-root-ca.crt';
 const DESCRIPTION_KEY = 'kubernetes.io/description';

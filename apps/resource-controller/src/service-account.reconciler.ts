@@ -1,8 +1,15 @@
 import { type ServiceAccount, type Namespace, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { InjectClient, type Lister, InjectLister, InjectWatches, Reconciler, type Watches } from '#controller';
+import {
+  InjectClient,
+  InjectLister,
+  InjectWatches,
+  isNamespaceTerminating,
+  type Lister,
+  Reconciler,
+  type Watches,
+} from '#controller';
 import { type Stored, hasReason } from '#machinery';
-import { isNamespaceTerminating } from './namespace/terminating';
 
 const DEFAULT = 'default';
 

@@ -92,7 +92,7 @@ export class OidcIssuer {
 
   /** A request that trusts the issuer's CA, follows no redirect, and limits the size of the response. */
   fetch(url: string, request: object): Promise<Response> {
-    return fetch(url, { ...request, dispatcher: this.dispatcher, redirect: 'error' }) as Promise<Response>;
+    return fetch(url, { ...request, dispatcher: this.dispatcher, redirect: 'error' });
   }
 
   private get metadataUrl(): string {

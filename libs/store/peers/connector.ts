@@ -58,13 +58,13 @@ export class Connector {
 export async function readResponse(response: http.IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  const isResponse = response.statusCode === 200;
+  const isOk = response.statusCode === 200;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     chunks.push(chunk);
     bytes += chunk.length;
-    if (!isResponse && bytes > MAX_REASON_BYTES) break;
+    if (!isOk && bytes > MAX_REASON_BYTES) break;
   }
   const body = Buffer.concat(chunks);
-  if (isResponse) return body;
+  if (isOk) return body;
   throw storeErrors.peer(body.toString('utf8', 0, MAX_REASON_BYTES) || `status ${response.statusCode}`);
 }

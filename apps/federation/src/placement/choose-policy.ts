@@ -1,4 +1,4 @@
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { compareText, type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type PropagationPolicy } from '../api/types';
 import { precision, selectionPrecision } from './matching';
 import { isReserved } from './reserved';
@@ -30,7 +30,7 @@ export function choosePolicy(
         Number(isClusterWide(a.policy)) - Number(isClusterWide(b.policy)) ||
         priorityOf(b.policy) - priorityOf(a.policy) ||
         b.precision - a.precision ||
-        compare(a.policy.metadata?.name ?? '', b.policy.metadata?.name ?? ''),
+        compareText(a.policy.metadata?.name ?? '', b.policy.metadata?.name ?? ''),
     )
     .map(({ policy }) => policy);
   const holder = claim === undefined ? undefined : ranked.find((policy) => isClaimOf(policy, claim));
@@ -58,8 +58,4 @@ function isClaimOf({ metadata }: Policy, { namespace, name }: Claim): boolean {
 
 function priorityOf({ spec }: Policy): number {
   return spec.priority ?? 0;
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -4,7 +4,7 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { errorMessage } from '#machinery';
+import { errorMessage, readAtMost } from '#machinery';
 import { Unavailable } from './destination';
 
 const compress = promisify(gzip);
@@ -71,7 +71,9 @@ export class Connection {
       // Errors after the response has begun also reach the response's stream.
       request.on('error', () => undefined).end(content);
       const [response] = (await once(request, 'response')) as [IncomingMessage];
-      const text = await boundedText(response);
+      const text = String(
+        await readAtMost(response, maximumResponseBytes, () => new Error('the response is too large')),
+      );
       const { statusCode: status = 0 } = response;
       if (status !== 429 && status < 500) return { status, text };
       const seconds = Number(response.headers['retry-after'] ?? NaN);
@@ -82,15 +84,4 @@ export class Connection {
       throw new Unavailable(`${this.base.host} cannot be reached: ${errorMessage(error)}`);
     }
   }
-}
-
-async function boundedText(response: IncomingMessage): Promise<string> {
-  const parts: Buffer[] = [];
-  let length = 0;
-  for await (const part of response as AsyncIterable<Buffer>) {
-    length += part.length;
-    if (length > maximumResponseBytes) throw new Error('the response is too large');
-    parts.push(part);
-  }
-  return Buffer.concat(parts).toString('utf8');
 }

@@ -1,18 +1,19 @@
 import { type Endpoints, type Service, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
+  deepEqualSemantic,
   type EventRecorder,
   Expectations,
+  type Informer,
   InjectClient,
   InjectClock,
-  type Informer,
-  type ReconcileResult,
   InjectInformer,
   InjectRecorder,
   InjectWatches,
+  isNamespaceTerminating,
   Reconciler,
+  type ReconcileResult,
   type Watches,
-  deepEqualSemantic,
 } from '#controller';
 import {
   type Clock,
@@ -25,7 +26,6 @@ import {
   objectKey,
   parseKey,
 } from '#machinery';
-import { isNamespaceTerminating } from '../namespace-terminating';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
 import { TriggerTimes } from '../trigger-times';

@@ -1,8 +1,7 @@
 import { type EndpointSlice, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Expectations } from '#controller';
+import { type Expectations, isNamespaceTerminating } from '#controller';
 import { type DeepReadonly, type OwnerReference, hasReason } from '#machinery';
-import { isNamespaceTerminating } from '../namespace-terminating';
 import { type SliceContent, type SlicePlan } from './plan-slices';
 
 /** Metadata that all slices of one owner share. */

@@ -1,7 +1,7 @@
 import { type Payload } from '#bus';
 import { type Fence } from '#client';
 import { type UserInfo } from '#kinds';
-import { badRequest } from '#machinery';
+import { badRequest, isObject } from '#machinery';
 import { type ApiRequest, noBody } from '../../core/request/api-request';
 import { decodePath } from '../../core/request/decode-path';
 
@@ -54,7 +54,7 @@ export function readBusRequest(payload: Payload, user: UserInfo): ApiRequest {
 }
 
 function isBusRequest(payload: unknown): payload is BusRequest {
-  if (!isRecord(payload)) return false;
+  if (!isObject(payload)) return false;
   const { method, path, contentType, accept, body, userAgent, fence } = payload;
   return (
     isText(method) &&
@@ -68,13 +68,9 @@ function isBusRequest(payload: unknown): payload is BusRequest {
 
 /** An unreadable term must not count as no term: the write would not be fenced. */
 function isFence(value: unknown): value is Fence {
-  if (!isRecord(value) || !isRecord(value['lease'])) return false;
+  if (!isObject(value) || !isObject(value['lease'])) return false;
   const { namespace, name } = value['lease'];
   return isText(namespace) && isText(name) && isText(value['holder']) && Number.isSafeInteger(value['transitions']);
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isText(value: unknown): value is string {
