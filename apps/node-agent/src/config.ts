@@ -1,4 +1,5 @@
-import { type GarbagePolicy } from '#images';
+import path from 'node:path';
+import { defaultGarbagePolicy, type GarbagePolicy } from '#images';
 import { type EvictionPolicy } from './node/thresholds';
 
 /** Configuration of one node agent. */
@@ -95,4 +96,25 @@ export interface NodeAgentConfig {
   readonly logBufferBytes?: number;
   /** Parent cgroup of all pods, in the cgroup driver's notation. Default: the runtime's. */
   readonly cgroupParent?: string;
+}
+
+export type NodeConfig = ReturnType<typeof withDefaults>;
+
+export function withDefaults(config: NodeAgentConfig) {
+  return {
+    ...config,
+    clusterDomain: config.clusterDomain ?? 'cluster.local',
+    maxPods: config.maxPods ?? 110,
+    usesHostFilesystem: config.usesHostFilesystem ?? true,
+    reachesPods: config.reachesPods ?? true,
+    volumeRefreshMs: config.volumeRefreshMs ?? 15_000,
+    beforeSigtermMs: config.beforeSigtermMs ?? 10_000,
+    imageGarbage: { ...defaultGarbagePolicy, ...config.imageGarbage },
+    /** The node's files, in the layout of the kubelet's directory: `plugins`, `plugins_registry`, `pods/<uid>/volumes`. */
+    directory: path.join(config.dataDir, 'nodes', config.nodeName),
+    /** See `pathsForDrivers`. */
+    kubeletDirectory: '/var/lib/kubelet',
+    /** The directory that `/logs/` serves. */
+    systemLogs: config.usesHostFilesystem === false ? undefined : '/var/log',
+  };
 }

@@ -7,7 +7,7 @@ import { type Logger, type Registry } from '#telemetry';
 import { type PodObject } from './pods/pod-containers';
 
 /** What the process provides to a node agent. */
-export interface NodeAgentDependencies {
+export interface NodeAgentDependencies extends NetworkHooks {
   /** Authenticated as the node, `system:node:<name>`. */
   readonly client: ObjectClient;
   /** May be shared by all agents of a process: pods are watched with a field selector for this node. */
@@ -22,6 +22,10 @@ export interface NodeAgentDependencies {
   readonly logger: Logger;
   readonly metrics: Registry;
   recorder(component: string): EventRecorder;
+}
+
+/** How the service proxy and the network policies of the host learn about the pods of a node. */
+export interface NetworkHooks {
   /**
    * Called before the first container of a pod gets its stop signal. Resolves when the service proxy no longer sends
    * traffic to the pod. The agent waits at most `beforeSigtermMs`, and logs and ignores a rejection.

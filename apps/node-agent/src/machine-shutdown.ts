@@ -1,6 +1,6 @@
 import { type RunCommand } from '#host-network';
 import { type RunningComponent } from '#telemetry';
-import { type RunningNodeAgent } from './agent';
+import { type RunningNodeAgent } from './node-agent';
 import { type ShutdownPeriods } from './pods/worker/node-shutdown';
 
 /**

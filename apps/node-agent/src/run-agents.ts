@@ -3,7 +3,7 @@ import { Semaphore } from '#machinery';
 import { type ComponentContext, type ComponentDependencies, hostIpv6Address, SettingsError, users } from '#process';
 import { type ContainerRuntime } from '#runtime';
 import { type RunningComponent } from '#telemetry';
-import { type RunningNodeAgent } from './agent';
+import { type RunningNodeAgent } from './node-agent';
 import { type NodeAgentConfig } from './config';
 import { type NodeAgentDependencies } from './dependencies';
 import { type JoinedCluster } from './join-cluster';

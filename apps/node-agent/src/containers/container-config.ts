@@ -75,8 +75,6 @@ export interface ContainerInput {
   readonly devices: ContainerConfig['devices'];
   readonly memoryCapacity: number;
   readonly seccompRoot: string;
-  /** Whose process namespace an ephemeral container joins. */
-  readonly targetContainerId?: string;
 }
 
 /** Throws `ContainerError` if the spec's security settings cannot be satisfied. */
@@ -106,7 +104,6 @@ export function containerConfigOf(pod: PodObject, container: ContainerSpec, fact
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,
     ...(findContainer(pod, container.name)?.kind === 'init' ? { isInit: true } : {}),
-    ...(facts.targetContainerId === undefined ? {} : { targetContainerId: facts.targetContainerId }),
     ...(container.lifecycle?.stopSignal === undefined ? {} : { stopSignal: container.lifecycle.stopSignal }),
   };
 }

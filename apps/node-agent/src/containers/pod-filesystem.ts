@@ -1,17 +1,17 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type Mount } from '#runtime';
+import { type Logger } from '#telemetry';
 import { type ContainerSpec, type PodObject, podText, uidOf } from '../pods/pod-containers';
 import { wantsRecursiveReadOnly } from '../pods/recursive-read-only';
+import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
 import { isPodDirectory, type MountedVolume, type VolumeError } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
-import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
-import { type Logger } from '#telemetry';
 import { type PodAddresses } from './downward';
 import { configError } from './errors';
 import { expand } from './expansion';
-import { hostnameOf } from './hostname';
 import { readHostResolver } from './host-resolver';
+import { hostnameOf } from './hostname';
 import { type ClusterDns, etcHosts, resolvConf } from './pod-files';
 
 const maxMessageBytes = 4096;
@@ -21,32 +21,26 @@ const propagations: Readonly<Record<string, Mount['propagation']>> = {
   Bidirectional: 'bidirectional',
 };
 
-interface Settings {
-  readonly volumes: VolumeManager;
-  readonly dns: ClusterDns;
-  readonly logger: Logger;
-}
-
 /**
  * Creates what containers mount from the host: volumes, /etc/hosts, /etc/hostname, /etc/resolv.conf and the termination
  * log.
  */
 export class PodFilesystem {
-  constructor(private readonly settings: Settings) {}
-
-  get volumes(): VolumeManager {
-    return this.settings.volumes;
-  }
+  constructor(
+    readonly volumes: VolumeManager,
+    private readonly dns: ClusterDns,
+    private readonly logger: Logger,
+  ) {}
 
   /** Writes the files that all containers of the pod share. Resolves to warnings about its DNS configuration. */
   async writePodFiles(pod: PodObject, ips: readonly string[]): Promise<readonly string[]> {
     const directory = this.volumes.podDirectory(uidOf(pod));
     await fs.mkdir(directory, { recursive: true, mode: 0o750 });
-    const { hostname, domain } = hostnameOf(pod, this.settings.dns.clusterDomain);
+    const { hostname, domain } = hostnameOf(pod, this.dns.clusterDomain);
     const hostFile = pod.spec?.hostNetwork === true ? await readIfThere('/etc/hosts') : '';
     const resolver = await readHostResolver(readIfThere);
     await writeShared(path.join(directory, 'etc-hosts'), etcHosts(pod, { ips, hostname, domain, hostFile }));
-    const { text, warnings } = resolvConf(pod, this.settings.dns, resolver);
+    const { text, warnings } = resolvConf(pod, this.dns, resolver);
     await writeShared(path.join(directory, 'resolv.conf'), text);
     await writeShared(path.join(directory, 'hostname'), `${hostname}\n`);
     return warnings;
@@ -119,7 +113,7 @@ export class PodFilesystem {
 
   setUpVolumes(pod: PodObject, addresses: PodAddresses): Promise<ReadonlyMap<string, MountedVolume>> {
     return this.volumes.setUp(pod, addresses, (error: VolumeError) => {
-      this.settings.logger.warn({ err: error, pod: podText(pod), volume: error.volume }, 'volume content is stale');
+      this.logger.warn({ err: error, pod: podText(pod), volume: error.volume }, 'volume content is stale');
     });
   }
 
@@ -142,7 +136,7 @@ export class PodFilesystem {
       return await prepareSubPath(volume.hostPath, subPath, target);
     } catch (error) {
       // Logged only: the cause could reveal files of the host to the owner of the pod.
-      this.settings.logger.warn({ err: error, pod: podText(pod), volume: mount.name }, 'subPath not prepared');
+      this.logger.warn({ err: error, pod: podText(pod), volume: mount.name }, 'subPath not prepared');
       throw configError(`failed to prepare subPath for volumeMount "${mount.name}" of container "${container.name}"`);
     }
   }

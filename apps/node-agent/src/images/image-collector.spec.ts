@@ -1,6 +1,7 @@
 import { defaultGarbagePolicy, type ImageCollection } from '#images';
-import { FakeClock, settle } from '#testing';
 import { silentLogger } from '#telemetry';
+import { FakeClock, settle } from '#testing';
+import { stub } from '../testing/stubs';
 import { ImageCollector } from './image-collector';
 
 const minute = 60_000;
@@ -28,16 +29,16 @@ describe('ImageCollector', () => {
     };
     const event = (type: string, reason: string, message: string): void =>
       void events.push(`${type} ${reason}: ${message}`);
-    const policy = { ...defaultGarbagePolicy, highThresholdPercent };
-    collector = new ImageCollector({ runtime: { collectImages }, policy, clock, logger: silentLogger(), event });
-    collector.start();
+    const imageGarbage = { ...defaultGarbagePolicy, highThresholdPercent };
+    collector = new ImageCollector({ imageGarbage }, { collectImages }, clock, silentLogger(), stub({ event }));
+    collector.onApplicationBootstrap();
   }
   const pass = async (ms: number): Promise<void> => {
     await settle();
     await clock.advance(ms);
     await settle();
   };
-  afterEach(() => collector.stop());
+  afterEach(() => collector.onModuleDestroy());
 
   test('collects at start and every five minutes', async () => {
     begin([enough, undefined, enough]);
@@ -78,7 +79,7 @@ describe('ImageCollector', () => {
     await pass(10 * minute);
     expect(calls).toBe(0);
     begin([]);
-    await collector.stop();
+    await collector.onModuleDestroy();
     await pass(10 * minute);
     expect(calls).toBe(1);
   });

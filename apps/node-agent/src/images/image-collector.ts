@@ -1,74 +1,68 @@
-import { type GarbagePolicy, type ImageCollection } from '#images';
-import { type Clock, errorMessage, type Timer } from '#machinery';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
+import { type ImageCollection } from '#images';
+import { type Clock, errorMessage } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
+import { type NodeConfig } from '../config';
+import { LocalNode } from '../node/local-node';
+import { PeriodicTask } from '../timing';
+import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../tokens';
 
 /** As the kubelet: `ImageGCPeriod`. */
 const periodMs = 5 * 60_000;
 
-export interface ImageCollectorOptions {
-  readonly runtime: Pick<ContainerRuntime, 'collectImages'>;
-  readonly policy: GarbagePolicy;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Records an event of the Node. */
-  readonly event: (type: 'Warning', reason: string, message: string) => void;
-}
-
 /** Image garbage collection: every five minutes, the runtime removes unused images if their disk is too full. Failures are recorded with the kubelet's events. */
-export class ImageCollector {
-  private timer: Timer | undefined;
-  private collecting: Promise<void> | undefined;
+@Injectable()
+export class ImageCollector implements OnApplicationBootstrap, OnModuleDestroy {
+  private readonly task: PeriodicTask;
   private hasFailed = false;
-  private isStopped = false;
 
-  constructor(private readonly options: ImageCollectorOptions) {}
-
-  /** Does nothing if the high threshold is 100 %. */
-  start(): void {
-    if (this.options.policy.highThresholdPercent >= 100) return;
-    this.collecting = this.collect().finally(() => {
-      if (!this.isStopped) this.timer = this.options.clock.setTimer(periodMs, () => this.start());
-    });
+  constructor(
+    @Inject(CONFIG) private readonly config: Pick<NodeConfig, 'imageGarbage'>,
+    @Inject(RUNTIME) private readonly runtime: Pick<ContainerRuntime, 'collectImages'>,
+    @Inject(CLOCK) clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly node: LocalNode,
+  ) {
+    this.task = new PeriodicTask(clock, periodMs, () => this.collect());
   }
 
-  /** Resolves when a running collection has ended. */
-  async stop(): Promise<void> {
-    this.isStopped = true;
-    this.timer?.cancel();
-    await this.collecting;
+  onApplicationBootstrap(): void {
+    if (this.config.imageGarbage.highThresholdPercent < 100) this.task.startNow();
+  }
+
+  onModuleDestroy(): Promise<void> {
+    return this.task.stop();
   }
 
   private async collect(): Promise<void> {
-    const { runtime, policy, logger, event } = this.options;
     try {
-      const collection = await runtime.collectImages(policy);
+      const collection = await this.runtime.collectImages(this.config.imageGarbage);
       if (collection !== undefined) this.checkResult(collection);
       this.hasFailed = false;
     } catch (error) {
-      logger.error({ err: error }, 'image garbage collection failed');
+      this.logger.error({ err: error }, 'image garbage collection failed');
       // Upstream records no event for the first failure, which may be temporary.
-      if (this.hasFailed) event('Warning', 'ImageGCFailed', errorMessage(error));
+      if (this.hasFailed) this.node.event('Warning', 'ImageGCFailed', errorMessage(error));
       this.hasFailed = true;
     }
   }
 
   /** @throws Error with the kubelet's message if too little space was freed */
   private checkResult({ disk, wantedBytes, freedBytes, images }: ImageCollection): void {
-    const { event, logger } = this.options;
     if (disk.capacityBytes === 0) {
       const message = 'invalid capacity 0 on image filesystem';
-      event('Warning', 'InvalidDiskCapacity', message);
+      this.node.event('Warning', 'InvalidDiskCapacity', message);
       throw new Error(message);
     }
-    if (images.length > 0) logger.info({ images, freedBytes }, 'removed unused images');
+    if (images.length > 0) this.logger.info({ images, freedBytes }, 'removed unused images');
     if (freedBytes >= wantedBytes) return;
     const used = 100 - Math.floor((disk.availableBytes * 100) / disk.capacityBytes);
     const message =
       `Insufficient free disk space on the node's image filesystem (${used}% of ${binarySize(disk.capacityBytes)} used). ` +
       `Failed to free sufficient space by deleting unused images (freed ${freedBytes} bytes). ` +
       'Investigate disk usage, as it could be used by active images, logs, volumes, or other data.';
-    event('Warning', 'FreeDiskSpaceFailed', message);
+    this.node.event('Warning', 'FreeDiskSpaceFailed', message);
     throw new Error(message);
   }
 }

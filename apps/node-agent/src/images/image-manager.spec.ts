@@ -1,7 +1,6 @@
 import { type ImageCredentials, type ImageStatus } from '#images';
 import { type ContainerRuntime } from '#runtime';
 import { FakeClock } from '#testing';
-import { BackOff } from '../pods/back-off';
 import { ImageManager } from './image-manager';
 
 const image: ImageStatus = { id: 'sha256:1', tags: [], digests: [], sizeBytes: 1 };
@@ -19,7 +18,7 @@ function start(accepted: string): { readonly manager: ImageManager; readonly tri
       return image.id;
     },
   };
-  return { manager: new ImageManager(runtime as ContainerRuntime, new FakeClock(), new BackOff(10, 40)), tried };
+  return { manager: new ImageManager(runtime as ContainerRuntime, new FakeClock()), tried };
 }
 
 const request = (...users: string[]): Parameters<ImageManager['ensure']>[0] => ({
@@ -54,7 +53,7 @@ describe('pulling with several credentials', () => {
 it.each([true, false])('starts pods that never pull, if images are simulated: %s', async (hasSimulatedImages) => {
   const runtime = { hasSimulatedImages, imageStatus: async () => image, pullImage: async () => image.id };
   jest.spyOn(runtime, 'imageStatus').mockResolvedValueOnce(undefined as never);
-  const manager = new ImageManager(runtime as never, new FakeClock(), new BackOff(10, 40));
+  const manager = new ImageManager(runtime as never, new FakeClock());
   const ensured = manager.ensure({ ...request(), policy: 'Never' });
   await (hasSimulatedImages
     ? expect(ensured).resolves.toBe(image)

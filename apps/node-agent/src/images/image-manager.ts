@@ -1,8 +1,10 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type ImageCredentials, type ImageStatus } from '#images';
 import { type Clock, errorMessage, formatDuration, goQuote } from '#machinery';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { ContainerError } from '../containers/errors';
-import { type BackOff } from '../pods/back-off';
+import { BackOff } from '../pods/back-off';
+import { CLOCK, RUNTIME } from '../tokens';
 import { defaultPullPolicy, normalizeImage } from './image-name';
 
 export interface ImageRequest {
@@ -18,14 +20,15 @@ export interface ImageRequest {
  * Ensures that images are present, with the kubelet's pull policies, back-off, reasons and event messages. Concurrent requests for the same image with the
  * same credentials share one pull.
  */
+@Injectable()
 export class ImageManager {
   private readonly pulls = new Map<string, Promise<string>>();
   private readonly lastErrors = new Map<string, string>();
+  private readonly backOff = new BackOff();
 
   constructor(
-    private readonly runtime: ContainerRuntime,
-    private readonly clock: Clock,
-    private readonly backOff: BackOff,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   /** Resolves to the image; rejects with `ContainerError`. */

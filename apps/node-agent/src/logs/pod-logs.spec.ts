@@ -1,8 +1,8 @@
 import {
   existsSync,
   mkdtempSync,
-  readFileSync,
   readdirSync,
+  readFileSync,
   readlinkSync,
   renameSync,
   rmSync,
@@ -32,11 +32,9 @@ describe('PodLogs', () => {
   const clock = new FakeClock();
 
   const create = (): PodLogs =>
-    new PodLogs({
-      directory,
-      clock,
-      logger: silentLogger(),
-      runtime: {
+    new PodLogs(
+      { directory: root },
+      {
         listContainers: () => Promise.resolve(containers),
         logFile: () => source,
         logs(_id: string, { since = 0 }: LogOptions, stdout: Writable) {
@@ -48,7 +46,9 @@ describe('PodLogs', () => {
           return () => undefined;
         },
       },
-    });
+      clock,
+      silentLogger(),
+    );
   const contentIs = async (expected: string): Promise<void> => {
     const log = path.join(directory, file);
     const read = (): string => (existsSync(log) ? readFileSync(log, 'utf8') : '');
@@ -65,7 +65,7 @@ describe('PodLogs', () => {
     logs = create();
   });
   afterEach(async () => {
-    await logs.stop();
+    await logs.onModuleDestroy();
     rmSync(root, { recursive: true });
   });
 
@@ -73,7 +73,7 @@ describe('PodLogs', () => {
     logs.setNeeded(true);
     await logs.scan();
     await contentIs(`${time(1)} stdout F one\n`);
-    await logs.stop();
+    await logs.onModuleDestroy();
     lines.push(`${time(2)} two`);
     logs = create();
     logs.setNeeded(true);

@@ -1,9 +1,12 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Clock, type Timer } from '#machinery';
 import { type ContainerRuntime, type ContainerStatus, type PodIdentity } from '#runtime';
 import { type Logger } from '#telemetry';
+import { type NodeConfig } from '../config';
 import { type PodObject } from '../pods/pod-containers';
+import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../tokens';
 import { copyLog } from './copy-log';
 
 /** The hostPath under which pods mount the logs of their node, as with the kubelet. */
@@ -14,17 +17,6 @@ export const logFolders = { pods: 'pods', containers: 'containers' } as const;
 const relinkMs = 1000;
 /** How long the log of a removed container stays, so that log shippers can read it to its end. */
 const retentionMs = 30_000;
-
-interface PodLogsOptions {
-  /**
-   * Receives `pods/<namespace>_<pod>_<uid>/<container>/<restart count>.log`, and links to these files at
-   * `containers/<pod>_<namespace>_<container>-<id>.log`.
-   */
-  readonly directory: string;
-  readonly runtime: Pick<ContainerRuntime, 'listContainers' | 'logFile' | 'logs' | 'watch'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 
 interface ContainerLog {
   readonly file: string;
@@ -49,21 +41,34 @@ export function isPodLogs(hostPath: string | undefined): boolean {
  * Provides the logs of a node's containers as files, with the kubelet's names and in CRI's format, while pods such as log shippers mount them.
  * Files of runtimes with that format are linked; other logs are copied.
  */
-export class PodLogs {
+@Injectable()
+export class PodLogs implements OnModuleDestroy {
   private readonly logs = new Map<string, ContainerLog>();
   private use: { readonly abort: AbortController; readonly endWatch: () => void } | undefined;
   private timer: Timer | undefined;
   private scanning: Promise<void> = Promise.resolve();
   private isScanQueued = false;
+  /**
+   * Receives `pods/<namespace>_<pod>_<uid>/<container>/<restart count>.log`, and links to these files at
+   * `containers/<pod>_<namespace>_<container>-<id>.log`.
+   */
+  private readonly directory: string;
 
-  constructor(private readonly options: PodLogsOptions) {}
+  constructor(
+    @Inject(CONFIG) config: Pick<NodeConfig, 'directory'>,
+    @Inject(RUNTIME) private readonly runtime: Pick<ContainerRuntime, 'listContainers' | 'logFile' | 'logs' | 'watch'>,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {
+    this.directory = path.join(config.directory, 'logs');
+  }
 
   /** Starts or stops the provision of files. Existing files stay. */
   setNeeded(isNeeded: boolean): void {
     if (isNeeded === (this.use !== undefined)) return;
     if (!isNeeded) return this.end();
     const scan = (): void => void this.scan();
-    const endWatch = this.options.runtime.watch(({ type }) => {
+    const endWatch = this.runtime.watch(({ type }) => {
       if (type === 'started' || type === 'removed') scan();
     }, scan);
     this.use = { abort: new AbortController(), endWatch };
@@ -79,13 +84,13 @@ export class PodLogs {
       try {
         await this.update();
       } catch (error) {
-        this.options.logger.warn({ err: error }, 'cannot provide the logs of pods');
+        this.logger.warn({ err: error }, 'cannot provide the logs of pods');
       }
     });
     return this.scanning;
   }
 
-  async stop(): Promise<void> {
+  async onModuleDestroy(): Promise<void> {
     this.end();
     await this.scanning;
   }
@@ -100,7 +105,7 @@ export class PodLogs {
   }
 
   private async update(): Promise<void> {
-    const { runtime, directory, clock } = this.options;
+    const { runtime, directory, clock } = this;
     const containers = (await runtime.listContainers()).filter(({ state }) => state !== 'created');
     for (const folder of Object.values(logFolders)) {
       await fs.mkdir(path.join(directory, folder), { recursive: true, mode: 0o755 });
@@ -119,7 +124,7 @@ export class PodLogs {
   }
 
   private async add({ id, pod, name, attempt }: ContainerStatus, signal: AbortSignal): Promise<void> {
-    const { runtime, directory } = this.options;
+    const { runtime, directory } = this;
     const log = path.join(logFolders.pods, directoryOf(pod), name, `${attempt}.log`);
     const file = path.join(directory, log);
     const link = path.join(directory, logFolders.containers, `${pod.name}_${pod.namespace}_${name}-${id}.log`);
@@ -132,7 +137,7 @@ export class PodLogs {
     if (source !== undefined) return linkFile(source, file);
     copyLog(runtime, id, file, signal).catch((error: unknown) => {
       if (signal.aborted) return;
-      this.options.logger.warn({ err: error, container: id }, 'log not copied');
+      this.logger.warn({ err: error, container: id }, 'log not copied');
       // The next scan continues the copy.
       this.logs.delete(id);
     });
@@ -145,7 +150,7 @@ export class PodLogs {
 
   /** Removes the files of containers that no longer exist. */
   private async removeStale(): Promise<void> {
-    const { directory } = this.options;
+    const { directory } = this;
     const known = [...this.logs.values()].flatMap(({ file, link }) => [file, link]);
     for (const name of await fs.readdir(directory, { recursive: true })) {
       const found = path.join(directory, name);
@@ -160,9 +165,9 @@ export class PodLogs {
       ({ source, removal }) => source !== undefined && removal === undefined,
     );
     if (linked.length === 0 || this.use === undefined) return;
-    this.timer = this.options.clock.setTimer(relinkMs, () => {
+    this.timer = this.clock.setTimer(relinkMs, () => {
       void Promise.all(linked.map(({ source = '', file }) => linkFile(source, file)))
-        .catch((error: unknown) => this.options.logger.warn({ err: error }, 'log not linked'))
+        .catch((error: unknown) => this.logger.warn({ err: error }, 'log not linked'))
         .then(() => this.relinkLater());
     });
   }

@@ -1,5 +1,7 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Clock, Semaphore } from '#machinery';
 import { type DirectorySize, measureDirectory } from '#process/host';
+import { CLOCK } from '../tokens';
 
 /** As the kubelet, which measures volumes once a minute. */
 const lifetimeMs = 60_000;
@@ -11,11 +13,12 @@ interface Measurement {
 }
 
 /** Measures one directory at a time, and each at most once a minute. */
+@Injectable()
 export class DirectorySizes {
   private readonly semaphore = new Semaphore(1);
   private readonly known = new Map<string, Measurement>();
 
-  constructor(private readonly clock: Clock) {}
+  constructor(@Inject(CLOCK) private readonly clock: Clock) {}
 
   /** Undefined if the directory cannot be read. */
   sizeOf(directory: string): Promise<DirectorySize | undefined> {

@@ -56,11 +56,11 @@ test('measures volumes of claims, and counts the files of local ones', async () 
   const fileSystems = { usageOf: () => Promise.resolve(usage) };
   const directories = { sizeOf: () => Promise.resolve({ usedBytes: 1, inodesUsed: 1 }) };
   const mountedOf = () => mounted;
-  expect(await claimUsages([web], mountedOf, fileSystems)).toEqual([
+  expect(await claimUsages([web], { mountedFor: mountedOf }, fileSystems)).toEqual([
     { podUid: 'u1', volume: 'data', namespace: 'default', claim: 'shared', isEphemeral: false, ...usage },
   ]);
   const local = { podUid: 'u1', ...usage, usedBytes: 1, inodesUsed: 1 };
-  expect(await localUsages([web], mountedOf, fileSystems, directories)).toEqual([
+  expect(await localUsages([web], { mountedFor: mountedOf }, fileSystems, directories)).toEqual([
     { ...local, volume: 'scratch', isEphemeral: true },
     { ...local, volume: 'memory', isEphemeral: false },
   ]);

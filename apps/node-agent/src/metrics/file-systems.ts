@@ -1,5 +1,8 @@
 import { statfs } from 'node:fs/promises';
-import { type Clock, delay, Semaphore } from '#machinery';
+import { Inject, Injectable } from '@nestjs/common';
+import { type Clock, Semaphore } from '#machinery';
+import { waitAtMost } from '../timing';
+import { CLOCK } from '../tokens';
 
 export interface FileSystemUsage {
   readonly capacityBytes: number;
@@ -16,22 +19,16 @@ const patienceMs = 1000;
  * Measures file systems. A network file system whose server is gone blocks a thread of Node for minutes. To leave the
  * other threads alone, only one is asked at a time, and callers get no answer after a second.
  */
+@Injectable()
 export class FileSystems {
   private readonly semaphore = new Semaphore(1);
   private readonly pending = new Map<string, Promise<FileSystemUsage | undefined>>();
 
-  constructor(private readonly clock: Clock) {}
+  constructor(@Inject(CLOCK) private readonly clock: Clock) {}
 
   /** The file system of a directory. Undefined if it does not exist or does not answer. */
-  async usageOf(directory: string): Promise<FileSystemUsage | undefined> {
-    const asked = this.pending.get(directory) ?? this.ask(directory);
-    const answered = new AbortController();
-    const limit = delay(this.clock, patienceMs, answered.signal).catch(() => undefined);
-    try {
-      return (await Promise.race([asked, limit])) ?? undefined;
-    } finally {
-      answered.abort();
-    }
+  usageOf(directory: string): Promise<FileSystemUsage | undefined> {
+    return waitAtMost(this.clock, patienceMs, this.pending.get(directory) ?? this.ask(directory));
   }
 
   private ask(directory: string): Promise<FileSystemUsage | undefined> {

@@ -1,6 +1,8 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type ContainerStateTerminated, type ContainerStatus, type PodStatus } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { Counter, Histogram, type Registry } from '#telemetry';
+import { REGISTRY } from '../tokens';
 
 /** Durations in seconds, with the default buckets of Prometheus' client libraries. */
 const defaultBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
@@ -16,6 +18,7 @@ const containerTypes = [
 ] as const;
 
 /** What an agent counts while it works, with the kubelet's names. */
+@Injectable()
 export class KubeletMetrics {
   private readonly operations: Counter;
   private readonly operationErrors: Counter;
@@ -28,7 +31,7 @@ export class KubeletMetrics {
   private readonly evictions: Counter;
   private readonly terminations: Counter;
 
-  constructor(registry: Registry) {
+  constructor(@Inject(REGISTRY) registry: Registry) {
     const registers = [registry];
     const histogram = (name: string, help: string, buckets: number[], ...labelNames: string[]): Histogram =>
       new Histogram({ name, help: `[ALPHA] ${help}`, buckets, labelNames, registers });

@@ -1,111 +1,102 @@
 import { X509Certificate } from 'node:crypto';
-import { type Clock } from '#machinery';
+import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { type Clock, milliValue, parseQuantity } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
-import { type Registry } from '#telemetry';
-import { type UsageReport } from '#bus/usage';
-import { type HostInfo } from '../node/node-info';
-import { type PodObject } from '../pods/pod-containers';
-import { type VolumeManager } from '../volumes/volume-manager';
-import { type Family } from './exposition';
-import { type ContainerFiles, containerFiles } from './container-files';
+import { type NodeConfig } from '../config';
+import { LocalNode } from '../node/local-node';
+import { NodePods } from '../node/node-pods';
+import { CLOCK, CONFIG, RUNTIME } from '../tokens';
+import { VolumeManager } from '../volumes/volume-manager';
+import { cadvisorMetrics, machineMetrics } from './cadvisor-metrics';
+import { containerFiles } from './container-files';
 import { DirectorySizes } from './directory-sizes';
+import { type Family } from './exposition';
 import { FileSystems } from './file-systems';
 import { machineDetails } from './machine-details';
-import { type NodeState, nodeStateMetrics } from './node-state';
+import { nodeStateMetrics } from './node-state';
 import { NodeUsage } from './node-usage';
-import { type ProbeMetrics } from './probe-metrics';
-import { type MachineDetails } from './summary';
 import { type Measurement } from './resource-metrics';
-import { type ClaimUsage, claimUsages, localUsages, type VolumeUsage } from './volume-usage';
-
-/** Certificates as PEM. Absent: there is none. */
-export interface NodeCertificates {
-  readonly client: string | undefined;
-  readonly clientRenewalErrors: number;
-  readonly serving: string | undefined;
-  readonly servingRenewalErrors: number;
-}
-
-export interface NodeMetricsOptions {
-  readonly nodeName: string;
-  readonly runtime: Pick<ContainerRuntime, 'podStats' | 'machineStats' | 'listSandboxes' | 'listContainers'>;
-  readonly probes: ProbeMetrics;
-  readonly certificates: () => NodeCertificates;
-  readonly clock: Clock;
-  /** Of the agent itself. */
-  readonly registry: Registry;
-  /** CPUs and memory are the node's capacity. */
-  readonly host: HostInfo;
-  /** On the file system of the pods. Absent on simulated nodes. */
-  readonly directory?: string;
-  readonly pods: () => readonly PodObject[];
-  /** Absent on simulated nodes. */
-  readonly volumes?: Pick<VolumeManager, 'mountedFor' | 'count'>;
-  readonly lastReport: () => UsageReport | undefined;
-}
+import { summaryOf } from './summary';
+import { claimUsages, localUsages } from './volume-usage';
 
 /** Measures what the node's server reports. Nothing is measured until a client asks for it. */
-export class NodeMetrics {
-  readonly registry: Registry;
-  readonly host: HostInfo;
-  readonly usage: NodeUsage;
-  readonly probes: ProbeMetrics;
-  readonly fileSystems: FileSystems;
-  readonly directories: DirectorySizes;
+@Injectable()
+export class NodeMetrics implements OnModuleInit, OnModuleDestroy {
+  private renewedCertificatePem: string | undefined;
+  private unsubscribeRenewal: (() => void) | undefined;
 
-  constructor(private readonly options: NodeMetricsOptions) {
-    this.registry = options.registry;
-    this.host = options.host;
-    this.probes = options.probes;
-    this.usage = new NodeUsage(options);
-    this.fileSystems = new FileSystems(options.clock);
-    this.directories = new DirectorySizes(options.clock);
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly node: LocalNode,
+    private readonly pods: NodePods,
+    private readonly usage: NodeUsage,
+    private readonly fileSystems: FileSystems,
+    private readonly directories: DirectorySizes,
+    private readonly volumes?: VolumeManager,
+  ) {}
+
+  onModuleInit(): void {
+    this.unsubscribeRenewal = this.config.server?.onRenewed?.(
+      (pair) => (this.renewedCertificatePem = pair.certificatePem),
+    );
   }
 
-  /** The usage of volumes that belong to PersistentVolumeClaims. */
-  async claims(): Promise<readonly ClaimUsage[]> {
-    const { pods, volumes } = this.options;
-    return volumes === undefined ? [] : claimUsages(pods(), (uid) => volumes.mountedFor(uid), this.fileSystems);
+  onModuleDestroy(): void {
+    this.unsubscribeRenewal?.();
   }
 
-  /** The usage of all volumes of pods whose files can be counted. */
-  async volumes(): Promise<readonly (VolumeUsage | ClaimUsage)[]> {
-    const { pods, volumes } = this.options;
-    if (volumes === undefined) return [];
-    const mountedFor = (uid: string) => volumes.mountedFor(uid);
-    const local = localUsages(pods(), mountedFor, this.fileSystems, this.directories);
-    return (await Promise.all([this.claims(), local])).flat();
+  /** The usage of the node, its pods, containers and volumes. Rejects if the container runtime is unavailable. */
+  async summary(): Promise<object> {
+    const { config, pods, volumes, fileSystems, directories } = this;
+    const measurement = await this.usage.measure();
+    const [claims, local, files, details] = await Promise.all([
+      claimUsages(pods.current(), volumes, fileSystems),
+      localUsages(pods.current(), volumes, fileSystems, directories),
+      containerFiles(measurement.pods.keys(), fileSystems, directories),
+      config.usesHostFilesystem ? machineDetails(config.dataDir, fileSystems) : undefined,
+    ]);
+    return summaryOf({
+      nodeName: config.nodeName,
+      now: this.clock.now(),
+      memoryBytes: this.node.memoryCapacity,
+      measurement,
+      rates: this.usage.rates(measurement),
+      volumes: [...claims, ...local],
+      files,
+      details,
+    });
   }
 
-  files({ pods }: Measurement): Promise<ReadonlyMap<string, ContainerFiles>> {
-    return containerFiles(pods.keys(), this.fileSystems, this.directories);
+  /** cAdvisor's metrics. The machine has the CPUs and the memory of the node's capacity. */
+  cadvisor(measurement: Measurement): readonly Family[] {
+    const { host, capacity, memoryCapacity: memoryBytes } = this.node;
+    const cpus = Number(milliValue(parseQuantity(capacity.cpu ?? '0'))) / 1000;
+    const machine = machineMetrics({ ...host, cpus, memoryBytes }, measurement.machine.swapCapacityBytes);
+    return [...cadvisorMetrics(measurement), ...machine];
   }
 
   /** Rejects if the container runtime is unavailable. */
   async state(): Promise<readonly Family[]> {
-    const { nodeName, runtime, certificates, clock, pods, volumes } = this.options;
+    const { runtime, clock, pods, volumes } = this;
+    const { nodeName, clientCertificate, server } = this.config;
     const [sandboxes, containers, claims] = await Promise.all([
       runtime.listSandboxes(),
       runtime.listContainers(),
-      this.claims(),
+      claimUsages(pods.current(), volumes, this.fileSystems),
     ]);
-    const { client, serving, ...errors } = certificates();
-    const state: NodeState = {
+    return nodeStateMetrics({
       nodeName,
       sandboxes,
       containers,
       claims,
-      volumes: volumes?.count(pods()) ?? [],
-      clientCertificateSeconds: secondsLeft(client, clock.now()),
-      servingCertificateSeconds: secondsLeft(serving, clock.now()),
-      ...errors,
-    };
-    return nodeStateMetrics(state);
-  }
-
-  async details(): Promise<MachineDetails | undefined> {
-    const { directory } = this.options;
-    return directory === undefined ? undefined : machineDetails(directory, this.fileSystems);
+      volumes: volumes?.count(pods.current()) ?? [],
+      clientCertificateSeconds: secondsLeft(clientCertificate?.current().certificatePem, clock.now()),
+      servingCertificateSeconds: secondsLeft(this.renewedCertificatePem ?? server?.certificatePem, clock.now()),
+      clientRenewalErrors: clientCertificate?.renewalErrors() ?? 0,
+      servingRenewalErrors: server?.renewalErrors?.() ?? 0,
+    });
   }
 }
 

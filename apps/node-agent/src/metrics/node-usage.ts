@@ -1,15 +1,9 @@
-import { type Clock } from '#machinery';
+import { Inject, Injectable } from '@nestjs/common';
 import { type ContainerRuntime, type PodStats } from '#runtime';
-import { type UsageReport } from '#bus/usage';
+import { RUNTIME } from '../tokens';
 import { PodUsages } from './pod-usage';
 import { type Measurement } from './resource-metrics';
-
-interface NodeUsageOptions {
-  readonly runtime: Pick<ContainerRuntime, 'podStats' | 'machineStats'>;
-  readonly clock: Clock;
-  /** The last report that the node has published. CPU usage per second is computed from then on. */
-  readonly lastReport: () => UsageReport | undefined;
-}
+import { UsageReporter } from './usage-reporter';
 
 /** CPU time that was used by a moment. */
 interface CpuSample {
@@ -24,21 +18,25 @@ export interface CpuRates {
 }
 
 /** Measures the usage of a node when its server is asked for it. */
+@Injectable()
 export class NodeUsage {
   private readonly pods = new PodUsages();
 
-  constructor(private readonly options: NodeUsageOptions) {}
+  constructor(
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    private readonly reporter: UsageReporter,
+  ) {}
 
   /** Rejects if the container runtime is unavailable. */
   async measure(): Promise<Measurement> {
-    const { runtime } = this.options;
+    const { runtime } = this;
     const [machine, pods] = await Promise.all([runtime.machineStats(), runtime.podStats()]);
     return { machine, pods: this.pods.measure(pods) };
   }
 
   /** Rates since the last report, which is 15 s old at most. Undefined for containers that have started since then. */
   rates({ machine }: Measurement): CpuRates {
-    const report = this.options.lastReport();
+    const report = this.reporter.last;
     const before = new Map(report?.containers.map((usage) => [`${usage.podUid} ${usage.container}`, usage]));
     const nodeRate = report === undefined ? undefined : rateOf(report.machine, sampleOf(machine));
     return {

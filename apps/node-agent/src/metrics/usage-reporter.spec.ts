@@ -1,8 +1,8 @@
 import { createInProcessBus } from '#bus';
+import { type UsageReport, usageSubject } from '#bus/usage';
 import { createFakeRuntime } from '#runtime';
 import { silentLogger } from '#telemetry';
-import { FakeClock } from '#testing';
-import { type UsageReport, usageSubject } from '#bus/usage';
+import { FakeClock, settle } from '#testing';
 import { AgentHarness } from '../testing/agent-harness';
 import { UsageReporter } from './usage-reporter';
 
@@ -18,7 +18,10 @@ function setUp() {
   const logger = silentLogger();
   const reporterOf = (nodeName: string, random: () => number) => {
     const runtime = createFakeRuntime({ clock, random: () => 0 });
-    return { runtime, reporter: new UsageReporter({ nodeName, runtime, bus, clock, random, logger }) };
+    return {
+      runtime,
+      reporter: new UsageReporter({ nodeName, usesHostFilesystem: false }, runtime, bus, clock, random, logger),
+    };
   };
   return { clock, bus, reports, reporterOf };
 }
@@ -27,7 +30,7 @@ test('nodes of one process report every 15 s, at different moments', async () =>
   const { clock, bus, reports, reporterOf } = setUp();
   const nodes = [0, 0.5].map((random, index) => reporterOf(`n${index}`, () => random).reporter);
   const start = clock.monotonic();
-  for (const node of nodes) node.start();
+  for (const node of nodes) node.onApplicationBootstrap();
   await clock.advance(29 * second);
   expect(reports.map(({ at, report }) => [report.node, at - start])).toEqual([
     ['n0', 0],
@@ -35,7 +38,7 @@ test('nodes of one process report every 15 s, at different moments', async () =>
     ['n0', 15_000],
     ['n1', 22_500],
   ]);
-  await Promise.all(nodes.map((node) => node.stop()));
+  await Promise.all(nodes.map((node) => node.onModuleDestroy()));
   await bus.close();
   expect(clock.pending).toBe(0);
 });
@@ -43,20 +46,17 @@ test('nodes of one process report every 15 s, at different moments', async () =>
 test('one in four reports has the network traffic', async () => {
   const { clock, bus, reports } = setUp();
   const runtime = createFakeRuntime({ clock, random: () => 0 });
-  const machine = { receivedBytes: 1, sentBytes: 2 };
-  const traffic = () => Promise.resolve({ time: clock.now(), machine, pods: [] });
-  const options = { nodeName: 'n1', runtime, bus, clock, random: () => 0, logger: silentLogger(), traffic };
-  const reporter = new UsageReporter(options);
-  reporter.start();
-  await clock.advance(74 * second);
-  expect(reports.map(({ report }) => report.traffic?.machine)).toEqual([
-    machine,
-    undefined,
-    undefined,
-    undefined,
-    machine,
-  ]);
-  await reporter.stop();
+  const config = { nodeName: 'n1', usesHostFilesystem: true };
+  const reporter = new UsageReporter(config, runtime, bus, clock, () => 0, silentLogger());
+  reporter.onApplicationBootstrap();
+  for (let count = 1; count <= 5; count++) {
+    await clock.advance(count === 1 ? 0 : 15 * second);
+    // The machine's interfaces are read from files.
+    while (reports.length < count) await settle();
+    await settle();
+  }
+  expect(reports.map(({ report }) => report.traffic !== undefined)).toEqual([true, false, false, false, true]);
+  await reporter.onModuleDestroy();
   await bus.close();
 });
 
@@ -64,13 +64,13 @@ test('reports resume when the engine answers again', async () => {
   const { clock, bus, reports, reporterOf } = setUp();
   const { runtime, reporter } = reporterOf('n1', () => 0);
   runtime.setAvailable(false);
-  reporter.start();
+  reporter.onApplicationBootstrap();
   await clock.advance(20 * second);
   expect(reports).toEqual([]);
   runtime.setAvailable(true);
   await clock.advance(15 * second);
   expect(reports).toHaveLength(1);
-  await reporter.stop();
+  await reporter.onModuleDestroy();
   await bus.close();
 });
 

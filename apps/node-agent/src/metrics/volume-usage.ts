@@ -1,5 +1,6 @@
 import { type PodObject, uidOf } from '../pods/pod-containers';
-import { isPodDirectory, type MountedVolume, type VolumeSpec } from '../volumes/volume';
+import { isPodDirectory, type VolumeSpec } from '../volumes/volume';
+import { type VolumeManager } from '../volumes/volume-manager';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';
 
@@ -18,15 +19,15 @@ export interface ClaimUsage extends VolumeUsage {
   readonly claim: string;
 }
 
-/** The volumes that are mounted for a pod, by name. */
-type MountedOf = (uid: string) => ReadonlyMap<string, MountedVolume>;
+/** Undefined on simulated nodes. */
+type Volumes = Pick<VolumeManager, 'mountedFor'> | undefined;
 
 export async function claimUsages(
   pods: readonly PodObject[],
-  mountedOf: MountedOf,
+  volumes: Volumes,
   fileSystems: Pick<FileSystems, 'usageOf'>,
 ): Promise<readonly ClaimUsage[]> {
-  return ofVolumes(pods, mountedOf, async (pod, volume, hostPath) => {
+  return ofVolumes(pods, volumes, async (pod, volume, hostPath) => {
     const { namespace = '', name = '' } = pod.metadata ?? {};
     const claim =
       volume.persistentVolumeClaim?.claimName ?? (volume.ephemeral == null ? undefined : `${name}-${volume.name}`);
@@ -39,11 +40,11 @@ export async function claimUsages(
 /** Volumes that are directories on the node's disk, or in memory. Their files are counted. */
 export async function localUsages(
   pods: readonly PodObject[],
-  mountedOf: MountedOf,
+  volumes: Volumes,
   fileSystems: Pick<FileSystems, 'usageOf'>,
   directories: Pick<DirectorySizes, 'sizeOf'>,
 ): Promise<readonly VolumeUsage[]> {
-  return ofVolumes(pods, mountedOf, async (pod, volume, hostPath) => {
+  return ofVolumes(pods, volumes, async (pod, volume, hostPath) => {
     if (!isPodDirectory(volume)) return [];
     const [fileSystem, size] = await Promise.all([fileSystems.usageOf(hostPath), directories.sizeOf(hostPath)]);
     if (fileSystem === undefined || size === undefined) return [];
@@ -54,13 +55,13 @@ export async function localUsages(
 
 async function ofVolumes<Usage>(
   pods: readonly PodObject[],
-  mountedOf: MountedOf,
+  volumes: Volumes,
   measure: (pod: PodObject, volume: VolumeSpec, hostPath: string) => Promise<readonly Usage[]>,
 ): Promise<readonly Usage[]> {
   const all = pods.flatMap((pod) => {
-    const mounted = mountedOf(uidOf(pod));
+    const mounted = volumes?.mountedFor(uidOf(pod));
     return (pod.spec?.volumes ?? []).map(async (volume) => {
-      const { hostPath, isDevice } = mounted.get(volume.name) ?? {};
+      const { hostPath, isDevice } = mounted?.get(volume.name) ?? {};
       return hostPath === undefined || isDevice === true ? [] : measure(pod, volume, hostPath);
     });
   });

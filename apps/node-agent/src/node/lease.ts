@@ -1,6 +1,9 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Lease, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, formatMicroTime, hasReason } from '#machinery';
+import { type NodeConfig } from '../config';
+import { CLIENT, CLOCK, CONFIG } from '../tokens';
 
 const key = (name: string) => ({ namespace: 'kube-node-lease', name });
 
@@ -11,13 +14,14 @@ export const leaseDurationSeconds = 40;
  * The node's heartbeat (KEP-589). The node controller watches it; renewing it is cheaper than updating the Node's
  * status.
  */
+@Injectable()
 export class NodeLease {
   private lease: DeepReadonly<Lease> | undefined;
 
   constructor(
-    private readonly client: ObjectClient,
-    private readonly clock: Clock,
-    private readonly nodeName: string,
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   /** @param nodeUid owner of the Lease if it has to be created */
@@ -30,7 +34,7 @@ export class NodeLease {
     const { metadata, spec } = this.lease;
     const renewed = {
       ...spec,
-      holderIdentity: this.nodeName,
+      holderIdentity: this.config.nodeName,
       leaseDurationSeconds,
       renewTime: formatMicroTime(this.clock.now()),
     };
@@ -44,19 +48,23 @@ export class NodeLease {
   }
 
   private find(): Promise<DeepReadonly<Lease> | undefined> {
-    return this.client.get(resources.leases, key(this.nodeName)).catch((error: unknown) => {
+    return this.client.get(resources.leases, key(this.config.nodeName)).catch((error: unknown) => {
       if (hasReason(error, 'NotFound')) return undefined;
       throw error;
     });
   }
 
   private fresh(nodeUid: string | undefined): Lease {
-    const owner = { apiVersion: 'v1', kind: 'Node', name: this.nodeName, uid: nodeUid ?? '' };
+    const owner = { apiVersion: 'v1', kind: 'Node', name: this.config.nodeName, uid: nodeUid ?? '' };
     return {
       apiVersion: 'coordination.k8s.io/v1',
       kind: 'Lease',
-      metadata: { ...key(this.nodeName), ...(nodeUid === undefined ? {} : { ownerReferences: [owner] }) },
-      spec: { holderIdentity: this.nodeName, leaseDurationSeconds, renewTime: formatMicroTime(this.clock.now()) },
+      metadata: { ...key(this.config.nodeName), ...(nodeUid === undefined ? {} : { ownerReferences: [owner] }) },
+      spec: {
+        holderIdentity: this.config.nodeName,
+        leaseDurationSeconds,
+        renewTime: formatMicroTime(this.clock.now()),
+      },
     };
   }
 }

@@ -12,8 +12,8 @@ export interface HostInfo {
   readonly storageBytes: number;
 }
 
-/** @param dataDir on the file system that pods write to */
-export async function measureHost(dataDir: string | undefined): Promise<HostInfo> {
+/** The storage is nominal: only a node with real pods has a file system to measure. */
+export async function measureHost(): Promise<HostInfo> {
   const read = (file: string): Promise<string> =>
     fs.readFile(file, 'utf8').then(
       (text) => text.trim(),
@@ -22,7 +22,6 @@ export async function measureHost(dataDir: string | undefined): Promise<HostInfo
     );
   const release = await read('/etc/os-release');
   const [, pretty] = /^PRETTY_NAME="?([^"\n]*)/m.exec(release) ?? [];
-  const storage = dataDir === undefined ? undefined : await fs.statfs(dataDir);
   return {
     machineId: await read('/etc/machine-id'),
     systemUuid: await read('/sys/class/dmi/id/product_uuid'),
@@ -30,7 +29,7 @@ export async function measureHost(dataDir: string | undefined): Promise<HostInfo
     osImage: pretty ?? os.type(),
     cpus: os.availableParallelism(),
     memoryBytes: os.totalmem(),
-    storageBytes: storage === undefined ? 100 * 2 ** 30 : storage.blocks * storage.bsize,
+    storageBytes: 100 * 2 ** 30,
   };
 }
 

@@ -1,10 +1,13 @@
 import { readSettings } from '#process';
 import { silentLogger } from '#telemetry';
 import { FakeClock, pod } from '#testing';
-import { type PodObject } from '../pods/pod-containers';
-import { NodePressure, type Observations } from './node-pressure';
+import { type PodEvictor } from '../pods/eviction/pod-evictor';
 import { PressureEvictor } from '../pods/eviction/pressure-evictor';
 import { rankForEviction } from '../pods/eviction/ranking';
+import { type ResourceMeter } from '../pods/eviction/resource-meter';
+import { type PodObject } from '../pods/pod-containers';
+import { stub, testConfig } from '../testing/stubs';
+import { NodePressure, type Observations } from './node-pressure';
 import { evictionPolicyOf, evictionSettings } from './thresholds';
 
 const [Mi, Gi] = [2 ** 20, 2 ** 30];
@@ -33,7 +36,7 @@ describe('thresholds', () => {
     ['a default that the setting omits', { EVICTION_HARD: 'nodefs.available<10%' }, memory(0), false],
     ['100 %, which means never', { EVICTION_HARD: 'nodefs.available<100%' }, disk(0), false],
   ])('evicts for %s: %#', (_, env, observations, evicts) => {
-    expect(new NodePressure(policyOf(env)).update(observations, 0) !== undefined).toBe(evicts);
+    expect(new NodePressure({ eviction: policyOf(env) }).update(observations, 0) !== undefined).toBe(evicts);
   });
 
   it.each([
@@ -53,7 +56,7 @@ describe('thresholds', () => {
 describe('NodePressure', () => {
   it('reports a soft threshold at once, and evicts when it has been met for its whole grace period', () => {
     const env = { EVICTION_SOFT: 'memory.available<1Gi', EVICTION_SOFT_GRACE_PERIOD: 'memory.available=1m30s' };
-    const pressure = new NodePressure(policyOf(env));
+    const pressure = new NodePressure({ eviction: policyOf(env) });
     expect(pressure.update(memory(500 * Mi), 0)).toBeUndefined();
     expect(pressure.conditions).toEqual(['MemoryPressure']);
     pressure.update(memory(2 * Gi), 10_000);
@@ -63,7 +66,7 @@ describe('NodePressure', () => {
   });
 
   it('reclaims the minimum beyond the threshold, and keeps the condition for the transition period', () => {
-    const pressure = new NodePressure(policyOf({ EVICTION_MINIMUM_RECLAIM: 'nodefs.available=50Mi' }));
+    const pressure = new NodePressure({ eviction: policyOf({ EVICTION_MINIMUM_RECLAIM: 'nodefs.available=50Mi' }) });
     const evicts = [120, 90, 120, 150].map((free) => pressure.update(disk(free * Mi), 0) !== undefined);
     expect(evicts).toEqual([false, true, true, false]);
     pressure.update(disk(Gi), 299_999);
@@ -73,7 +76,7 @@ describe('NodePressure', () => {
   });
 
   it('rejects BestEffort pods under memory pressure, and all but critical pods under disk pressure', () => {
-    const pressure = new NodePressure(policyOf());
+    const pressure = new NodePressure({ eviction: policyOf() });
     const tolerant = pod('tolerant').with(({ spec }) => (spec!.tolerations = [{ operator: 'Exists' }]));
     const pods = [podWith('a'), tolerant.build(), podWith('c', { request: '1Mi' }), podWith('d', { priority: 2e9 })];
     pressure.update(memory(0), 0);
@@ -111,38 +114,42 @@ describe('PressureEvictor', () => {
       [podWith('large'), 30],
       [podWith('critical', { priority: 2e9 }), 500],
     ]);
-    const evictor = new PressureEvictor({
-      policy: policyOf(),
-      meter: {
-        observe: () => Promise.resolve(disk(free * Mi)),
-        consumers: (pods) =>
-          Promise.resolve(
-            pods.map((one) => {
-              const used = (sizes.get(one) ?? 0) * Mi;
-              return { pod: one, used, containers: new Map([['main', used]]) };
-            }),
-          ),
-      },
-      clock,
-      logger: silentLogger(),
-      metrics: { podEvicted: () => undefined },
-      pods: () => [...sizes.keys()],
-      diskReclaimers: [
-        () => Promise.reject(new Error('the runtime is down')),
-        () => Promise.resolve(([free, garbage] = [free + garbage, 0])),
-      ],
-      evict: (victim, { message }, graceSeconds) => {
+    const pressure = new NodePressure({ eviction: policyOf() });
+    const meter = stub<ResourceMeter>({
+      observe: () => Promise.resolve(disk(free * Mi)),
+      consumers: (pods) =>
+        Promise.resolve(
+          pods.map((one) => {
+            const used = (sizes.get(one) ?? 0) * Mi;
+            return { pod: one, used, containers: new Map([['main', used]]) };
+          }),
+        ),
+    });
+    const pods = stub<PodEvictor>({
+      discardEndedContainers: () => Promise.reject(new Error('the runtime is down')),
+      evict: (victim, _signal, { message }, graceSeconds) => {
         steps.push(`${victim.metadata?.name} in ${graceSeconds} s: ${message}`);
         free += sizes.get(victim) ?? 0;
         sizes.delete(victim);
         return Promise.resolve();
       },
-      event: () => undefined,
-      onConditionsChanged: () => void steps.push(evictor.pressure.conditions.join()),
     });
-    evictor.start();
+    const collectImages = async () => void ([free, garbage] = [free + garbage, 0]);
+    const evictor = new PressureEvictor(
+      testConfig(),
+      { collectImages },
+      clock,
+      silentLogger(),
+      stub({ event: () => undefined }),
+      stub({ admitted: () => [...sizes.keys()] }),
+      pressure,
+      stub({ refresh: () => void steps.push(pressure.conditions.join()) }),
+      meter,
+      pods,
+    );
+    evictor.onApplicationBootstrap();
     await clock.advance(60_000);
-    await evictor.stop();
+    await evictor.onModuleDestroy();
     expect(clock.pending).toBe(0);
     return steps;
   }

@@ -1,7 +1,9 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { qosClassOf, untoleratedTaint } from '#pods';
-import { type PodObject } from '../pods/pod-containers';
+import { type NodeConfig } from '../config';
+import { isCriticalPod, type PodObject } from '../pods/pod-containers';
 import { type Verdict } from '../pods/pod-status';
-import { isCriticalPod } from '../pods/worker/node-shutdown';
+import { CONFIG } from '../tokens';
 import {
   type EvictionPolicy,
   type PressureCondition,
@@ -28,12 +30,16 @@ export interface Shortage {
 const memoryPressureTaint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' };
 
 /** Derives the node's pressure conditions from a series of observations, as the kubelet's eviction manager does. */
+@Injectable()
 export class NodePressure {
   private readonly metSince = new Map<Threshold, number>();
   private readonly lastSeen = new Map<PressureCondition, number>();
   private due: readonly Threshold[] = [];
+  readonly policy: EvictionPolicy;
 
-  constructor(private readonly policy: EvictionPolicy) {}
+  constructor(@Inject(CONFIG) config: Pick<NodeConfig, 'eviction'>) {
+    this.policy = config.eviction ?? { thresholds: [], maxPodGraceSeconds: 0, transitionMs: 0 };
+  }
 
   /** The conditions that are true. They begin before the grace period of a soft threshold has passed. */
   get conditions(): readonly PressureCondition[] {

@@ -1,31 +1,21 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { type Node, type NodeStatus, resources } from '#api';
+import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
 import { type ImageStatus } from '#images';
-import { type DeepReadonly, errorMessage, hasReason, jsonEquals, type Timer } from '#machinery';
-import { type RuntimeInfo } from '#runtime';
+import { type Clock, type DeepReadonly, errorMessage, hasReason, jsonEquals, type Timer } from '#machinery';
+import { type ContainerRuntime } from '#runtime';
+import { type Logger } from '#telemetry';
 import { localPath } from '#volumes';
-import { type NodeAgentConfig } from '../config';
-import { type NodeAgentDependencies } from '../dependencies';
-import { type PressureCondition } from './thresholds';
-import { NodeLease } from './lease';
-import { type HostInfo } from './node-info';
+import { type NodeConfig } from '../config';
+import { CLIENT, CLOCK, CONFIG, LOGGER, RANDOM, RUNTIME } from '../tokens';
 import { localVolumesDirectory } from '../volumes/local-volumes';
+import { NodeLease } from './lease';
+import { LocalNode } from './local-node';
+import { NodePressure } from './node-pressure';
+import { computeNodeStatus, type NodeHealth, nodeLabels, notReadyMessage, pressureTexts } from './node-status';
 import { isUsablePodCidr } from './pod-addresses';
-import { computeNodeStatus, nodeLabels, notReadyMessage, type NodeHealth, pressureTexts } from './node-status';
-
-type Dependencies = Pick<NodeAgentDependencies, 'client' | 'clock' | 'random' | 'logger' | 'runtime'>;
-
-interface NodeReporterOptions {
-  readonly config: NodeAgentConfig;
-  readonly dependencies: Dependencies;
-  readonly host: HostInfo;
-  readonly port: number;
-  /** The newest known version of the Node, which others change too. */
-  readonly latest: (than: DeepReadonly<Node>) => DeepReadonly<Node>;
-  /** The pressure conditions that are true. */
-  readonly pressure: () => readonly PressureCondition[];
-  readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
-}
+import { type PressureCondition } from './thresholds';
 
 const retryMs = 500;
 
@@ -33,36 +23,36 @@ const retryMs = 500;
  * Registers the node and keeps its status and Lease current. Every beat renews the Lease and checks the runtime. The
  * status is written if it changed, here or in the API, and at least every five minutes.
  */
-export class NodeReporter {
-  private readonly lease: NodeLease;
+@Injectable()
+export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
   private timer: Timer | undefined;
-  private node: DeepReadonly<Node> | undefined;
+  private object: DeepReadonly<Node> | undefined;
   private reportedAt = -Infinity;
   private isReady: boolean | undefined;
-  private pressure: readonly PressureCondition[] = [];
+  private announcedPressure: readonly PressureCondition[] = [];
   private beating: Promise<void> | undefined;
   private isStopped = false;
-  private isShuttingDown = false;
   /** `refresh` was called while a report was in progress. */
   private isStale = false;
   private failures = 0;
-  private lastInfo: RuntimeInfo | undefined;
   /** The inputs of the last beat that found the status up to date. */
   private confirmed: { readonly node: DeepReadonly<Node>; readonly health: NodeHealth } | undefined;
 
-  constructor(private readonly options: NodeReporterOptions) {
-    const { client, clock } = options.dependencies;
-    this.lease = new NodeLease(client, clock, options.config.nodeName);
-  }
-
-  /** The latest result of `runtime.info()`. Undefined until a call has succeeded. */
-  get runtimeInfo(): RuntimeInfo | undefined {
-    return this.lastInfo;
-  }
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly node: LocalNode,
+    private readonly lease: NodeLease,
+    private readonly pressure: NodePressure,
+  ) {}
 
   /** Resolves after the first attempt to register the node. Reporting continues in the background. */
-  async start(): Promise<void> {
-    this.options.event('Normal', 'Starting', 'Starting kubelet.');
+  async onApplicationBootstrap(): Promise<void> {
+    this.node.event('Normal', 'Starting', 'Starting kubelet.');
     await this.beat();
   }
 
@@ -76,19 +66,19 @@ export class NodeReporter {
 
   /** Reports the node as not ready from now on, because the machine is about to shut down. */
   announceShutdown(): void {
-    this.options.event('Normal', 'NodeShutdown', 'Shutdown manager detected shutdown event');
-    this.isShuttingDown = true;
+    this.node.event('Normal', 'NodeShutdown', 'Shutdown manager detected shutdown event');
+    this.node.isShuttingDown = true;
     this.refresh();
   }
 
-  async stop(): Promise<void> {
+  async onModuleDestroy(): Promise<void> {
     this.isStopped = true;
     this.timer?.cancel();
     await this.beating;
   }
 
   private beat(): Promise<void> {
-    const { clock, random, logger } = this.options.dependencies;
+    const { clock, random, logger } = this;
     this.timer = undefined;
     this.isStale = false;
     this.beating = this.report()
@@ -102,7 +92,7 @@ export class NodeReporter {
       .then(() => {
         if (this.isStopped) return;
         if (this.isStale) return void this.beat();
-        const period = this.options.config.leaseRenewMs ?? 10_000;
+        const period = this.config.leaseRenewMs ?? 10_000;
         const delayMs = this.failures === 0 ? period : Math.min(period, retryMs * 2 ** Math.min(this.failures, 10));
         this.timer = clock.setTimer(delayMs * (0.9 + random() / 5), () => void this.beat());
       });
@@ -112,22 +102,22 @@ export class NodeReporter {
   private async report(): Promise<void> {
     const health = await this.health();
     // The node controller may have set the conditions to Unknown while this agent was silent.
-    this.node = this.node === undefined ? await this.register(health) : this.options.latest(this.node);
-    await Promise.all([this.lease.renew(this.node.metadata?.uid), this.writeStatus(this.node, health)]);
+    this.object = this.object === undefined ? await this.register(health) : this.node.newest(this.object);
+    await Promise.all([this.lease.renew(this.object.metadata?.uid), this.writeStatus(this.object, health)]);
   }
 
   private async health(): Promise<NodeHealth> {
-    const state = { isShuttingDown: this.isShuttingDown, pressure: this.options.pressure() };
+    const state = { isShuttingDown: this.node.isShuttingDown, pressure: this.pressure.conditions };
     try {
-      this.lastInfo = await this.options.dependencies.runtime.info();
-      return { info: this.lastInfo, ...state };
+      this.node.runtimeInfo = await this.runtime.info();
+      return { info: this.node.runtimeInfo, ...state };
     } catch (error) {
       return { error: errorMessage(error), ...state };
     }
   }
 
   private async register(health: NodeHealth): Promise<DeepReadonly<Node>> {
-    const { config, dependencies } = this.options;
+    const { config, client } = this;
     const labels = nodeLabels(config);
     const annotations = { [localPath.directory]: localVolumesDirectory(config.dataDir, config.nodeName) };
     const node: Node = {
@@ -142,21 +132,20 @@ export class NodeReporter {
       status: this.compute(health, await this.images(health), undefined),
     };
     try {
-      return await dependencies.client.create(resources.nodes, node);
+      return await client.create(resources.nodes, node);
     } catch (error) {
       if (!hasReason(error, 'AlreadyExists')) throw error;
     }
     const key = { namespace: '', name: config.nodeName };
-    const known = await dependencies.client.get(resources.nodes, key);
+    const known = await client.get(resources.nodes, key);
     const has = (present: Readonly<Record<string, string>> = {}, wanted: Readonly<Record<string, string>>): boolean =>
       Object.entries(wanted).every(([name, value]) => present[name] === value);
     if (has(known.metadata?.labels, labels) && has(known.metadata?.annotations, annotations)) return known;
-    return dependencies.client.patch(resources.nodes, key, 'strategic', { metadata: { labels, annotations } });
+    return client.patch(resources.nodes, key, 'strategic', { metadata: { labels, annotations } });
   }
 
   private async writeStatus(node: DeepReadonly<Node>, health: NodeHealth): Promise<void> {
-    const { config, dependencies } = this.options;
-    const { clock, client } = dependencies;
+    const { config, clock, client } = this;
     this.announce(notReadyMessage(health, isUsablePodCidr(node.spec?.podCIDR)) === undefined);
     this.announcePressure(health.pressure ?? []);
     const isDue = clock.monotonic() - this.reportedAt >= (config.statusReportMs ?? 300_000);
@@ -177,13 +166,13 @@ export class NodeReporter {
     const images = health.error === undefined ? {} : { images: known };
     const patch = { status: { ...status, addresses, allocatable, ...images } };
     try {
-      this.node = await client.patch(resources.nodes, { namespace: '', name: config.nodeName }, 'strategic', patch, {
+      this.object = await client.patch(resources.nodes, { namespace: '', name: config.nodeName }, 'strategic', patch, {
         subresource: 'status',
       });
       this.reportedAt = clock.monotonic();
     } catch (error) {
       // The Node was deleted: the next beat registers it again.
-      if (hasReason(error, 'NotFound')) this.node = undefined;
+      if (hasReason(error, 'NotFound')) this.object = undefined;
       throw error;
     }
   }
@@ -197,25 +186,25 @@ export class NodeReporter {
   }
 
   private announcePressure(current: readonly PressureCondition[]): void {
-    for (const condition of new Set([...this.pressure, ...current])) {
-      if (this.pressure.includes(condition) === current.includes(condition)) continue;
+    for (const condition of new Set([...this.announcedPressure, ...current])) {
+      if (this.announcedPressure.includes(condition) === current.includes(condition)) continue;
       const { reason } = pressureTexts[condition][current.includes(condition) ? 'True' : 'False'];
       this.announceState(reason.replace('Kubelet', 'Node'));
     }
-    this.pressure = current;
+    this.announcedPressure = current;
   }
 
   private announceState(state: string): void {
-    this.options.event('Normal', state, `Node ${this.options.config.nodeName} status is now: ${state}`);
+    this.node.event('Normal', state, `Node ${this.config.nodeName} status is now: ${state}`);
   }
 
   private compute(health: NodeHealth, images: readonly ImageStatus[], previous: DeepReadonly<Node> | undefined) {
-    const { config, host, port, dependencies } = this.options;
-    return computeNodeStatus({ config, host, health, images, port, now: dependencies.clock.now(), previous });
+    const { host, port } = this.node;
+    return computeNodeStatus({ config: this.config, host, health, images, port, now: this.clock.now(), previous });
   }
 
   private async images({ error }: NodeHealth): Promise<readonly ImageStatus[]> {
-    return error === undefined ? this.options.dependencies.runtime.listImages() : [];
+    return error === undefined ? this.runtime.listImages() : [];
   }
 }
 

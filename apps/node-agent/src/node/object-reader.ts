@@ -1,6 +1,9 @@
-import { type Resource, resources, type ConfigMap, type Secret } from '#api';
+import { Inject, Injectable } from '@nestjs/common';
+import { type ConfigMap, type Resource, resources, type Secret } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, type DeepReadonly, type KubernetesObject, hasReason } from '#machinery';
+import { type Clock, type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
+import { type NodeConfig } from '../config';
+import { CLIENT, CLOCK, CONFIG } from '../tokens';
 
 interface Entry {
   readonly readAt: number;
@@ -9,17 +12,21 @@ interface Entry {
 
 /**
  * Reads the ConfigMaps and Secrets that pods of this node refer to. Each is read by name, since the Node authorizer
- * allows nothing else, and cached for `maxAgeMs`, so that many pods cost one request. Concurrent readers share a
+ * allows nothing else, and cached for half of `volumeRefreshMs`, so that many pods cost one request. Concurrent readers share a
  * request. Failures are not cached.
  */
+@Injectable()
 export class ObjectReader {
   private readonly entries = new Map<string, Entry>();
+  private readonly maxAgeMs: number;
 
   constructor(
-    private readonly client: ObjectClient,
-    private readonly clock: Clock,
-    private readonly maxAgeMs: number,
-  ) {}
+    @Inject(CONFIG) config: Pick<NodeConfig, 'volumeRefreshMs'>,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {
+    this.maxAgeMs = config.volumeRefreshMs / 2;
+  }
 
   /**
    * Undefined if it does not exist.

@@ -1,3 +1,4 @@
+import { Injectable, Scope } from '@nestjs/common';
 import ipaddr from 'ipaddr.js';
 import { type AddressBlock, formatAddress, parseBlock } from '#network';
 
@@ -6,6 +7,7 @@ import { type AddressBlock, formatAddress, parseBlock } from '#network';
  * gateway) and the broadcast address are not used. Addresses are allocated in turn, so that a released address is not
  * reused at once.
  */
+@Injectable({ scope: Scope.REQUEST })
 export class PodAddressPool {
   private readonly taken = new Map<number, string>();
   /** By UID: addresses that a network plugin has chosen. */

@@ -11,9 +11,10 @@ interface Entry {
 export class BackOff {
   private readonly entries = new Map<string, Entry>();
 
+  /** The default is the kubelet's CrashLoopBackOff. */
   constructor(
-    private readonly initialMs: number,
-    private readonly maxMs: number,
+    private readonly initialMs = 10_000,
+    private readonly maxMs = 300_000,
   ) {}
 
   /** The current delay of a key; 0 if there is none. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type ContainerSpec } from './pod-containers';
+import { type ContainerSpec, findContainer, type PodObject } from './pod-containers';
 
 /**
  * Hash of the fields whose change restarts a container. As upstream, only name and image count: other fields are
@@ -10,4 +10,10 @@ export function containerHash(spec: ContainerSpec): string {
     .update(JSON.stringify([spec.name, spec.image]))
     .digest('hex')
     .slice(0, 8);
+}
+
+/** Empty if the pod has no such container. */
+export function hashOfContainer(pod: PodObject, name: string): string {
+  const spec = findContainer(pod, name)?.spec;
+  return spec === undefined ? '' : containerHash(spec);
 }

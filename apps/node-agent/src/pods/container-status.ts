@@ -1,4 +1,4 @@
-import { type ContainerState, type ContainerStatus as ApiContainerStatus } from '#api';
+import { type ContainerStatus as ApiContainerStatus, type ContainerState } from '#api';
 import { type DeepReadonly, formatTime } from '#machinery';
 import { type ContainerStatus } from '#runtime';
 import { type NodeProperties } from './node-properties';
@@ -43,7 +43,7 @@ export function containerStatusOf(
       ? {}
       : resourceStatus(spec.resources, isRunning ? view.resize.actual.get(latest.id) : undefined)),
     ...(latest?.user === undefined ? {} : { user: { linux: latest.user } }),
-    ...volumeMountStatuses(spec.volumeMounts, supportsRecursiveReadOnly(view.pod, runtimeInfo?.())),
+    ...volumeMountStatuses(spec.volumeMounts, supportsRecursiveReadOnly(view.pod, runtimeInfo)),
   };
 }
 

@@ -8,5 +8,5 @@ export interface NodeProperties {
   /** Prefix of container IDs, for instance `docker`. */
   readonly runtimeName: string;
   /** The latest result of `runtime.info()`. Undefined until a call has succeeded. */
-  readonly runtimeInfo?: () => RuntimeInfo | undefined;
+  readonly runtimeInfo?: RuntimeInfo;
 }

@@ -30,6 +30,11 @@ export function isSidecar(spec: ContainerSpec): boolean {
   return spec.restartPolicy === 'Always';
 }
 
+/** Critical pods, from the priority of the class `system-cluster-critical`, end last at a shutdown and are never evicted. */
+export function isCriticalPod({ spec }: PodObject): boolean {
+  return (spec?.priority ?? 0) >= 2_000_000_000;
+}
+
 /** `name_namespace(uid)`: how the kubelet writes a pod in messages. */
 export function podText(pod: PodObject): string {
   return `${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})`;

@@ -1,10 +1,13 @@
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type ContainerStatus as ApiContainerStatus, type Probe } from '#api';
 import { type Clock, type DeepReadonly, type Timer } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
+import { type NodeConfig } from '../config';
 import { type ProbeKey, ProbeMetrics } from '../metrics/probe-metrics';
 import { type ContainerHealth } from '../pods/pod-view';
+import { CLOCK, CONFIG, RANDOM, RUNTIME } from '../tokens';
 import { initialOutcome, type ProbeKind, type ProbeSettings, ProbeState, settingsOf } from './probe-state';
-import { runProbe, type ProbeTarget } from './prober';
+import { type ProbeTarget, runProbe } from './prober';
 
 export interface ProbedContainer extends ProbeTarget {
   readonly podUid: string;
@@ -18,14 +21,6 @@ export interface ProbedContainer extends ProbeTarget {
   onChange(): void;
   onUnhealthy(message: string): void;
   onWarning(message: string): void;
-}
-
-export interface ProbeManagerOptions {
-  readonly runtime: ContainerRuntime;
-  readonly clock: Clock;
-  readonly random: () => number;
-  /** False for simulated pods, which cannot be probed over the network: every probe succeeds. */
-  readonly reachesPods: boolean;
 }
 
 interface Probing {
@@ -53,11 +48,17 @@ const names: Readonly<Record<ProbeKind, ProbeKey['type']>> = {
 /**
  * Probes running containers, with one timer for each probe. Liveness and readiness probes wait for the startup probe.
  */
-export class ProbeManager {
+@Injectable()
+export class ProbeManager implements OnModuleDestroy {
   readonly metrics = new ProbeMetrics();
   private readonly tracked = new Map<string, Tracked>();
 
-  constructor(private readonly options: ProbeManagerOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+  ) {}
 
   /** Starts probing a running container; does nothing if it is probed already. */
   track(container: ProbedContainer): void {
@@ -74,7 +75,8 @@ export class ProbeManager {
     this.tracked.set(containerId, tracked);
     for (const kind of kinds) {
       const probe = given[kind];
-      if (probe === undefined || !this.options.reachesPods) continue;
+      // Simulated pods cannot be reached: every probe succeeds.
+      if (probe === undefined || !this.config.reachesPods) continue;
       const settings = settingsOf(probe);
       const state = new ProbeState(settings, initialOutcome[kind] || known[kind]);
       const probing: Probing = { kind, probe, settings, state, isOver: kind === 'startup' && known.startup };
@@ -82,9 +84,9 @@ export class ProbeManager {
     }
     for (const probing of tracked.probes.values()) {
       if (probing.isOver) continue;
-      const age = this.options.clock.now() - container.startedAt;
+      const age = this.clock.now() - container.startedAt;
       // Spread the first probes of containers that an earlier agent started, so that they do not all run at once.
-      const spread = isKnown ? this.options.random() * probing.settings.periodMs : 0;
+      const spread = isKnown ? this.random() * probing.settings.periodMs : 0;
       this.schedule(tracked, probing, Math.max(0, probing.settings.initialDelayMs - age) + spread);
     }
   }
@@ -121,12 +123,12 @@ export class ProbeManager {
     }
   }
 
-  stop(): void {
+  onModuleDestroy(): void {
     for (const id of [...this.tracked.keys()]) this.untrack(id);
   }
 
   private schedule(tracked: Tracked, probing: Probing, delayMs: number): void {
-    probing.timer = this.options.clock.setTimer(delayMs, () => {
+    probing.timer = this.clock.setTimer(delayMs, () => {
       void this.probe(tracked, probing);
     });
   }
@@ -140,12 +142,12 @@ export class ProbeManager {
     if (kind !== 'startup' && startup !== undefined && !startup.state.verdict) {
       return this.schedule(tracked, probing, settings.periodMs);
     }
-    const startedAt = this.options.clock.monotonic();
-    const { outcome, message, isWarning } = await runProbe(this.options.runtime, probe, container, settings.timeoutMs);
+    const startedAt = this.clock.monotonic();
+    const { outcome, message, isWarning } = await runProbe(this.runtime, probe, container, settings.timeoutMs);
     if (!isCurrent()) return;
     const { podUid, namespace, podName: pod, container: spec } = container;
     const key = { podUid, namespace, pod, container: spec.name, type: names[kind] };
-    this.metrics.add(key, outcome, (this.options.clock.monotonic() - startedAt) / 1000);
+    this.metrics.add(key, outcome, (this.clock.monotonic() - startedAt) / 1000);
     if (outcome === 'unknown')
       container.onUnhealthy(`${names[kind]} probe errored and resulted in unknown state: ${message}`);
     if (outcome === 'failure') container.onUnhealthy(`${names[kind]} probe failed: ${message}`);
@@ -161,7 +163,7 @@ export class ProbeManager {
       }
     }
     if (probing.isOver) return;
-    const elapsed = this.options.clock.monotonic() - startedAt;
+    const elapsed = this.clock.monotonic() - startedAt;
     this.schedule(tracked, probing, Math.max(0, settings.periodMs - elapsed));
   }
 

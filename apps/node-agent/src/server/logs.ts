@@ -1,51 +1,48 @@
-import { type LogOptions } from '#runtime';
+import { Inject, Injectable } from '@nestjs/common';
+import { type Clock } from '#machinery';
+import { type ContainerRuntime, type LogOptions } from '#runtime';
 import { findContainer } from '../pods/pod-containers';
-import { findContainers, findPod } from './find-container';
+import { CLOCK, RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
-import { type PlainRequest } from './server-dependencies';
+import { PodFinder } from './pod-finder';
+import { type PlainRequest } from './requests';
 
-/** GET /containerLogs/{namespace}/{pod}/{container}: streams until the logs end or the client disconnects. */
-export async function serveLogs({ parameters, query, response, dependencies, signal }: PlainRequest): Promise<void> {
-  const options = logOptions(query, dependencies.clock.now());
-  const containers = await findContainers(dependencies, parameters);
-  const where = `container "${parameters.container}" in pod "${parameters.pod}"`;
-  const [latest] = containers;
-  const isPrevious = query.get('previous') === 'true';
-  const started = containers.filter(({ state }) => state !== 'created');
-  // While the next instance is waiting to start, the latest one is already the previous one.
-  const wanted = isPrevious
-    ? latest?.state === 'exited' && isWaiting(dependencies, parameters)
-      ? latest
-      : started[1]
-    : started[0];
-  if (wanted === undefined) {
-    if (isPrevious) throw new HttpFailure(400, `previous terminated ${where} not found`);
-    throw new HttpFailure(400, `${where} is waiting to start: ${waitingReason(dependencies, parameters)}`);
+@Injectable()
+export class ContainerLogs {
+  constructor(
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly finder: PodFinder,
+  ) {}
+
+  /** GET /containerLogs/{namespace}/{pod}/{container}: streams until the logs end or the client disconnects. */
+  async serve({ parameters, query, response, signal }: PlainRequest): Promise<void> {
+    const options = logOptions(query, this.clock.now());
+    const containers = await this.finder.containers(parameters);
+    const pod = this.finder.pod(parameters);
+    const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+    const { waiting } =
+      [...initContainerStatuses, ...containerStatuses].find(({ name }) => name === parameters.container)?.state ?? {};
+    const where = `container "${parameters.container}" in pod "${parameters.pod}"`;
+    const [latest] = containers;
+    const isPrevious = query.get('previous') === 'true';
+    const started = containers.filter(({ state }) => state !== 'created');
+    // While the next instance is waiting to start, the latest one is already the previous one.
+    const previous = latest?.state === 'exited' && waiting !== undefined ? latest : started[1];
+    const wanted = isPrevious ? previous : started[0];
+    if (wanted === undefined) {
+      if (isPrevious) throw new HttpFailure(400, `previous terminated ${where} not found`);
+      const isInit = findContainer(pod, parameters.container ?? '')?.kind === 'init';
+      const reason = waiting?.reason ?? (isInit ? 'PodInitializing' : 'ContainerCreating');
+      throw new HttpFailure(400, `${where} is waiting to start: ${reason}`);
+    }
+    const ended = new AbortController();
+    response.on('close', () => ended.abort(new Error('the client has disconnected')));
+    response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8' });
+    response.flushHeaders();
+    await this.runtime.logs(wanted.id, options, response, response, AbortSignal.any([signal, ended.signal]));
+    if (!response.writableEnded) response.end();
   }
-  const ended = new AbortController();
-  response.on('close', () => ended.abort(new Error('the client has disconnected')));
-  response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8' });
-  response.flushHeaders();
-  await dependencies.runtime.logs(wanted.id, options, response, response, AbortSignal.any([signal, ended.signal]));
-  if (!response.writableEnded) response.end();
-}
-
-function statusOf({ dependencies, parameters }: Pick<PlainRequest, 'dependencies' | 'parameters'>) {
-  const { status } = findPod(dependencies, parameters);
-  const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return all.find(({ name }) => name === parameters.container);
-}
-
-function isWaiting(dependencies: PlainRequest['dependencies'], parameters: PlainRequest['parameters']): boolean {
-  return statusOf({ dependencies, parameters })?.state?.waiting !== undefined;
-}
-
-function waitingReason(dependencies: PlainRequest['dependencies'], parameters: PlainRequest['parameters']): string {
-  const kind = findContainer(findPod(dependencies, parameters), parameters.container ?? '')?.kind;
-  return (
-    statusOf({ dependencies, parameters })?.state?.waiting?.reason ??
-    (kind === 'init' ? 'PodInitializing' : 'ContainerCreating')
-  );
 }
 
 /** Parses the query of a log request. @throws HttpFailure 400 for an invalid number or time */

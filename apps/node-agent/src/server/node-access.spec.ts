@@ -1,6 +1,6 @@
 import { type IncomingMessage } from 'node:http';
-import { type Action } from '#serving/access';
 import { serviceUnavailable } from '#machinery';
+import { type Action } from '#serving/access';
 import { NodeAccess } from './node-access';
 
 /** Access for a client that may do what `allowed` says: `get metrics`. Records what was asked. */
@@ -13,7 +13,7 @@ function setUp(allowed: readonly string[] = []) {
     return allowed.includes(`${verb} ${subresource}`);
   };
   const authenticate = () => Promise.resolve({ username: 'reader' });
-  return { asked, access: new NodeAccess({ nodeName: 'n1', access: { authenticate, isAllowed } }) };
+  return { asked, access: new NodeAccess({ nodeName: 'n1' }, { authenticate, isAllowed }) };
 }
 
 const request = (url: string, method = 'GET') => ({ url, method, socket: {}, headers: {} }) as IncomingMessage;
@@ -44,13 +44,13 @@ test('streams require `create`', async () => {
 });
 
 test('answers 500 if the API cannot decide', async () => {
-  const access = new NodeAccess({
-    nodeName: 'n1',
-    access: {
+  const access = new NodeAccess(
+    { nodeName: 'n1' },
+    {
       authenticate: () => Promise.resolve({ username: 'reader' }),
       isAllowed: () => Promise.reject(serviceUnavailable('no gateway')),
     },
-  });
+  );
   await expect(access.admit(request('/metrics'))).rejects.toMatchObject({
     code: 500,
     message: 'Authorization error (user=reader, verb=get, resource=nodes, subresource=metrics)',

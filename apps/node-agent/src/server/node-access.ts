@@ -1,17 +1,13 @@
 import { type IncomingMessage } from 'node:http';
 import { type TLSSocket } from 'node:tls';
-import { type DelegatedAccess } from '#serving/access';
+import { Inject, Injectable } from '@nestjs/common';
 import { type UserInfo } from '#api';
 import { ApiError, type DeepReadonly } from '#machinery';
 import { identityOf } from '#pki';
+import { DelegatedAccess } from '#serving/access';
+import { type NodeConfig } from '../config';
+import { CONFIG } from '../tokens';
 import { HttpFailure } from './http-failure';
-
-export interface NodeAccessOptions {
-  readonly nodeName: string;
-  /** Common names of the clients that may do everything. Default: all clients with a certificate of the CA. */
-  readonly allowedClients?: readonly string[];
-  readonly access: Pick<DelegatedAccess, 'authenticate' | 'isAllowed'>;
-}
 
 const verbs: Readonly<Record<string, string>> = {
   POST: 'create',
@@ -39,8 +35,12 @@ const subresources: Readonly<Record<string, readonly string[]>> = {
  * Who may use the node's server: gateways do everything. The API decides about other clients, which have a certificate
  * of the cluster's CA or a bearer token.
  */
+@Injectable()
 export class NodeAccess {
-  constructor(private readonly options: NodeAccessOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: Pick<NodeConfig, 'nodeName' | 'server'>,
+    @Inject(DelegatedAccess) private readonly access: Pick<DelegatedAccess, 'authenticate' | 'isAllowed'>,
+  ) {}
 
   /** Admits a request that only reads, or changes something, as its method says. Rejects with HttpFailure. */
   admit(request: IncomingMessage): Promise<void> {
@@ -56,16 +56,16 @@ export class NodeAccess {
   }
 
   private async check(request: IncomingMessage, verb: string): Promise<void> {
-    const { allowedClients, access, nodeName } = this.options;
+    const { server, nodeName } = this.config;
     const client = certificateUser(request.socket as TLSSocket);
-    if (client !== undefined && (allowedClients?.includes(client.username) ?? true)) return;
+    if (client !== undefined && (server?.allowedClients?.includes(client.username) ?? true)) return;
     const user = client ?? (await this.authenticate(request));
     const [, step = ''] = new URL(request.url ?? '/', 'http://node').pathname.split('/');
     const wanted = (Object.hasOwn(subresources, step) ? subresources[step] : undefined) ?? ['proxy'];
     const who = `user=${user.username ?? ''}, verb=${verb}, resource=nodes`;
     for (const subresource of wanted) {
       const resourceAttributes = { verb, version: 'v1', resource: 'nodes', subresource, name: nodeName };
-      const isAllowed = await access.isAllowed(user, { resourceAttributes }).catch((error: unknown) => {
+      const isAllowed = await this.access.isAllowed(user, { resourceAttributes }).catch((error: unknown) => {
         if (error instanceof ApiError && error.code === 429) throw new HttpFailure(429, error.message);
         throw new HttpFailure(500, `Authorization error (${who}, subresource=${subresource})`);
       });
@@ -76,7 +76,7 @@ export class NodeAccess {
 
   private async authenticate(request: IncomingMessage): Promise<DeepReadonly<UserInfo>> {
     try {
-      return await this.options.access.authenticate(request);
+      return await this.access.authenticate(request);
     } catch (error) {
       throw error instanceof ApiError ? new HttpFailure(error.code, error.message) : error;
     }

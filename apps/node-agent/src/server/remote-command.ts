@@ -1,10 +1,13 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type WebSocket } from 'ws';
-import { type Status, errorMessage } from '#machinery';
+import { errorMessage, type Status } from '#machinery';
+import { type ContainerRuntime } from '#runtime';
 import { channel } from '#streaming';
+import { RUNTIME } from '../tokens';
 import { CommandChannels } from './channels';
-import { findPod, findRunning } from './find-container';
 import { HttpFailure } from './http-failure';
-import { type StreamHandler } from './server-dependencies';
+import { PodFinder } from './pod-finder';
+import { type RouteRequest, type StreamHandler } from './requests';
 
 export const streamProtocols = ['v5.channel.k8s.io'] as const;
 
@@ -26,42 +29,50 @@ export function streamsOf(query: URLSearchParams): Streams {
   return { stdin: has('stdin', 'input'), stdout: has('stdout', 'output'), stderr: has('stderr', 'error') && !tty, tty };
 }
 
-/** /exec: runs a command in a container. The result is a Status on the error channel. */
-export const serveExec: StreamHandler = ({ parameters, query, dependencies }) => {
-  const command = query.getAll('command');
-  const streams = streamsOf(query);
-  if (command.length === 0) throw new HttpFailure(400, 'you must specify at least 1 command');
-  if (!streams.stdin && !streams.stdout && !streams.stderr) {
-    throw new HttpFailure(400, 'you must specify at least 1 of stdin, stdout, stderr');
-  }
-  findPod(dependencies, parameters);
-  return async (socket) => {
-    const channels = opened(socket, streams);
-    try {
-      const { id } = await findRunning(dependencies, parameters);
-      const exitCode = await dependencies.runtime.exec(id, { command, ...optionsOf(channels, streams) });
-      await channels.finish(exitCode === 0 ? success : nonZeroExit(command, exitCode));
-    } catch (error) {
-      await channels.finish(internalError(`error executing command in container: ${errorMessage(error)}`));
-    }
-  };
-};
+@Injectable()
+export class RemoteCommands {
+  constructor(
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    private readonly finder: PodFinder,
+  ) {}
 
-/** /attach: connects to the main process of a container. */
-export const serveAttach: StreamHandler = ({ parameters, query, dependencies }) => {
-  const streams = streamsOf(query);
-  findPod(dependencies, parameters);
-  return async (socket) => {
-    const channels = opened(socket, streams);
-    try {
-      const { id } = await findRunning(dependencies, parameters);
-      await dependencies.runtime.attach(id, optionsOf(channels, streams));
-      await channels.finish(success);
-    } catch (error) {
-      await channels.finish(internalError(`error attaching to container: ${errorMessage(error)}`));
+  /** /exec: runs a command in a container. The result is a Status on the error channel. */
+  exec({ parameters, query }: RouteRequest): StreamHandler {
+    const command = query.getAll('command');
+    const streams = streamsOf(query);
+    if (command.length === 0) throw new HttpFailure(400, 'you must specify at least 1 command');
+    if (!streams.stdin && !streams.stdout && !streams.stderr) {
+      throw new HttpFailure(400, 'you must specify at least 1 of stdin, stdout, stderr');
     }
-  };
-};
+    this.finder.pod(parameters);
+    return async (socket) => {
+      const channels = opened(socket, streams);
+      try {
+        const { id } = await this.finder.running(parameters);
+        const exitCode = await this.runtime.exec(id, { command, ...optionsOf(channels, streams) });
+        await channels.finish(exitCode === 0 ? success : nonZeroExit(command, exitCode));
+      } catch (error) {
+        await channels.finish(internalError(`error executing command in container: ${errorMessage(error)}`));
+      }
+    };
+  }
+
+  /** /attach: connects to the main process of a container. */
+  attach({ parameters, query }: RouteRequest): StreamHandler {
+    const streams = streamsOf(query);
+    this.finder.pod(parameters);
+    return async (socket) => {
+      const channels = opened(socket, streams);
+      try {
+        const { id } = await this.finder.running(parameters);
+        await this.runtime.attach(id, optionsOf(channels, streams));
+        await channels.finish(success);
+      } catch (error) {
+        await channels.finish(internalError(`error attaching to container: ${errorMessage(error)}`));
+      }
+    };
+  }
+}
 
 /** Sends an empty first message, as upstream does: some clients wait for it. */
 function opened(socket: WebSocket, { stdout, stderr }: Streams): CommandChannels {

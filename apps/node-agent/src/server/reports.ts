@@ -1,101 +1,99 @@
+import { Inject, Injectable } from '@nestjs/common';
 import { type Pod } from '#api';
-import { renderMetrics } from '#telemetry';
-import { cadvisorMetrics, containerScrapeError, machineMetrics } from '../metrics/cadvisor-metrics';
+import { type ContainerRuntime } from '#runtime';
+import { type Logger, Registry, renderMetrics } from '#telemetry';
+import { containerScrapeError } from '../metrics/cadvisor-metrics';
 import { expositionType, type Family, formatFamilies } from '../metrics/exposition';
+import { NodeMetrics } from '../metrics/node-metrics';
+import { NodeUsage } from '../metrics/node-usage';
 import { type Measurement, resourceMetrics, resourceScrapeError } from '../metrics/resource-metrics';
-import { summaryOf } from '../metrics/summary';
-import { type PlainRequest } from './server-dependencies';
+import { NodePods } from '../node/node-pods';
+import { type PodObject } from '../pods/pod-containers';
+import { ProbeManager } from '../probes/probe-manager';
+import { LOGGER, REGISTRY, RUNTIME } from '../tokens';
 
-export async function serveHealth({ response }: PlainRequest): Promise<void> {
-  response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8' }).end('ok');
+interface Report {
+  readonly type: string;
+  readonly body: string;
 }
 
-export async function servePods({ response, dependencies }: PlainRequest): Promise<void> {
-  json(response, { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: dependencies.manager.pods() });
-}
+/** The responses that describe the node, by the name of their route. */
+@Injectable()
+export class Reports {
+  constructor(
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(REGISTRY) private readonly registry: Registry,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly nodePods: NodePods,
+    private readonly probes: ProbeManager,
+    private readonly nodeMetrics: NodeMetrics,
+    private readonly usage: NodeUsage,
+  ) {}
 
-/** GET /runningpods: the pods that run according to the container runtime, as far as it knows them. */
-export async function serveRunningPods({ response, dependencies }: PlainRequest): Promise<void> {
-  const pods = new Map<string, Pod>();
-  for (const { pod, name, image, state } of await dependencies.runtime.listContainers()) {
-    if (state !== 'running') continue;
-    const { namespace, name: podName, uid } = pod;
-    const known = pods.get(uid) ?? { metadata: { name: podName, namespace, uid }, spec: { containers: [] } };
-    known.spec?.containers.push({ name, image });
-    pods.set(uid, known);
+  health(): Report {
+    return { type: 'text/plain; charset=utf-8', body: 'ok' };
   }
-  json(response, { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: [...pods.values()] });
+
+  pods(): Report {
+    return podList(this.nodePods.current());
+  }
+
+  /** The pods that run according to the container runtime, as far as it knows them. */
+  async runningPods(): Promise<Report> {
+    const pods = new Map<string, Pod>();
+    for (const { pod, name, image, state } of await this.runtime.listContainers()) {
+      if (state !== 'running') continue;
+      const { namespace, name: podName, uid } = pod;
+      const running = pods.get(uid) ?? { metadata: { name: podName, namespace, uid }, spec: { containers: [] } };
+      running.spec?.containers.push({ name, image });
+      pods.set(uid, running);
+    }
+    return podList([...pods.values()]);
+  }
+
+  async metrics(): Promise<Report> {
+    const state = await this.nodeMetrics.state().catch((error: unknown) => {
+      this.logger.warn({ err: error }, 'cannot list containers for metrics');
+      return [];
+    });
+    return { type: this.registry.contentType, body: `${await renderMetrics(this.registry)}${formatFamilies(state)}` };
+  }
+
+  probeMetrics(): Report {
+    return { type: expositionType, body: formatFamilies(this.probes.metrics.families()) };
+  }
+
+  async summary(): Promise<Report> {
+    return json(await this.nodeMetrics.summary());
+  }
+
+  /** The metrics for metrics-server. */
+  resourceMetrics(): Promise<Report> {
+    return this.measured(resourceMetrics, resourceScrapeError);
+  }
+
+  cadvisorMetrics(): Promise<Report> {
+    return this.measured((measurement) => this.nodeMetrics.cadvisor(measurement), containerScrapeError);
+  }
+
+  /** As upstream: if the runtime is unavailable, the response has only a metric that says so. */
+  private async measured(
+    familiesOf: (measurement: Measurement) => readonly Family[],
+    scrapeError: (hasFailed: boolean) => Family,
+  ): Promise<Report> {
+    const measurement = await this.usage.measure().catch((error: unknown) => {
+      this.logger.warn({ err: error }, 'cannot measure the usage of containers');
+      return undefined;
+    });
+    const families = measurement === undefined ? [] : familiesOf(measurement);
+    return { type: expositionType, body: formatFamilies([...families, scrapeError(measurement === undefined)]) };
+  }
 }
 
-export async function serveMetrics({ response, dependencies }: PlainRequest): Promise<void> {
-  const { metrics, logger } = dependencies;
-  const state = await metrics.state().catch((error: unknown) => {
-    logger.warn({ err: error }, 'cannot list containers for metrics');
-    return [];
-  });
-  const text = `${await renderMetrics(metrics.registry)}${formatFamilies(state)}`;
-  response.writeHead(200, { 'content-type': metrics.registry.contentType }).end(text);
+function podList(items: readonly PodObject[]): Report {
+  return json({ kind: 'PodList', apiVersion: 'v1', metadata: {}, items });
 }
 
-/** GET /metrics/probes: the results of probes. */
-export async function serveProbeMetrics({ response, dependencies }: PlainRequest): Promise<void> {
-  const text = formatFamilies(dependencies.metrics.probes.families());
-  response.writeHead(200, { 'content-type': expositionType }).end(text);
-}
-
-/** GET /stats/summary: the usage of the node, its pods and containers. */
-export async function serveSummary({ response, dependencies }: PlainRequest): Promise<void> {
-  const { nodeName, clock, metrics } = dependencies;
-  const { host, usage } = metrics;
-  const measurement = await usage.measure();
-  const [volumes, files, details] = await Promise.all([
-    metrics.volumes(),
-    metrics.files(measurement),
-    metrics.details(),
-  ]);
-  const summary = summaryOf({
-    nodeName,
-    now: clock.now(),
-    memoryBytes: host.memoryBytes,
-    measurement,
-    rates: usage.rates(measurement),
-    volumes,
-    files,
-    ...(details === undefined ? {} : { details }),
-  });
-  json(response, summary);
-}
-
-/** GET /metrics/resource: the metrics for metrics-server. */
-export function serveResourceMetrics(request: PlainRequest): Promise<void> {
-  return serveMeasurement(request, resourceMetrics, resourceScrapeError);
-}
-
-/** GET /metrics/cadvisor: everything known about containers. */
-export function serveCadvisorMetrics(request: PlainRequest): Promise<void> {
-  const { host } = request.dependencies.metrics;
-  const families = (measurement: Measurement): readonly Family[] => [
-    ...cadvisorMetrics(measurement),
-    ...machineMetrics(host, measurement.machine.swapCapacityBytes),
-  ];
-  return serveMeasurement(request, families, containerScrapeError);
-}
-
-/** As upstream: if the runtime is unavailable, the answer has only a metric that says so. */
-async function serveMeasurement(
-  { response, dependencies }: PlainRequest,
-  familiesOf: (measurement: Measurement) => readonly Family[],
-  scrapeError: (hasFailed: boolean) => Family,
-): Promise<void> {
-  const measurement = await dependencies.metrics.usage.measure().catch((error: unknown) => {
-    dependencies.logger.warn({ err: error }, 'cannot measure the usage of containers');
-    return undefined;
-  });
-  const families = measurement === undefined ? [] : familiesOf(measurement);
-  const text = formatFamilies([...families, scrapeError(measurement === undefined)]);
-  response.writeHead(200, { 'content-type': expositionType }).end(text);
-}
-
-function json(response: PlainRequest['response'], body: object): void {
-  response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+function json(body: object): Report {
+  return { type: 'application/json', body: JSON.stringify(body) };
 }

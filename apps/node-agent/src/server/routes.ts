@@ -1,5 +1,5 @@
 import { HttpFailure } from './http-failure';
-import { type Parameters } from './server-dependencies';
+import { type Parameters, type RouteRequest } from './requests';
 
 const container = '/:namespace/:pod/:container';
 
@@ -21,10 +21,8 @@ const routes = {
   metrics: ['/metrics'],
 } as const;
 
-export interface RouteMatch {
+export interface RouteMatch extends RouteRequest {
   readonly name: keyof typeof routes;
-  readonly parameters: Parameters;
-  readonly query: URLSearchParams;
 }
 
 /** @throws HttpFailure 404 if no route matches */

@@ -5,25 +5,36 @@ import https from 'node:https';
 import net, { type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect as tlsConnect } from 'node:tls';
 import { type Duplex } from 'node:stream';
+import { connect as tlsConnect } from 'node:tls';
 import spdy from 'spdy-transport';
 import WebSocket, { createWebSocketStream } from 'ws';
-import { DelegatedAccess } from '#serving/access';
 import { type SubjectAccessReviewSpec, type TokenReviewSpec } from '#api';
 import { type ObjectClient } from '#client';
-import { createCa, issueCertificate, kubeletClientRequest, type KeyPair, nodeRequest } from '#pki';
+import { createCa, issueCertificate, type KeyPair, kubeletClientRequest, nodeRequest } from '#pki';
 import { createFakeRuntime } from '#runtime';
+import { DelegatedAccess } from '#serving/access';
 import { channel } from '#streaming';
-import { FakeClock } from '#testing';
 import { Registry, silentLogger } from '#telemetry';
+import { FakeClock, FakeCluster } from '#testing';
+import { DirectorySizes } from '../metrics/directory-sizes';
+import { FileSystems } from '../metrics/file-systems';
 import { NodeMetrics } from '../metrics/node-metrics';
+import { NodeUsage } from '../metrics/node-usage';
 import { ProbeMetrics } from '../metrics/probe-metrics';
+import { LocalNode } from '../node/local-node';
 import { measureHost } from '../node/node-info';
-import { type PodManager } from '../pods/worker/pod-manager';
+import { NodePods } from '../node/node-pods';
+import { PodAddressPool } from '../node/pod-addresses';
+import { stub, testConfig } from '../testing/stubs';
 import { CommandChannels } from './channels';
-import { type AgentServer, startServer } from './server';
-import { logOptions } from './logs';
+import { ContainerLogs, logOptions } from './logs';
+import { NodeAccess } from './node-access';
+import { PodFinder } from './pod-finder';
+import { PortForwarder } from './port-forward';
+import { RemoteCommands } from './remote-command';
+import { Reports } from './reports';
+import { NodeServer } from './server';
 
 const pod = {
   apiVersion: 'v1',
@@ -35,7 +46,8 @@ const pod = {
 describe("the node's HTTPS server", () => {
   let ca: KeyPair;
   let client: KeyPair;
-  let server: AgentServer;
+  let server: NodeServer;
+  let node: LocalNode;
   let renew: ((pair: KeyPair) => void) | undefined;
   const home = mkdtempSync(join(tmpdir(), 'nestor-server-'));
   const systemLogs = join(home, 'log');
@@ -96,13 +108,10 @@ describe("the node's HTTPS server", () => {
       tty: false,
     });
     await runtime.startContainer(id);
-    const manager = {
-      find: (namespace: string, name: string) =>
-        namespace === 'default' && name === 'web' ? { current: pod } : undefined,
-      pods: () => [pod],
-    } as unknown as PodManager;
-    server = await startServer(
-      {
+    const config = testConfig({
+      systemLogs,
+      usesHostFilesystem: false,
+      server: {
         port: 0,
         host: '127.0.0.1',
         ...tls(serving),
@@ -113,35 +122,38 @@ describe("the node's HTTPS server", () => {
           return () => (renew = undefined);
         },
       },
-      {
-        nodeName: 'n1',
-        runtime,
-        manager,
-        logger: silentLogger(),
-        clock,
-        systemLogs,
-        metrics: new NodeMetrics({
-          nodeName: 'n1',
-          probes: new ProbeMetrics(),
-          certificates: () => ({
-            client: undefined,
-            clientRenewalErrors: 0,
-            serving: serving.certificatePem,
-            servingRenewalErrors: 0,
-          }),
-          runtime,
-          clock,
-          registry: new Registry(),
-          host: await measureHost(undefined),
-          pods: () => [pod],
-          lastReport: () => undefined,
-        }),
-        access: new DelegatedAccess({ client: api, clock, logger: silentLogger() }),
-      },
+    });
+    const logger = silentLogger();
+    const pods = new NodePods();
+    pods.byUid.set('u1', stub({ current: pod }));
+    const { informers } = new FakeCluster().dependencies();
+    node = new LocalNode(config, await measureHost(), api, informers, runtime, logger, stub({}), new PodAddressPool());
+    const usage = new NodeUsage(runtime, stub({}));
+    const metrics = new NodeMetrics(
+      config,
+      runtime,
+      clock,
+      node,
+      pods,
+      usage,
+      new FileSystems(clock),
+      new DirectorySizes(clock),
     );
+    const finder = new PodFinder(runtime, pods);
+    server = new NodeServer(
+      config,
+      logger,
+      node,
+      new NodeAccess(config, new DelegatedAccess({ client: api, clock, logger })),
+      new Reports(runtime, new Registry(), logger, pods, stub({ metrics: new ProbeMetrics() }), metrics, usage),
+      new ContainerLogs(runtime, clock, finder),
+      new RemoteCommands(runtime, finder),
+      new PortForwarder(runtime, logger, finder),
+    );
+    await server.onModuleInit();
   });
   afterAll(async () => {
-    await server.stop();
+    await server.onModuleDestroy();
     expect(renew).toBeUndefined();
     await runtime.close();
     rmSync(home, { recursive: true });
@@ -154,7 +166,7 @@ describe("the node's HTTPS server", () => {
     const renewed = await issueCertificate(ca, nodeRequest('n2', ['127.0.0.1']), Date.now());
     renew?.(renewed);
     const name = await new Promise((resolve, reject) => {
-      const socket = tlsConnect({ host: '127.0.0.1', port: server.port, ...credentials() }, () => {
+      const socket = tlsConnect({ host: '127.0.0.1', port: node.port, ...credentials() }, () => {
         resolve(socket.getPeerCertificate().subject.CN);
         socket.destroy();
       });
@@ -166,14 +178,11 @@ describe("the node's HTTPS server", () => {
 
   const get = (path: string, options: https.RequestOptions = credentials()): Promise<{ code: number; body: string }> =>
     new Promise((resolve, reject) => {
-      const request = https.get(
-        { host: '127.0.0.1', port: server.port, path, agent: false, ...options },
-        (response) => {
-          const chunks: Buffer[] = [];
-          response.on('data', (chunk: Buffer) => chunks.push(chunk));
-          response.on('end', () => resolve({ code: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
-        },
-      );
+      const request = https.get({ host: '127.0.0.1', port: node.port, path, agent: false, ...options }, (response) => {
+        const chunks: Buffer[] = [];
+        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('end', () => resolve({ code: response.statusCode ?? 0, body: Buffer.concat(chunks).toString() }));
+      });
       request.on('error', reject);
     });
 
@@ -213,7 +222,7 @@ describe("the node's HTTPS server", () => {
 
   it('closes connections of too many clients without a certificate', async () => {
     const open = async (): Promise<Socket> => {
-      const socket = tlsConnect({ host: '127.0.0.1', port: server.port, ca: ca.certificatePem });
+      const socket = tlsConnect({ host: '127.0.0.1', port: node.port, ca: ca.certificatePem });
       socket.on('error', () => undefined);
       await once(socket, 'secureConnect');
       return socket;
@@ -265,14 +274,14 @@ describe("the node's HTTPS server", () => {
   });
 
   const connect = (path: string, protocol: string): WebSocket =>
-    new WebSocket(`wss://127.0.0.1:${server.port}${path}`, protocol, credentials());
+    new WebSocket(`wss://127.0.0.1:${node.port}${path}`, protocol, credentials());
 
   /** `ws` rejects the protocol name, so the handshake is done manually. */
   const connectTunnel = (path: string): Promise<WebSocket> =>
     new Promise((resolve, reject) => {
       const request = https.request({
         host: '127.0.0.1',
-        port: server.port,
+        port: node.port,
         path,
         ...credentials(),
         headers: {
@@ -359,7 +368,7 @@ describe("the node's HTTPS server", () => {
   describe('a tunnel to a pod', () => {
     const tunnel = (path: string): https.RequestOptions => ({
       host: '127.0.0.1',
-      port: server.port,
+      port: node.port,
       path,
       ...credentials(),
       headers: { connection: 'Upgrade', upgrade: 'tcp' },

@@ -3,7 +3,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { HttpFailure } from './http-failure';
-import { type PlainRequest } from './server-dependencies';
+import { type PlainRequest } from './requests';
 
 const failures: Readonly<Record<string, number>> = {
   ENOENT: 404,
@@ -14,14 +14,10 @@ const failures: Readonly<Record<string, number>> = {
 };
 
 /** GET /logs/…: the files in the machine's /var/log. Links that lead out of it are not followed. */
-export async function serveSystemLogs({
-  parameters,
-  query,
-  response,
-  dependencies,
-  signal,
-}: PlainRequest): Promise<void> {
-  const { systemLogs } = dependencies;
+export async function serveSystemLogs(
+  systemLogs: string | undefined,
+  { parameters, query, response, signal }: PlainRequest,
+): Promise<void> {
   const name = parameters['rest'] ?? '';
   if (systemLogs === undefined || name.includes('\0')) throw notFound();
   if (query.has('query')) throw new HttpFailure(400, 'the logs of services cannot be queried; request a file instead');

@@ -1,9 +1,10 @@
 import { type Node, type Pod, resources } from '#api';
 import { createInProcessBus } from '#bus';
 import { FakeCluster, pod, type PodBuilder, settle } from '#testing';
-import { startNodeAgent, type RunningNodeAgent } from '../agent';
 import { type NodeAgentConfig } from '../config';
 import { type NodeAgentDependencies } from '../dependencies';
+import { type RunningNodeAgent } from '../node-agent';
+import { createNodeAgent } from '../node-agent.module';
 import { ScriptedRuntime } from './scripted-runtime';
 
 /** An agent for node `n1`, with a fake cluster and a scripted runtime. */
@@ -20,7 +21,7 @@ export class AgentHarness {
 
   async start(config: Partial<NodeAgentConfig> = {}, deps: Partial<NodeAgentDependencies> = {}): Promise<this> {
     const shared = this.cluster.dependencies();
-    this.agent = await startNodeAgent(
+    this.agent = await createNodeAgent(
       { nodeName: 'n1', dataDir: '/nowhere', nodeIp: '192.0.2.1', usesHostFilesystem: false, ...config },
       { ...shared, bus: this.bus, runtime: this.runtime, ...deps },
     );

@@ -2,10 +2,11 @@ import fs from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { resources } from '#api';
-import { apiError, FakeCluster, node, pod, settle } from '#testing';
 import { silentLogger } from '#telemetry';
+import { apiError, FakeCluster, node, pod, settle } from '#testing';
 import { ObjectReader } from '../node/object-reader';
 import { ScriptedRuntime } from '../testing/scripted-runtime';
+import { testConfig } from '../testing/stubs';
 import { DeletedVolumes } from './local-volumes';
 import { VolumeManager } from './volume-manager';
 
@@ -45,7 +46,7 @@ describe('volumes of the class local-path', () => {
     const volumes = new VolumeManager(path.join(nodeDirectory, 'pods'), {
       client,
       clock,
-      objects: new ObjectReader(client, clock, 1000),
+      objects: new ObjectReader({ volumeRefreshMs: 2000 }, client, clock),
       allocatable: () => ({}),
       podLogs: root,
       runtime: new ScriptedRuntime(clock),
@@ -101,12 +102,12 @@ describe('volumes of the class local-path', () => {
     const { client, clock } = cluster;
     const annotations = { [`${removal}pvc-1`]: 'requested', [`${removal}..`]: 'requested', other: 'requested' };
     cluster.add(node('n1').with(({ metadata }) => (metadata!.annotations = annotations)));
-    const deleted = new DeletedVolumes({ nodeName: 'n1', client, clock, logger: silentLogger(), nodeDirectory: root });
+    const deleted = new DeletedVolumes(testConfig({ directory: root }), client, clock, silentLogger());
     cluster.failNext('patch', resources.nodes, apiError(500, 'InternalError'));
     deleted.follow(cluster.get(resources.nodes, 'n1')!);
     while (clock.pending === 0) await settle();
     await clock.advance(10_000);
-    await deleted.stop();
+    await deleted.onModuleDestroy();
     expect(await fs.readdir(directory)).toEqual(['pvc-2']);
     expect(cluster.get(resources.nodes, 'n1')?.metadata?.annotations).toEqual({
       ...annotations,

@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, hasReason, type Timer } from '#machinery';
@@ -7,17 +8,10 @@ import { readPrivateFile, writeFileAtomically } from '#pki';
 import { exists } from '#process/host';
 import { type Logger } from '#telemetry';
 import { localPath, type RemovalState } from '#volumes';
+import { type NodeConfig } from '../config';
+import { CLIENT, CLOCK, CONFIG, LOGGER } from '../tokens';
 import { openToAll } from './fs-group';
 import { removeTree } from './mounts';
-
-interface LocalVolumesOptions {
-  readonly nodeName: string;
-  readonly client: ObjectClient;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** `<dataDir>/nodes/<node>`. Undefined for simulated pods, which have no files. */
-  readonly nodeDirectory: string | undefined;
-}
 
 const retryMs = 10_000;
 
@@ -76,12 +70,18 @@ async function isEmpty(directory: string): Promise<boolean> {
 }
 
 /** Removes the directories of deleted volumes, as the volume controller requests by annotations of the Node. */
-export class DeletedVolumes {
+@Injectable()
+export class DeletedVolumes implements OnModuleDestroy {
   private running: Promise<void> = Promise.resolve();
   private timer?: Timer;
   private isStopped = false;
 
-  constructor(private readonly options: LocalVolumesOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
 
   /** To be called with each version of this agent's Node. */
   follow(node: DeepReadonly<Node>): void {
@@ -91,7 +91,7 @@ export class DeletedVolumes {
     this.running = this.running.then(() => this.remove(node, names));
   }
 
-  async stop(): Promise<void> {
+  async onModuleDestroy(): Promise<void> {
     this.isStopped = true;
     this.timer?.cancel();
     await this.running;
@@ -99,9 +99,10 @@ export class DeletedVolumes {
 
   private async remove(node: DeepReadonly<Node>, names: readonly string[]): Promise<void> {
     if (this.isStopped) return;
-    const { nodeName, client, clock, logger, nodeDirectory } = this.options;
+    const { client, clock, logger } = this;
+    const { nodeName, directory: nodeDirectory, usesHostFilesystem } = this.config;
     try {
-      if (nodeDirectory !== undefined) {
+      if (usesHostFilesystem) {
         for (const name of names) {
           await removeTree(path.join(nodeDirectory, volumesFolder, name));
           await fs.rm(path.join(nodeDirectory, recordsFolder, name), { force: true });

@@ -2,8 +2,8 @@ import fs from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { type Volume } from '#api';
-import { FakeCluster, pod } from '#testing';
 import { silentLogger } from '#telemetry';
+import { FakeCluster, pod } from '#testing';
 import { ObjectReader } from '../node/object-reader';
 import { ScriptedRuntime } from '../testing/scripted-runtime';
 import { MemoryBacking } from './memory-backing';
@@ -29,7 +29,7 @@ const isRoot = process.getuid?.() === 0;
     const volumes = new VolumeManager(root, {
       client,
       clock,
-      objects: new ObjectReader(client, clock, 1000),
+      objects: new ObjectReader({ volumeRefreshMs: 2000 }, client, clock),
       allocatable: () => ({}),
       podLogs: root,
       memory: new MemoryBacking(silentLogger()),

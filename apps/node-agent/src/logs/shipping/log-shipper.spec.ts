@@ -11,12 +11,13 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { inflateRawSync } from 'node:zlib';
-import { createInProcessBus, withFaults } from '#bus';
+import { type Bus, createInProcessBus, withFaults } from '#bus';
 import { logReadySubject, type LogRequest, logSubject } from '#bus/log-batches';
 import { type ContainerStatus, type RuntimeEvent } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { FakeClock, pod, settle } from '#testing';
-import { LogShipper, type LogShipperOptions } from './log-shipper';
+import { stub } from '../../testing/stubs';
+import { LogShipper } from './log-shipper';
 
 const time = '2026-12-23T10:00:00.000000000Z';
 const web = pod('web').uid('u1').labels({ app: 'web' }).build();
@@ -63,12 +64,11 @@ describe('LogShipper', () => {
   let shipper: LogShipper;
   let notify: ((event: RuntimeEvent) => void) | undefined;
 
-  const create = (options: Partial<LogShipperOptions> = {}): LogShipper =>
-    new LogShipper({
-      nodeName: 'n1',
-      directory: path.join(root, 'shipping'),
-      bus,
-      runtime: {
+  const create = (options: { bus?: Pick<Bus, 'subscribe' | 'request'>; logBufferBytes?: number } = {}): LogShipper =>
+    new LogShipper(
+      { nodeName: 'n1', directory: root, logBufferBytes: options.logBufferBytes },
+      options.bus ?? bus,
+      {
         listContainers: () => Promise.resolve(containers),
         logFile: () => log,
         logs: () => Promise.resolve(),
@@ -77,18 +77,16 @@ describe('LogShipper', () => {
           return () => (notify = undefined);
         },
       },
-      pods: () => [web],
-      maximumBytes: 2 ** 30,
       clock,
-      logger: silentLogger(),
-      ...options,
-    });
+      silentLogger(),
+      stub({ current: () => [web] }),
+    );
   const write = (...texts: string[]): void => {
     for (const text of texts) appendFileSync(log, `${time} stdout F ${text}\n`);
   };
   const linkedFiles = (): string[] =>
-    readdirSync(path.join(root, 'shipping/c1')).filter((name) => /^\d+\.log$/.test(name));
-  const lastLinked = (): number => statSync(path.join(root, 'shipping/c1', linkedFiles().sort().at(-1) ?? '')).ino;
+    readdirSync(path.join(root, 'log-shipping/c1')).filter((name) => /^\d+\.log$/.test(name));
+  const lastLinked = (): number => statSync(path.join(root, 'log-shipping/c1', linkedFiles().sort().at(-1) ?? '')).ino;
   const serve = () => bus.serve(logSubject(), 'logs', async ({ payload }) => service.answer(payload as LogRequest));
   /** Repeats rounds, since compression and files take real time. */
   const until = async (isDone: () => boolean): Promise<void> => {
@@ -109,37 +107,37 @@ describe('LogShipper', () => {
     write('one');
   });
   afterEach(async () => {
-    await shipper.stop();
+    await shipper.onModuleDestroy();
     await bus.close();
     rmSync(root, { recursive: true });
   });
 
   it('does nothing without a log service', async () => {
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     await clock.advance(60_000);
     expect(notify).toBeUndefined();
-    expect(existsSync(path.join(root, 'shipping'))).toBe(false);
+    expect(existsSync(path.join(root, 'log-shipping'))).toBe(false);
     expect(clock.pending).toBe(0);
   });
 
   it('finds a log service that has announced itself earlier', async () => {
     serve();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     await until(() => service.lines.length === 1);
   });
 
   it('sends each line once, although answers are lost and the agent restarts', async () => {
     serve();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     bus.publish(logReadySubject, {});
     await until(() => service.lines.length === 1);
     service.losesAnswer = true;
     write('two');
     await until(() => !service.losesAnswer);
-    await shipper.stop();
+    await shipper.onModuleDestroy();
     write('three');
     shipper = create();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     await until(() => service.lines.includes('three'));
     write('four');
     await until(() => service.lines.includes('four'));
@@ -151,7 +149,7 @@ describe('LogShipper', () => {
     const fates = [1, 0, 0.2, 0, 0.8, 0];
     const lossy = withFaults(bus, { clock, random: () => fates.shift() ?? 1, requestLossRate: 1 });
     shipper = create({ bus: { subscribe: bus.subscribe.bind(bus), request: lossy.request.bind(lossy) } });
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     serve();
     bus.publish(logReadySubject, {});
     await until(() => fates.length === 2);
@@ -165,13 +163,13 @@ describe('LogShipper', () => {
 
   it('finds the logs of an earlier agent before it collects new ones', async () => {
     serve();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     bus.publish(logReadySubject, {});
     await until(() => service.lines.length === 1);
-    await shipper.stop();
+    await shipper.onModuleDestroy();
     shipper = create();
     let isStarted = false;
-    const starting = shipper.start().then(() => (isStarted = true));
+    const starting = shipper.onApplicationBootstrap().then(() => (isStarted = true));
     notify = undefined;
     bus.publish(logReadySubject, {});
     while (notify === undefined) await settle();
@@ -182,23 +180,23 @@ describe('LogShipper', () => {
   it('finds the log of a container that is removed soon after its start', async () => {
     containers = [];
     serve();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     while (notify === undefined) await settle();
     await clock.advance(500);
     await settle();
     containers = [container];
     notify({ type: 'started', containerId: 'c1', podUid: 'u1' });
     await clock.advance(50);
-    while (!existsSync(path.join(root, 'shipping/c1')) || linkedFiles().length === 0) await settle();
+    while (!existsSync(path.join(root, 'log-shipping/c1')) || linkedFiles().length === 0) await settle();
     rmSync(log);
     containers = [];
     await until(() => service.lines.length === 1);
   });
 
   it('deletes the oldest rotated files when there is no more space for them', async () => {
-    shipper = create({ maximumBytes: 100 });
+    shipper = create({ logBufferBytes: 100 });
     const server = serve();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     bus.publish(logReadySubject, {});
     await until(() => service.lines.length === 1);
     server.close();
@@ -215,7 +213,7 @@ describe('LogShipper', () => {
 
   it('keeps rotated files, and those of removed containers, until the service returns', async () => {
     const server = serve();
-    await shipper.start();
+    await shipper.onApplicationBootstrap();
     bus.publish(logReadySubject, {});
     await until(() => service.lines.length === 1);
     server.close();
@@ -231,7 +229,7 @@ describe('LogShipper', () => {
     rmSync(log);
     rmSync(`${log}.1`);
     serve();
-    await until(() => !existsSync(path.join(root, 'shipping/c1')));
+    await until(() => !existsSync(path.join(root, 'log-shipping/c1')));
     expect(service.lines).toEqual(['one', 'old 2', 'new 2', 'old 3', 'new 3', 'old 4', 'new 4']);
   });
 });

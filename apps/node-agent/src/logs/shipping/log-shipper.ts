@@ -1,12 +1,13 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { type Bus, type BusError, type BusSubscription } from '#bus';
 import {
   type LogAnswer,
   type LogBatch,
+  logReadySubject,
   type LogRequest,
   type LogSource,
-  logReadySubject,
   logSubject,
   maximumBatchBytes,
 } from '#bus/log-batches';
@@ -14,24 +15,13 @@ import { type Clock, type Timer } from '#machinery';
 import { workloadOf } from '#pods';
 import { type ContainerRuntime, type ContainerStatus } from '#runtime';
 import { type Logger } from '#telemetry';
-import { copyLog } from '../copy-log';
+import { type NodeConfig } from '../../config';
+import { NodePods } from '../../node/node-pods';
 import { type PodObject, uidOf } from '../../pods/pod-containers';
+import { BUS, CLOCK, CONFIG, LOGGER, RUNTIME } from '../../tokens';
+import { copyLog } from '../copy-log';
 import { dropOpenLine } from './drop-open-line';
 import { ShippedLog } from './shipped-log';
-
-export interface LogShipperOptions {
-  readonly nodeName: string;
-  /** Created when there is a log service. Has a directory for each container. */
-  readonly directory: string;
-  readonly bus: Pick<Bus, 'subscribe' | 'request'>;
-  readonly runtime: Pick<ContainerRuntime, 'listContainers' | 'logFile' | 'logs' | 'watch'>;
-  /** The pods of the node. */
-  readonly pods: () => readonly PodObject[];
-  /** Space for lines that are not stored yet. */
-  readonly maximumBytes: number;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 
 const roundMs = 500;
 /** After the start of a container, which may soon be removed with its log. */
@@ -56,7 +46,8 @@ interface LogCopy {
  * Sends the logs of a node's containers to the log service. Does nothing until the service announces itself. While it is away, the files of
  * the logs are kept, also of containers that are removed.
  */
-export class LogShipper {
+@Injectable()
+export class LogShipper implements OnApplicationBootstrap, OnModuleDestroy {
   private readonly logs = new Map<string, ShippedLog>();
   private readonly copies = new Map<string, LogCopy>();
   private readonly stopping = new AbortController();
@@ -78,13 +69,23 @@ export class LogShipper {
   private retryMs = retryMs.first;
   private answerMs = answerMs.first;
   private failure = '';
+  /** Created when there is a log service. Has a directory for each container. */
+  private readonly directory: string;
 
-  constructor(private readonly options: LogShipperOptions) {
-    this.announcedAt = options.clock.monotonic();
+  constructor(
+    @Inject(CONFIG) private readonly config: Pick<NodeConfig, 'nodeName' | 'directory' | 'logBufferBytes'>,
+    @Inject(BUS) private readonly bus: Pick<Bus, 'subscribe' | 'request'>,
+    @Inject(RUNTIME) private readonly runtime: Pick<ContainerRuntime, 'listContainers' | 'logFile' | 'logs' | 'watch'>,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly pods: NodePods,
+  ) {
+    this.directory = path.join(config.directory, 'log-shipping');
+    this.announcedAt = clock.monotonic();
   }
 
-  async start(): Promise<void> {
-    const { bus, clock, nodeName } = this.options;
+  async onApplicationBootstrap(): Promise<void> {
+    const { bus, clock, config } = this;
     const { signal } = this.stopping;
     let isWanted = false;
     const announced = (): void => {
@@ -97,14 +98,14 @@ export class LogShipper {
     // A service that is there already answers. Any other announces itself when it starts.
     const greeting: LogRequest = { batches: [] };
     bus
-      .request(logSubject(nodeName), greeting, { deadlineMs: answerMs.first, signal })
+      .request(logSubject(config.nodeName), greeting, { deadlineMs: answerMs.first, signal })
       .then(announced, () => undefined);
     const hasLogs = await this.restore();
     this.isRestored = true;
     if (isWanted || hasLogs) this.begin();
   }
 
-  async stop(): Promise<void> {
+  async onModuleDestroy(): Promise<void> {
     this.stopping.abort(new Error('stopped'));
     this.announcement?.close();
     this.end();
@@ -113,7 +114,7 @@ export class LogShipper {
 
   /** Continues with the logs that an earlier agent has left. @returns false if there was no log service */
   private async restore(): Promise<boolean> {
-    const { directory, clock, logger } = this.options;
+    const { directory, clock, logger } = this;
     const names = await fs.readdir(directory).catch(() => undefined);
     for (const name of names ?? []) {
       try {
@@ -130,13 +131,13 @@ export class LogShipper {
   private begin(): void {
     if (!this.isRestored || this.isRunning || this.stopping.signal.aborted) return;
     this.isRunning = true;
-    this.begunAt = this.options.clock.monotonic();
+    this.begunAt = this.clock.monotonic();
     this.needsScan = true;
     const scan = (): void => {
       this.needsScan = true;
       this.schedule(promptMs);
     };
-    this.endWatch = this.options.runtime.watch(({ type }) => {
+    this.endWatch = this.runtime.watch(({ type }) => {
       if (type === 'started' || type === 'removed') scan();
     }, scan);
     this.schedule(0);
@@ -153,7 +154,7 @@ export class LogShipper {
 
   /** Starts a round after this time at the latest, or after the current one. */
   private schedule(afterMs: number): void {
-    const { clock } = this.options;
+    const { clock } = this;
     const dueAt = clock.monotonic() + afterMs;
     if (!this.isRunning || dueAt >= this.dueAt) return;
     this.dueAt = dueAt;
@@ -177,12 +178,12 @@ export class LogShipper {
   private report(error: unknown): void {
     const { message } = error as Error;
     if (this.stopping.signal.aborted) return;
-    if (message !== this.failure) this.options.logger.warn({ err: error }, 'cannot send the logs of containers');
+    if (message !== this.failure) this.logger.warn({ err: error }, 'cannot send the logs of containers');
     this.failure = message;
   }
 
   private async work(): Promise<void> {
-    const { clock, directory } = this.options;
+    const { clock, directory } = this;
     if (clock.monotonic() - this.announcedAt > absenceMs) {
       this.end();
       this.logs.clear();
@@ -196,12 +197,12 @@ export class LogShipper {
   /** Finds new and removed containers. */
   private async scan(): Promise<void> {
     this.needsScan = false;
-    const { runtime, directory, clock } = this.options;
+    const { runtime, directory, clock } = this;
     try {
       const containers = (await runtime.listContainers()).filter(({ state }) => state !== 'created');
       const present = new Set(containers.map(({ id }) => id));
       for (const log of this.logs.values()) await log.setActive(present.has(log.source.id));
-      const pods = new Map(this.options.pods().map((pod) => [uidOf(pod), pod]));
+      const pods = new Map(this.pods.current().map((pod) => [uidOf(pod), pod]));
       for (const container of containers) {
         if (this.logs.has(container.id)) continue;
         const pod = pods.get(container.pod.uid);
@@ -224,7 +225,7 @@ export class LogShipper {
       const isFollowed = copy?.isComplete !== false;
       // The rest of a removed container's log may still be copied.
       if (!log.isActive && copy?.isFollowed !== false) continue;
-      await log.follow(this.options.runtime.logFile(id) ?? this.copyOf(id));
+      await log.follow(this.runtime.logFile(id) ?? this.copyOf(id));
       if (copy !== undefined) copy.isFollowed = isFollowed;
     }
     await this.limitSpace();
@@ -232,7 +233,7 @@ export class LogShipper {
 
   /** Deletes the oldest file of the largest log until there is enough space, so that one with many lines does not displace the others. */
   private async limitSpace(): Promise<void> {
-    const { maximumBytes, logger } = this.options;
+    const maximumBytes = this.config.logBufferBytes ?? 2 ** 30;
     const logs = [...this.logs.values()];
     let bytes = logs.reduce((sum, log) => sum + log.keptBytes, 0);
     while (bytes > maximumBytes) {
@@ -242,23 +243,23 @@ export class LogShipper {
       const lost = before - largest.keptBytes;
       bytes -= lost;
       const { pod, container } = largest.source;
-      logger.warn({ pod, container, bytes: lost }, 'lines lost: the log service does not store them');
+      this.logger.warn({ pod, container, bytes: lost }, 'lines lost: the log service does not store them');
     }
   }
 
   /** For runtimes without log files: a copy of the log. */
   private copyOf(id: string): string {
-    const file = path.join(this.options.directory, id, 'copy');
+    const file = path.join(this.directory, id, 'copy');
     if (!this.copies.has(id)) {
       const copy: LogCopy = { abort: new AbortController(), isComplete: false, isFollowed: false };
       this.copies.set(id, copy);
       const { signal } = copy.abort;
-      const copying = dropOpenLine(file).then(() => copyLog(this.options.runtime, id, file, signal));
+      const copying = dropOpenLine(file).then(() => copyLog(this.runtime, id, file, signal));
       copying.then(
         () => (copy.isComplete = true),
         (error: unknown) => {
           if (copy.abort.signal.aborted) return;
-          this.options.logger.warn({ err: error, container: id }, 'log not copied');
+          this.logger.warn({ err: error, container: id }, 'log not copied');
           // The next round continues the copy.
           this.copies.delete(id);
         },
@@ -269,7 +270,7 @@ export class LogShipper {
 
   /** Sends what fits into a message. @returns whether there may be more */
   private async send(): Promise<boolean> {
-    const { clock } = this.options;
+    const { clock } = this;
     const sent: ShippedLog[] = [];
     const batches: LogBatch[] = [];
     let room = maximumBatchBytes;
@@ -298,10 +299,10 @@ export class LogShipper {
 
   /** @returns undefined if there is no answer; the lines are sent again then */
   private async request(request: LogRequest): Promise<LogAnswer | undefined> {
-    const { bus, clock, nodeName } = this.options;
+    const { bus, clock, config } = this;
     try {
       const options = { deadlineMs: this.answerMs, signal: this.stopping.signal };
-      const answer = (await bus.request(logSubject(nodeName), request, options)) as LogAnswer;
+      const answer = (await bus.request(logSubject(config.nodeName), request, options)) as LogAnswer;
       this.answerMs = Math.max(answerMs.first, this.answerMs / 2);
       this.retryMs = retryMs.first;
       this.failure = '';

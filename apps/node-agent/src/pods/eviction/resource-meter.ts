@@ -1,37 +1,41 @@
 import { stat } from 'node:fs/promises';
 import os from 'node:os';
+import { Inject, Injectable } from '@nestjs/common';
 import { Semaphore } from '#machinery';
 import { type DirectorySize, measureDirectory } from '#process/host';
 import { type ContainerRuntime, type GroupStats } from '#runtime';
+import { type NodeConfig } from '../../config';
 import { type ContainerFiles, containerFiles } from '../../metrics/container-files';
-import { type FileSystems, type FileSystemUsage } from '../../metrics/file-systems';
+import { FileSystems, type FileSystemUsage } from '../../metrics/file-systems';
 import { processCounts } from '../../metrics/machine-details';
 import { localUsages } from '../../metrics/volume-usage';
-import { type PodObject, uidOf } from '../pod-containers';
-import { type MountedVolume } from '../../volumes/volume';
+import { LocalNode } from '../../node/local-node';
 import { type Observation, type Observations } from '../../node/node-pressure';
-import { type Consumer } from './ranking';
 import { type Signal, signals } from '../../node/thresholds';
+import { CONFIG, RUNTIME } from '../../tokens';
+import { VolumeManager } from '../../volumes/volume-manager';
+import { type PodObject, uidOf } from '../pod-containers';
+import { type Consumer } from './ranking';
 
-interface ResourceMeterOptions {
-  readonly runtime: Pick<ContainerRuntime, 'podStats'>;
-  readonly fileSystems: Pick<FileSystems, 'usageOf'>;
-  /** On the file system with the pods' volumes: `nodefs`. */
-  readonly nodeDirectory: string;
-  /** On the file system with images and containers: `imagefs`. Undefined if unknown. */
-  readonly imageDirectory: () => string | undefined;
-  readonly mountedFor: (uid: string) => ReadonlyMap<string, MountedVolume>;
-}
-
-/** Measures the eviction signals of this machine, and what each pod contributes to one. */
+/**
+ * Measures the eviction signals of this machine, and what each pod contributes to one. `nodefs` is the file system with the node's
+ * directory, `imagefs` the one with the runtime's images and containers.
+ */
+@Injectable()
 export class ResourceMeter {
-  constructor(private readonly options: ResourceMeterOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    private readonly node: LocalNode,
+    private readonly fileSystems: FileSystems,
+    private readonly volumes?: VolumeManager,
+  ) {}
 
   /** Cheap: counts no files. */
   async observe(): Promise<Observations> {
-    const { fileSystems, nodeDirectory, imageDirectory } = this.options;
-    const images = imageDirectory();
-    const node = await fileSystems.usageOf(nodeDirectory);
+    const { fileSystems } = this;
+    const images = this.node.runtimeInfo?.imageDirectory;
+    const node = await fileSystems.usageOf(this.config.directory);
     const image = images === undefined ? undefined : await fileSystems.usageOf(images);
     const disks = {
       'nodefs.available': bytesOf(node),
@@ -52,13 +56,13 @@ export class ResourceMeter {
 
   /** Counts files anew, because the pod that has just filled the disk may have been small a minute ago. */
   async consumers(pods: readonly PodObject[], signal: Signal): Promise<Consumer[]> {
-    const { runtime, fileSystems, mountedFor } = this.options;
+    const { runtime, fileSystems } = this;
     const { resource, condition } = signals[signal];
     const stats = await runtime.podStats();
     const semaphore = new Semaphore(1);
     const directories = { sizeOf: (directory: string) => semaphore.run(() => measureDirectory(directory)) };
     const parts = condition === 'DiskPressure' ? await this.partsOn(signal) : { volumes: false, containers: false };
-    const volumes = parts.volumes ? await localUsages(pods, mountedFor, fileSystems, directories) : [];
+    const volumes = parts.volumes ? await localUsages(pods, this.volumes, fileSystems, directories) : [];
     const files = await containerFiles(parts.containers ? stats : [], fileSystems, directories);
     const ofFiles = (size?: DirectorySize): number => size?.[resource === 'inodes' ? 'inodesUsed' : 'usedBytes'] ?? 0;
     const ofContainer = (group: GroupStats, { rootfs, logs }: ContainerFiles = {}): number => {
@@ -76,10 +80,10 @@ export class ResourceMeter {
 
   /** Which files of pods are on the file system of a signal. */
   private async partsOn(signal: Signal): Promise<{ readonly volumes: boolean; readonly containers: boolean }> {
-    const { nodeDirectory, imageDirectory } = this.options;
+    const directories = [this.config.directory, this.node.runtimeInfo?.imageDirectory ?? this.config.directory];
     const [node, image] = await Promise.all(
       // An agent in a container does not see the engine's directory.
-      [nodeDirectory, imageDirectory() ?? nodeDirectory].map((directory) => stat(directory).catch(() => undefined)),
+      directories.map((directory) => stat(directory).catch(() => undefined)),
     );
     const isShared = image === undefined || image.dev === node?.dev;
     const isNodeFs = signal.startsWith('nodefs.');

@@ -1,6 +1,8 @@
+import { type PodStats } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { FakeClock, pod, type PodBuilder } from '#testing';
-import { type PodStats } from '#runtime';
+import { stub } from '../../testing/stubs';
+import { type VolumeManager } from '../../volumes/volume-manager';
 import { StorageEvictor } from './storage-evictor';
 
 const mebibyte = 2 ** 20;
@@ -12,20 +14,22 @@ async function evictionOf(builder: PodBuilder): Promise<string[]> {
   const evictions: string[] = [];
   const usage = { capacityBytes: 9, availableBytes: 4, usedBytes: 5, inodes: 3, inodesFree: 1, inodesUsed: 2 };
   const containers = [{ id: 'c', name: 'main', files: { writable: '/layer', log: '' } }];
-  const evictor = new StorageEvictor({
-    runtime: { podStats: () => Promise.resolve([{ pod: { uid: 'u' }, containers }] as unknown as PodStats[]) },
+  const evictor = new StorageEvictor(
+    { podStats: () => Promise.resolve([{ pod: { uid: 'u' }, containers }] as unknown as PodStats[]) },
     clock,
-    logger: silentLogger(),
-    pods: () => [web],
-    mountedFor: () => new Map([['scratch', { hostPath: '/scratch', isReadOnly: false }]]),
-    fileSystems: { usageOf: () => Promise.resolve(usage) },
-    directories: { sizeOf: () => Promise.resolve({ usedBytes: 6 * mebibyte, inodesUsed: 1 }) },
-    metrics: { podEvicted: (signal) => void evictions.push(signal) },
-    end: (_, { reason, message }, grace) => Promise.resolve(void evictions.push(`${reason} ${grace}: ${message}`)),
-  });
-  evictor.start();
+    silentLogger(),
+    stub({ current: () => [web] }),
+    stub({
+      evict: async (_, signal, { reason, message }, grace) =>
+        void evictions.push(signal, `${reason} ${grace}: ${message}`),
+    }),
+    stub({ usageOf: () => Promise.resolve(usage) }),
+    stub({ sizeOf: () => Promise.resolve({ usedBytes: 6 * mebibyte, inodesUsed: 1 }) }),
+    stub<VolumeManager>({ mountedFor: () => new Map([['scratch', { hostPath: '/scratch', isReadOnly: false }]]) }),
+  );
+  evictor.onApplicationBootstrap();
   await clock.advance(10_000);
-  await evictor.stop();
+  await evictor.onModuleDestroy();
   expect(clock.pending).toBe(0);
   return evictions;
 }

@@ -1,11 +1,20 @@
-import { formatDuration } from '#machinery';
+import { Inject, Injectable } from '@nestjs/common';
+import { type EventRecorder } from '#controller';
+import { type Clock, formatDuration } from '#machinery';
+import { type ContainerRuntime } from '#runtime';
+import { type NodeConfig } from '../../config';
 import { runtimeHandlerOf, sandboxConfigOf } from '../../containers/container-config';
+import { ContainerStarter } from '../../containers/container-starter';
+import { ContainerStopper } from '../../containers/container-stopper';
 import { ContainerError } from '../../containers/errors';
 import { hostnameOf } from '../../containers/hostname';
-import { retryDelay } from '../back-off';
-import { containerHash } from '../container-hash';
+import { ImageManager } from '../../images/image-manager';
+import { CLOCK, CONFIG, RANDOM, RECORDER, RUNTIME } from '../../tokens';
+import { type MountedVolume } from '../../volumes/volume';
+import { BackOff, retryDelay } from '../back-off';
+import { hashOfContainer } from '../container-hash';
 import { type Decision, type PodAction } from '../pod-action';
-import { findContainer, podText, uidOf } from '../pod-containers';
+import { fieldPathOf, findContainer, type PodObject, podText, uidOf } from '../pod-containers';
 import {
   activeSandbox,
   isRestartedWithOthers,
@@ -14,37 +23,56 @@ import {
   runningTargetOf,
   type Waiting,
 } from '../pod-view';
-import { type MountedVolume } from '../../volumes/volume';
-import { eventsOf, startContainer } from '../../containers/container-starter';
-import { type ContainerStopper } from '../../containers/container-stopper';
-import { type LivePod } from './pod-setup';
-import { type WorkerContext } from './worker-context';
+import { type PodWorker } from './pod-worker';
 
-/** Starts the containers of one pod, and delays further attempts after failures. */
-export class ContainerStarts {
-  /** Why containers could not be started, by name. */
+/** The failed starts of one pod's containers, by name. */
+class StartFailures {
   readonly errors = new Map<string, Waiting>();
-  /** When to retry containers that could not be started, by name. Wall-clock milliseconds. */
-  private readonly heldUntil = new Map<string, number>();
-  private readonly startFailures = new Map<string, number>();
-  private readonly hooksPending = new Set<string>();
-  private readonly reportedBackOffs = new Map<string, number>();
+  /** How many starts have failed in a row, and when to retry, in wall-clock milliseconds. */
+  readonly retries = new Map<string, { readonly failures: number; readonly at: number }>();
+  readonly reportedBackOffs = new Map<string, number>();
+}
 
-  /** @param signal aborted when the pod terminates: nothing is started after that */
+/** Starts the containers of pods, and delays the next attempt after a crash or a failed start. */
+@Injectable()
+export class ContainerStarts {
+  private readonly failures = new WeakMap<PodWorker, StartFailures>();
+  /** By `restartKey`. */
+  private readonly restarts = new BackOff();
+  private readonly hooksPending = new Set<string>();
+
   constructor(
-    private readonly context: WorkerContext,
-    private readonly pod: LivePod,
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+    @Inject(RECORDER) private readonly recorder: EventRecorder,
+    private readonly images: ImageManager,
+    private readonly starter: ContainerStarter,
     private readonly stopper: ContainerStopper,
-    private readonly signal: AbortSignal,
   ) {}
 
-  /** When to try again, for all containers that could not be started. */
-  get retryTimes(): Iterable<number> {
-    return this.heldUntil.values();
+  /** Why containers could not be started, by name. */
+  errorsOf(worker: PodWorker): ReadonlyMap<string, Waiting> {
+    return this.failuresOf(worker).errors;
   }
 
-  isHeld(name: string): boolean {
-    return this.context.clock.now() < (this.heldUntil.get(name) ?? 0);
+  /** When to try again, for all containers that could not be started. */
+  retryTimes(worker: PodWorker): readonly number[] {
+    return [...this.failuresOf(worker).retries.values()].map(({ at }) => at);
+  }
+
+  isHeld(worker: PodWorker, name: string): boolean {
+    return this.clock.now() < (this.failuresOf(worker).retries.get(name)?.at ?? 0);
+  }
+
+  /** When a container that has exited may restart. Undefined: now. */
+  blockedUntil(pod: PodObject, name: string, finishedAt: number, now: number): number | undefined {
+    return this.restarts.blockedUntil(restartKey(pod, name), finishedAt, now);
+  }
+
+  forget(uid: string): void {
+    this.restarts.forget(`${uid}_`);
   }
 
   /** Whether the postStart hook of a container has not ended yet. */
@@ -53,58 +81,62 @@ export class ContainerStarts {
   }
 
   async start(
+    worker: PodWorker,
     { name, attempt }: Extract<PodAction, { type: 'start-container' }>,
     view: PodView,
     volumes: ReadonlyMap<string, MountedVolume>,
   ): Promise<void> {
-    const { clock, restarts, clusterDomain, cgroupParent } = this.context;
+    const { clock, restarts } = this;
+    const { clusterDomain, cgroupParent } = this.config;
+    const { errors, retries } = this.failuresOf(worker);
     const sandbox = activeSandbox(view);
-    const pod = this.pod.allocated;
+    const pod = worker.allocated;
     const container = findContainer(pod, name)?.spec;
     if (sandbox === undefined || container === undefined) return;
     const latest = latestOf(view, name);
     if (latest?.state === 'exited' && !isRestartedWithOthers(view, latest))
-      restarts.next(this.restartKey(name), latest.finishedAt ?? latest.createdAt, clock.now());
-    const { hostname } = hostnameOf(this.pod.current, clusterDomain);
+      restarts.next(restartKey(pod, name), latest.finishedAt ?? latest.createdAt, clock.now());
+    const { hostname } = hostnameOf(worker.current, clusterDomain);
     let startedId: string | undefined;
     try {
-      await startContainer(this.context, {
+      await this.starter.start({
         pod,
         container,
         attempt,
         round: view.round,
         sandboxId: sandbox.id,
-        sandbox: sandboxConfigOf(this.pod.current, {
+        sandbox: sandboxConfigOf(worker.current, {
           attempt: sandbox.pod.attempt,
           hostname,
           ip: sandbox.ip,
           cgroupParent,
           runtimeHandler: runtimeHandlerOf(pod, sandbox),
         }),
-        ip: this.pod.ip,
+        ip: worker.ip,
         targetContainerId: runningTargetOf(view, container),
         volumes,
-        signal: this.signal,
+        signal: worker.signal,
         onStarted: (id) => {
           startedId = id;
           if (container.lifecycle?.postStart !== undefined) this.hooksPending.add(id);
         },
       });
-      this.errors.delete(name);
-      this.startFailures.delete(name);
-      this.heldUntil.delete(name);
+      errors.delete(name);
+      retries.delete(name);
       await this.removeOld(view, name);
     } catch (error) {
       if (!(error instanceof ContainerError)) throw error;
-      this.errors.set(name, { reason: error.reason, message: error.message });
-      this.hold(name, error, container.image ?? '');
+      errors.set(name, { reason: error.reason, message: error.message });
+      const failures = retries.get(name)?.failures ?? 0;
+      const pullAt =
+        error.reason === 'ImagePullBackOff' ? this.images.blockedUntil(worker.uid, container.image ?? '') : undefined;
+      retries.set(name, { failures: failures + 1, at: pullAt ?? clock.now() + retryDelay(failures, this.random) });
       if (startedId === undefined) return;
-      const graceSeconds = Number(this.pod.current.spec?.terminationGracePeriodSeconds ?? 30);
-      const message = 'FailedPostStartHook';
+      const graceSeconds = Number(worker.current.spec?.terminationGracePeriodSeconds ?? 30);
       this.stopper.stop(
-        this.pod.current,
-        { type: 'stop-container', id: startedId, name, message, graceSeconds },
-        this.pod.ip,
+        worker.current,
+        { id: startedId, name, message: 'FailedPostStartHook', graceSeconds },
+        worker.ip,
       );
     } finally {
       if (startedId !== undefined) this.hooksPending.delete(startedId);
@@ -112,37 +144,34 @@ export class ContainerStarts {
   }
 
   /** Reports why containers are not restarted yet. */
-  reportBackOffs({ backingOff }: Decision): void {
+  reportBackOffs(worker: PodWorker, { backingOff }: Decision): void {
+    const pod = worker.current;
+    const { errors, reportedBackOffs } = this.failuresOf(worker);
     for (const [name, until] of backingOff) {
-      const delayText = formatDuration(this.context.restarts.delayOf(this.restartKey(name)));
-      const message = `back-off ${delayText} restarting failed container=${name} pod=${podText(this.pod.current)}`;
-      this.errors.set(name, { reason: 'CrashLoopBackOff', message });
-      if (this.reportedBackOffs.get(name) === until) continue;
-      this.reportedBackOffs.set(name, until);
-      const text = `Back-off restarting failed container ${name} in pod ${podText(this.pod.current)}`;
-      eventsOf(this.context, this.pod.current, name)('Warning', 'BackOff', text);
+      const delayText = formatDuration(this.restarts.delayOf(restartKey(pod, name)));
+      const message = `back-off ${delayText} restarting failed container=${name} pod=${podText(pod)}`;
+      errors.set(name, { reason: 'CrashLoopBackOff', message });
+      if (reportedBackOffs.get(name) === until) continue;
+      reportedBackOffs.set(name, until);
+      const text = `Back-off restarting failed container ${name} in pod ${podText(pod)}`;
+      this.recorder.event(pod, 'Warning', 'BackOff', text, fieldPathOf(pod, name));
     }
   }
 
-  /** Of a container in `WorkerContext.restarts`. A container with another specification starts without a delay. */
-  restartKey(name: string): string {
-    const spec = findContainer(this.pod.current, name)?.spec;
-    return `${uidOf(this.pod.current)}_${name}_${spec === undefined ? '' : containerHash(spec)}`;
-  }
-
-  private hold(name: string, error: ContainerError, image: string): void {
-    const failures = this.startFailures.get(name) ?? 0;
-    this.startFailures.set(name, failures + 1);
-    const blocked =
-      error.reason === 'ImagePullBackOff'
-        ? this.context.images.blockedUntil(uidOf(this.pod.current), image)
-        : undefined;
-    this.heldUntil.set(name, blocked ?? this.context.clock.now() + retryDelay(failures, this.context.random));
+  private failuresOf(worker: PodWorker): StartFailures {
+    const failures = this.failures.get(worker) ?? new StartFailures();
+    this.failures.set(worker, failures);
+    return failures;
   }
 
   /** Removes old containers of this name, except the last one: its log and its state can still be read. */
   private async removeOld({ containers }: PodView, name: string): Promise<void> {
     const dead = containers.filter((container) => container.name === name && container.state !== 'running');
-    for (const { id } of dead.slice(1)) await this.context.runtime.removeContainer(id);
+    for (const { id } of dead.slice(1)) await this.runtime.removeContainer(id);
   }
+}
+
+/** A container with another specification starts without a delay. */
+function restartKey(pod: PodObject, name: string): string {
+  return `${uidOf(pod)}_${name}_${hashOfContainer(pod, name)}`;
 }

@@ -1,5 +1,6 @@
-import { type Clock, delay } from '#machinery';
-import { type PodObject } from '../pod-containers';
+import { type Clock } from '#machinery';
+import { waitAtMost } from '../../timing';
+import { isCriticalPod } from '../pod-containers';
 import { type Verdict } from '../pod-status';
 import { type PodWorker } from './pod-worker';
 
@@ -11,23 +12,10 @@ export interface ShutdownPeriods {
   readonly criticalPodsMs: number;
 }
 
-/** The priority from which pods are critical: that of the class `system-cluster-critical`. */
-const criticalPriority = 2_000_000_000;
-
-/** Critical pods end last at a shutdown, and are never evicted. */
-export function isCriticalPod({ spec }: PodObject): boolean {
-  return (spec?.priority ?? 0) >= criticalPriority;
-}
-
 const shutdownVerdict: Verdict = {
   reason: 'Terminated',
   message: 'Pod was terminated in response to imminent node shutdown.',
   isDisruption: true,
-};
-
-export const shutdownRejection: Verdict = {
-  reason: 'NodeShutdown',
-  message: 'Pod was rejected as the node is shutting down.',
 };
 
 /**
@@ -46,10 +34,7 @@ export async function endPods(
   ];
   for (const { members, periodMs } of groups) {
     if (members.length === 0) continue;
-    const isOver = new AbortController();
     const ended = Promise.all(members.map((worker) => worker.end(shutdownVerdict, Math.floor(periodMs / 1000))));
-    const limit = delay(clock, periodMs, isOver.signal).catch(() => undefined);
-    await Promise.race([ended, limit]);
-    isOver.abort(new Error('the pods have ended'));
+    await waitAtMost(clock, periodMs, ended);
   }
 }

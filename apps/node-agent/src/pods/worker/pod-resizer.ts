@@ -1,8 +1,11 @@
 import { type PodCondition } from '#api';
-import { errorMessage, formatTime, goQuote } from '#machinery';
-import { type ContainerResources, type ContainerStatus } from '#runtime';
+import { type EventRecorder } from '#controller';
+import { type Clock, errorMessage, findCondition, formatTime, goQuote } from '#machinery';
+import { type ContainerResources, type ContainerRuntime, type ContainerStatus } from '#runtime';
 import { containerResources, podCgroupResources } from '../../containers/resources';
-import { type ContainerSpec, containersOf, type PodObject, uidOf } from '../pod-containers';
+import { type LocalNode } from '../../node/local-node';
+import { type NodePods } from '../../node/node-pods';
+import { containersOf, type ContainerSpec, type PodObject, uidOf } from '../pod-containers';
 import { reportedPodResources, withPodLimits } from '../pod-resources';
 import {
   type Allocation,
@@ -10,14 +13,14 @@ import {
   changedResources,
   desiredResources,
   reportedAllocation,
-  type Resources,
   type ResizeState,
+  type Resources,
   withAllocation,
 } from '../resources';
 import { exceededCapacity } from './admission';
-import { warnIfLimitsAreNotShared } from './pod-cgroup';
+import { type PodAdmission } from './pod-admission';
 import { resizeMessage } from './resize-message';
-import { type WorkerContext } from './worker-context';
+import { warnIfLimitsAreNotShared } from './unsupported-fields';
 
 const retryMs = 10_000;
 
@@ -50,7 +53,14 @@ export class PodResizer implements ResizeState {
   private inProgress: PodCondition | undefined;
   private last: { readonly pod: PodObject; readonly allocation: Allocation; readonly allocated: PodObject } | undefined;
 
-  constructor(private readonly context: WorkerContext) {}
+  constructor(
+    private readonly runtime: ContainerRuntime,
+    private readonly clock: Clock,
+    private readonly recorder: EventRecorder,
+    private readonly node: LocalNode,
+    private readonly pods: NodePods,
+    private readonly admission: PodAdmission,
+  ) {}
 
   get conditions(): readonly PodCondition[] {
     return [this.pending, this.inProgress].filter((condition) => condition !== undefined);
@@ -69,9 +79,8 @@ export class PodResizer implements ResizeState {
     const reported = (of: 'allocated' | 'applied'): Allocation =>
       reportedAllocation(pod, reportedPodResources(pod, of));
     this.allocation = isRunning ? reported('allocated') : desiredResources(pod);
-    const { conditions = [] } = pod.status ?? {};
-    this.pending = conditions.find(({ type }) => type === 'PodResizePending');
-    this.inProgress = conditions.find(({ type }) => type === 'PodResizeInProgress');
+    this.pending = findCondition(pod.status, 'PodResizePending');
+    this.inProgress = findCondition(pod.status, 'PodResizeInProgress');
     if (this.inProgress !== undefined) this.applied = withAllocation(pod, reported('applied'));
   }
 
@@ -97,7 +106,7 @@ export class PodResizer implements ResizeState {
     const changes = this.changesOf(allocated, containers);
     if (changes.length === 0 && this.inProgress === undefined) return;
     this.inProgress ??= this.condition('PodResizeInProgress', pod);
-    const { podCgroups } = this.context.runtime;
+    const { podCgroups } = this.runtime;
     const before = { ...podCgroupResources(this.applied ?? allocated), ...this.raised };
     const after = podCgroupResources(allocated);
     try {
@@ -108,7 +117,7 @@ export class PodResizer implements ResizeState {
       await this.apply(allocated, changes);
       if (this.changesOf(allocated, containers).length > 0) return;
       await podCgroups?.update(uidOf(pod), after);
-      await warnIfLimitsAreNotShared(this.context, allocated);
+      await warnIfLimitsAreNotShared(this.runtime, this.recorder, allocated);
     } catch (error) {
       return this.fail(allocated, errorMessage(error));
     }
@@ -141,15 +150,15 @@ export class PodResizer implements ResizeState {
       this.pending = undefined;
       return;
     }
-    const infeasible = exceededCapacity(pod, this.context.allocatable());
-    const message = infeasible ?? this.context.admit(pod)?.message;
+    const infeasible = exceededCapacity(pod, this.node.allocatable);
+    const message = infeasible ?? this.admission.check(pod)?.message;
     if (message !== undefined) return this.postpone(pod, infeasible === undefined ? 'Deferred' : 'Infeasible', message);
     this.pending = undefined;
     this.applied ??= this.allocatedPod(pod);
     this.allocation = desiredResources(pod);
     this.inProgress = this.condition('PodResizeInProgress', pod);
-    this.context.recorder.event(pod, 'Normal', 'ResizeStarted', resizeMessage('Pod resize started', pod));
-    this.context.resourcesReleased();
+    this.recorder.event(pod, 'Normal', 'ResizeStarted', resizeMessage('Pod resize started', pod));
+    this.pods.wakeWaiting();
   }
 
   private postpone(pod: PodObject, reason: 'Deferred' | 'Infeasible', message: string): void {
@@ -159,7 +168,7 @@ export class PodResizer implements ResizeState {
     this.pending = this.condition('PodResizePending', pod, { reason, message }, before);
     if (isSame) return;
     const text = resizeMessage(`Pod resize ${reason}`, pod, pod.metadata?.generation, message);
-    this.context.recorder.event(pod, 'Warning', `Resize${reason}`, text);
+    this.recorder.event(pod, 'Warning', `Resize${reason}`, text);
   }
 
   /** Running containers whose actual resources differ from the allocated ones. */
@@ -184,9 +193,8 @@ export class PodResizer implements ResizeState {
     }
     // Decreases first, so that the increases find the memory free.
     inPlace.sort((a, b) => Number(lowersMemoryLimit(b)) - Number(lowersMemoryLimit(a)));
-    const { runtime } = this.context;
     for (const { id, container } of inPlace) {
-      await runtime.updateResources(id, containerResources(pod, container, this.context.memoryCapacity()));
+      await this.runtime.updateResources(id, containerResources(pod, container, this.node.memoryCapacity));
       this.actual.set(id, container.resources ?? {});
       this.inherited.set(id, pod.spec?.resources ?? {});
     }
@@ -207,11 +215,11 @@ export class PodResizer implements ResizeState {
     // Containers that restart release their memory before the pod's limit is lowered.
     const isPodDecreasing = podLimit < (before.memoryLimitBytes ?? Infinity) && !changes.some(needsRestart);
     if (decreasing.length === 0 && !isPodDecreasing) return;
-    const stats = (await this.context.runtime.stats()).filter((own) => own.pod.uid === uidOf(pod));
+    const stats = (await this.runtime.stats()).filter((own) => own.pod.uid === uidOf(pod));
     const ofContainers = (id?: string): number =>
       stats.reduce((sum, own) => (id === undefined || own.containerId === id ? sum + own.memoryUsageBytes : sum), 0);
     // The pod's cgroup is also charged for what ended containers have left in memory-backed volumes.
-    const podUsage = (await this.context.runtime.podCgroups?.memoryUsage(uidOf(pod))) ?? ofContainers();
+    const podUsage = (await this.runtime.podCgroups?.memoryUsage(uidOf(pod))) ?? ofContainers();
     const exceeded = (subject: string, limit: number, usage: number): string[] =>
       usage < limit ? [] : [`attempting to set ${subject} memory limit (${limit}) below current usage (${usage})`];
     const problems = [
@@ -227,7 +235,7 @@ export class PodResizer implements ResizeState {
 
   private fail(pod: PodObject, message: string): void {
     const before = this.inProgress;
-    this.retryAt = this.context.clock.now() + retryMs;
+    this.retryAt = this.clock.now() + retryMs;
     if (before?.reason === 'Error' && before.message === message) return;
     const generation = before?.observedGeneration ?? pod.metadata?.generation;
     this.inProgress = {
@@ -235,7 +243,7 @@ export class PodResizer implements ResizeState {
       ...(generation === undefined ? {} : { observedGeneration: generation }),
     };
     const text = resizeMessage('Pod resize error', pod, generation, message);
-    this.context.recorder.event(pod, 'Warning', 'ResizeError', text);
+    this.recorder.event(pod, 'Warning', 'ResizeError', text);
   }
 
   private complete(pod: PodObject): void {
@@ -243,7 +251,7 @@ export class PodResizer implements ResizeState {
     this.inProgress = undefined;
     this.applied = undefined;
     this.raised = {};
-    this.context.recorder.event(pod, 'Normal', 'ResizeCompleted', text);
+    this.recorder.event(pod, 'Normal', 'ResizeCompleted', text);
   }
 
   private condition(
@@ -252,7 +260,7 @@ export class PodResizer implements ResizeState {
     cause: { readonly reason?: string; readonly message?: string } = {},
     before?: PodCondition,
   ): PodCondition {
-    const now = formatTime(this.context.clock.now());
+    const now = formatTime(this.clock.now());
     return {
       type,
       status: 'True',

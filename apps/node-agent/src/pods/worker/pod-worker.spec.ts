@@ -21,7 +21,7 @@ describe('pod worker', () => {
     expect(harness.runtime.takeCalls()).toEqual(['sandbox web', 'pull nginx:1.27', 'create main', 'start main']);
     expect(harness.cluster.events.slice(0, 2)).toEqual([
       'Normal Pulling Pod/web: Pulling image "nginx:1.27"',
-      'Normal Pulled Pod/web: Successfully pulled image "nginx:1.27" in 0ms (0ms including waiting). Image size: 1000 bytes.',
+      'Normal Pulled Pod/web: Successfully pulled image "nginx:1.27" in 0s (0s including waiting). Image size: 1000 bytes.',
     ]);
   });
 

@@ -1,14 +1,16 @@
 import { resources } from '#api';
+import { type ObjectClient } from '#client';
 import { goQuote } from '#machinery';
+import { type ContainerRuntime } from '#runtime';
 import { type PodObject } from '../pod-containers';
-import { type WorkerContext } from './worker-context';
 
 /**
  * The `handler` of a pod's RuntimeClass, or undefined for the default. Rejects if the runtime cannot isolate the pod in
  * the way it asks for: Pod Security relaxes its checks for pods with a user namespace, so they must not run without one.
  */
 export async function resolveRuntimeHandler(
-  { client, runtime }: Pick<WorkerContext, 'client' | 'runtime'>,
+  client: ObjectClient,
+  runtime: ContainerRuntime,
   { spec }: PodObject,
 ): Promise<string | undefined> {
   const name = spec?.runtimeClassName ?? '';

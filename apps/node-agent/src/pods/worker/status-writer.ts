@@ -1,8 +1,10 @@
-import { resources, type PodCondition, type PodStatus } from '#api';
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
+import { type PodCondition, type PodStatus, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
-import { type Clock, type DeepReadonly, hasReason, type Timer } from '#machinery';
+import { type Clock, type DeepReadonly, findCondition, hasReason, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
+import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../tokens';
 import { type PodObject, podText, uidOf } from '../pod-containers';
 
 interface Entry {
@@ -17,23 +19,17 @@ interface Entry {
   waiters: ((isWritten: boolean) => void)[];
 }
 
-interface StatusWriterOptions {
-  readonly client: ObjectClient;
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly logger: Logger;
-  /** Maximum number of concurrent writes. Default 8. */
-  readonly concurrency?: number;
-  /** How long to wait for further changes before a write, so that short-lived states are not written. Default 5 ms. */
-  readonly gatherMs?: number;
-}
+const maxConcurrentWrites = 8;
+/** How long to wait for more changes before a write, so that short-lived states are not written. */
+const gatherMs = 5;
 
 /**
  * Writes pod statuses to the API: only if they changed, always the latest, with limited concurrency, and with retries.
  * Conditions of other components are not touched (strategic merge by type). The API rejects a write if the pod was
  * replaced by another of the same name, because the patch contains the UID.
  */
-export class StatusWriter {
+@Injectable()
+export class StatusWriter implements OnModuleDestroy {
   private readonly entries = new Map<string, Entry>();
   private readonly queue: Entry[] = [];
   private readonly retries = new Set<Timer>();
@@ -42,7 +38,12 @@ export class StatusWriter {
   private retriesEnded = false;
   private isStopped = false;
 
-  constructor(private readonly options: StatusWriterOptions) {}
+  constructor(
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RANDOM) private readonly random: () => number,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
 
   /** The latest status that was set, whether it is written yet or not. */
   statusOf(uid: string): DeepReadonly<PodStatus> | undefined {
@@ -105,7 +106,7 @@ export class StatusWriter {
     for (const entry of this.entries.values()) if (entry.failures > 0) settle(entry, false);
   }
 
-  stop(): void {
+  onModuleDestroy(): void {
     this.endRetries();
     this.isStopped = true;
     this.timer?.cancel();
@@ -117,14 +118,14 @@ export class StatusWriter {
     if (entry.written !== undefined && deepEqualSemantic(comparable(entry.wanted), comparable(entry.written))) return;
     entry.isQueued = true;
     this.queue.push(entry);
-    this.timer ??= this.options.clock.setTimer(this.options.gatherMs ?? 5, () => {
+    this.timer ??= this.clock.setTimer(gatherMs, () => {
       this.timer = undefined;
       this.pump();
     });
   }
 
   private pump(): void {
-    while (this.active < (this.options.concurrency ?? 8) && !this.isStopped) {
+    while (this.active < maxConcurrentWrites && !this.isStopped) {
       const entry = this.queue.shift();
       if (entry === undefined) return;
       entry.isQueued = false;
@@ -144,7 +145,7 @@ export class StatusWriter {
     try {
       const patch = { metadata: { uid: uidOf(pod) }, status: statusPatch(wanted, entry.written) };
       const options = { subresource: 'status' };
-      const answer = await this.options.client.patch(resources.pods, { namespace, name }, 'strategic', patch, options);
+      const answer = await this.client.patch(resources.pods, { namespace, name }, 'strategic', patch, options);
       entry.written = wanted;
       entry.version = versionOf(answer);
       entry.failures = 0;
@@ -159,7 +160,7 @@ export class StatusWriter {
   }
 
   private retry(entry: Entry, error: unknown): void {
-    const { clock, random, logger } = this.options;
+    const { clock, random, logger } = this;
     entry.failures++;
     logger.warn({ err: error, pod: podText(entry.pod) }, 'cannot write pod status');
     const delayMs = Math.min(10_000, 100 * 2 ** entry.failures) * (0.5 + random() / 2);
@@ -209,10 +210,10 @@ export function statusPatch(wanted: DeepReadonly<PodStatus>, written: DeepReadon
     const gone = (written?.[field] ?? []).filter(({ ip }) => !kept.some((other) => other.ip === ip));
     if (gone.length > 0) patch[field] = [...kept, ...gone.map(({ ip }) => ({ ip, $patch: 'delete' }))];
   }
-  const ended = resizeConditions.filter((type) => hasCondition(written, type) && !hasCondition(wanted, type));
+  const ended = resizeConditions.filter((type) => findCondition(written, type) && !findCondition(wanted, type));
   // Conditions are merged by type, field by field, so that removed fields must be set to null.
   const conditions = (wanted.conditions ?? []).map((condition) => {
-    const before = written?.conditions?.find(({ type }) => type === condition.type);
+    const before = findCondition(written, condition.type);
     const cleared: Partial<Record<keyof PodCondition, null>> = {};
     for (const field of ['reason', 'message'] as const) {
       if (condition[field] === undefined && before?.[field] !== undefined) cleared[field] = null;
@@ -221,8 +222,4 @@ export function statusPatch(wanted: DeepReadonly<PodStatus>, written: DeepReadon
   });
   patch.conditions = [...conditions, ...ended.map((type) => ({ type, $patch: 'delete' }))];
   return patch;
-}
-
-function hasCondition(status: DeepReadonly<PodStatus> | undefined, wanted: string): boolean {
-  return status?.conditions?.some(({ type }) => type === wanted) ?? false;
 }

@@ -1,5 +1,6 @@
-import { type RuntimeInfo } from '#runtime';
-import { containersOf, type PodObject } from '../pod-containers';
+import { type EventRecorder } from '#controller';
+import { type ContainerRuntime, type RuntimeInfo } from '#runtime';
+import { containersOf, type PodObject, uidOf } from '../pod-containers';
 
 type Support = Pick<RuntimeInfo, 'appArmor' | 'hasSelinux'>;
 
@@ -37,4 +38,16 @@ function hasAppArmorProfile(pod: PodObject, type: string): boolean {
     ({ spec: { securityContext: own } }) =>
       own?.privileged !== true && (own?.appArmorProfile ?? pod.spec?.securityContext?.appArmorProfile)?.type === type,
   );
+}
+
+/** Records a warning if a pod has pod-level limits, but no cgroup that enforces them for all its containers together. */
+export async function warnIfLimitsAreNotShared(
+  { podCgroups }: ContainerRuntime,
+  recorder: EventRecorder,
+  pod: PodObject,
+): Promise<void> {
+  if (podCgroups === undefined || pod.spec?.resources?.limits === undefined) return;
+  if (await podCgroups.exists(uidOf(pod))) return;
+  const message = 'The pod has no cgroup of its own: its limits apply to each container, not to their sum';
+  recorder.event(pod, 'Warning', 'PodLimitsNotShared', message);
 }

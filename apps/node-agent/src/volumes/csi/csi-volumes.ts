@@ -1,14 +1,18 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { Inject, Injectable } from '@nestjs/common';
 import { type CSIDriver, type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type SocketClient, type VolumeCapability } from '#protocols/csi';
 import { type Clock, type DeepReadonly, hasReason, KeyedMutex, Semaphore } from '#machinery';
+import { type SocketClient, type VolumeCapability } from '#protocols/csi';
 import { attachmentName, uniqueVolumeName } from '#volumes';
-import { type ObjectReader } from '../../node/object-reader';
+import { type NodeConfig } from '../../config';
+import { ObjectReader } from '../../node/object-reader';
+import { CLIENT, CLOCK, CONFIG } from '../../tokens';
 import { applyFsGroup } from '../fs-group';
+import { requestToken } from '../payloads';
 import { asVolumeError, type MountedVolume, type VolumeContext, type VolumeError, VolumePending } from '../volume';
-import { type CsiDrivers } from './drivers';
+import { CsiDrivers } from './drivers';
 import { pathsForDrivers } from './kubelet-directory';
 import {
   publishedVolumes,
@@ -20,20 +24,6 @@ import {
   writeData,
 } from './volume-data';
 import { appliesFsGroup, capabilityOf, type CsiVolume, podAttributes, sha256 } from './volume-request';
-
-interface CsiVolumesOptions {
-  /** The node's directory, which has the layout of the kubelet's: `plugins`, `pods/<uid>/volumes`. Drivers mount into it. */
-  readonly root: string;
-  /** Default `/var/lib/kubelet`; see `pathsForDrivers`. */
-  readonly kubeletDirectory?: string;
-  readonly nodeName: string;
-  readonly client: ObjectClient;
-  readonly clock: Clock;
-  readonly objects: Pick<ObjectReader, 'secret'>;
-  readonly drivers: Pick<CsiDrivers, 'get'>;
-  /** Tokens of the pod's service account that the driver requires, as JSON by audience. */
-  readonly tokens: (context: VolumeContext, driver: DeepReadonly<CSIDriver>) => Promise<string | undefined>;
-}
 
 type DriverObject = DeepReadonly<CSIDriver> | undefined;
 
@@ -68,12 +58,19 @@ const tokensAttribute = 'csi.storage.k8s.io/serviceAccount.tokens';
  * Mounts volumes through their CSI drivers: a volume is staged once on the node, and published for each pod. Operations on the same volume run one
  * after the other.
  */
+@Injectable()
 export class CsiVolumes {
   /** Operations in progress, by volume. */
   private readonly mutex = new KeyedMutex();
   private readonly reports = new Semaphore(1);
 
-  constructor(private readonly options: CsiVolumesOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly objects: ObjectReader,
+    private readonly drivers: CsiDrivers,
+  ) {}
 
   /**
    * Idempotent. Rejects with `VolumeError` and the text of the driver, or with `VolumePending` until the volume is
@@ -104,7 +101,7 @@ export class CsiVolumes {
   /** Finds out how to mount a volume, and makes sure that it is not detached from now on. */
   private async prepare(context: VolumeContext, volume: CsiVolume): Promise<Mounting> {
     const { AccessMode, NodeCapability } = await import('#protocols/csi');
-    const driver = this.options.drivers.get(volume.driver);
+    const driver = this.drivers.get(volume.driver);
     const driverObject = await this.findDriver(volume);
     const has = await capabilitiesOf(driver);
     const fsGroup = context.pod.spec?.securityContext?.fsGroup;
@@ -191,7 +188,7 @@ export class CsiVolumes {
     return {
       hostPath: targetPath,
       isReadOnly: volume.isReadOnly,
-      ...(isLive ? { refreshAt: this.options.clock.now() + refreshMs } : {}),
+      ...(isLive ? { refreshAt: this.clock.now() + refreshMs } : {}),
       ...(volume.isBlock ? { isDevice: true } : {}),
     };
   }
@@ -199,7 +196,7 @@ export class CsiVolumes {
   private async unpublish(directory: string, data: VolumeData): Promise<void> {
     const { driverName, volumeHandle, volumeLifecycleMode, attachmentID, isRefused = false } = data;
     const { isNotFound, isRefusal, NodeCapability, nodeService } = await import('#protocols/csi');
-    const driver = this.options.drivers.get(driverName);
+    const driver = this.drivers.get(driverName);
     // Otherwise the pod could never be deleted. The mount points below cannot be removed while they are mounted.
     const unlessUnknown = (error: unknown): void => {
       if (!isNotFound(error) && !(isRefused && isRefusal(error))) throw error;
@@ -232,7 +229,7 @@ export class CsiVolumes {
   private async findDriver({ driver: name, isInline }: CsiVolume): Promise<DriverObject> {
     let found: DriverObject;
     try {
-      found = await this.options.client.get(resources.csiDrivers, { namespace: '', name });
+      found = await this.client.get(resources.csiDrivers, { namespace: '', name });
     } catch (error) {
       if (!hasReason(error, 'NotFound')) throw error;
     }
@@ -250,7 +247,8 @@ export class CsiVolumes {
     isMounted: boolean,
   ): Promise<{ readonly name: string; readonly metadata: Record<string, string> } | undefined> {
     if (volume.isInline || driver?.spec.attachRequired === false) return undefined;
-    const { client, nodeName } = this.options;
+    const { client } = this;
+    const { nodeName } = this.config;
     if (!isMounted) checkAttached(await client.get(resources.nodes, { namespace: '', name: nodeName }), volume);
     const name = attachmentName(volume, nodeName);
     const { status } = await client.get(resources.volumeAttachments, { namespace: '', name });
@@ -260,7 +258,7 @@ export class CsiVolumes {
   private async secretsOf(reference: CsiVolume['stageSecret']): Promise<Record<string, string>> {
     if (reference === undefined) return {};
     const { namespace = '', name = '' } = reference;
-    const secret = await this.options.objects.secret(namespace, name);
+    const secret = await this.objects.secret(namespace, name);
     if (secret === undefined)
       throw new Error(`fetching secret ${namespace}/${name} failed: secrets "${name}" not found`);
     const decoded = Object.entries(secret.data ?? {}).map(([key, value]) => [
@@ -274,11 +272,23 @@ export class CsiVolumes {
     context: VolumeContext,
     driver: DriverObject,
   ): Promise<Partial<Record<'secrets' | 'attributes', Record<string, string>>>> {
-    const tokens = driver === undefined ? undefined : await this.options.tokens(context, driver);
+    const tokens = driver === undefined ? undefined : await this.tokens(context, driver);
     if (tokens === undefined) return {};
     return {
       [driver?.spec.serviceAccountTokenInSecrets === true ? 'secrets' : 'attributes']: { [tokensAttribute]: tokens },
     };
+  }
+
+  /** The tokens of the pod's service account that a driver asks for (KEP-2047), as JSON by audience. Undefined if it asks for none. */
+  private async tokens(context: VolumeContext, { spec }: DeepReadonly<CSIDriver>): Promise<string | undefined> {
+    const requests = spec.tokenRequests ?? [];
+    if (requests.length === 0) return undefined;
+    const { client } = this;
+    const tokens = requests.map(async (request) => [
+      request.audience,
+      await requestToken(context, { client }, request),
+    ]);
+    return JSON.stringify(Object.fromEntries(await Promise.all(tokens)));
   }
 
   /** Tells the controller that attaches volumes which ones the node uses. @param except the directory of a volume that is released */
@@ -289,22 +299,21 @@ export class CsiVolumes {
         .filter(({ attachmentID }) => attachmentID !== undefined)
         .map(({ driverName: driver, volumeHandle }) => uniqueVolumeName({ driver, volumeHandle }));
       const status = { volumesInUse: [...new Set(names)].sort() };
-      const key = { namespace: '', name: this.options.nodeName };
-      return this.options.client.patch(resources.nodes, key, 'strategic', { status }, { subresource: 'status' });
+      const key = { namespace: '', name: this.config.nodeName };
+      return this.client.patch(resources.nodes, key, 'strategic', { status }, { subresource: 'status' });
     });
   }
 
   private pathsForDrivers(): Promise<(file: string) => string> {
-    const { root, kubeletDirectory = '/var/lib/kubelet' } = this.options;
-    return pathsForDrivers(root, kubeletDirectory);
+    return pathsForDrivers(this.config.directory, this.config.kubeletDirectory);
   }
 
   private get podsDirectory(): string {
-    return path.join(this.options.root, 'pods');
+    return path.join(this.config.directory, 'pods');
   }
 
   private stagingDirectory({ driver, volumeHandle }: Pick<CsiVolume, 'driver' | 'volumeHandle'>): string {
-    return path.join(this.options.root, 'plugins/kubernetes.io/csi', driver, sha256(volumeHandle), 'globalmount');
+    return path.join(this.config.directory, 'plugins/kubernetes.io/csi', driver, sha256(volumeHandle), 'globalmount');
   }
 
   private inTurn<T>(volume: Pick<CsiVolume, 'driver' | 'volumeHandle'>, work: () => Promise<T>): Promise<T> {

@@ -5,14 +5,16 @@ import os from 'node:os';
 import path from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { type CSIDriver as DriverObject, type PersistentVolume, resources } from '#api';
-import { FakeCluster, node, pod, settle } from '#testing';
 import { silentLogger } from '#telemetry';
+import { FakeCluster, node, pod, settle } from '#testing';
 import { attachmentName } from '#volumes';
 import { ObjectReader } from '../../node/object-reader';
 import { CsiDriver } from '../../testing/csi-driver';
-import { VolumeManager } from '../volume-manager';
 import { ScriptedRuntime } from '../../testing/scripted-runtime';
-import { createCsi } from './create-csi';
+import { testConfig } from '../../testing/stubs';
+import { VolumeManager } from '../volume-manager';
+import { CsiVolumes } from './csi-volumes';
+import { CsiDrivers } from './drivers';
 
 const name = 'disks.example.com';
 
@@ -20,7 +22,7 @@ describe('CSI', () => {
   let root: string;
   let cluster: FakeCluster;
   let driver: CsiDriver;
-  let csi: ReturnType<typeof createCsi>;
+  let drivers: CsiDrivers;
   let volumes: VolumeManager;
 
   const driverObject = (spec: DriverObject['spec']): DriverObject => ({
@@ -53,17 +55,10 @@ describe('CSI', () => {
     const { client, clock } = cluster;
     driver = new CsiDriver({ name, registry: path.join(root, 'plugins_registry') });
     await driver.start();
-    const objects = new ObjectReader(client, clock, 1000);
-    csi = createCsi({
-      root,
-      kubeletDirectory: `${root}-link`,
-      nodeName: 'n1',
-      client,
-      clock,
-      logger: silentLogger(),
-      objects,
-    });
-    await csi.drivers.start();
+    const objects = new ObjectReader({ volumeRefreshMs: 2000 }, client, clock);
+    const config = testConfig({ directory: root, kubeletDirectory: `${root}-link` });
+    drivers = new CsiDrivers(config, client, clock, silentLogger());
+    await drivers.start();
     volumes = new VolumeManager(path.join(root, 'pods'), {
       client,
       clock,
@@ -71,12 +66,12 @@ describe('CSI', () => {
       allocatable: () => ({}),
       podLogs: root,
       runtime: new ScriptedRuntime(clock),
-      csi: csi.volumes,
+      csi: new CsiVolumes(config, client, clock, objects, drivers),
       recorder: cluster.recorder(),
     });
   });
   afterEach(async () => {
-    await csi.drivers.stop();
+    await drivers.onModuleDestroy();
     driver.stop();
     await fs.rm(root, { recursive: true });
     await fs.rm(`${root}-link`, { force: true });
@@ -133,10 +128,10 @@ describe('CSI', () => {
   });
 
   it('registers drivers again when the Node was created anew', async () => {
-    csi.drivers.follow(cluster.get(resources.nodes, 'n1')!);
+    drivers.follow(cluster.get(resources.nodes, 'n1')!);
     cluster.remove(resources.csiNodes, 'n1');
     cluster.add(node('n1').uid('new-uid'));
-    csi.drivers.follow(cluster.get(resources.nodes, 'n1')!);
+    drivers.follow(cluster.get(resources.nodes, 'n1')!);
     while (cluster.get(resources.csiNodes, 'n1') === undefined) await settle();
     expect(cluster.get(resources.csiNodes, 'n1')?.metadata?.ownerReferences?.[0]?.uid).toBe('new-uid');
   });

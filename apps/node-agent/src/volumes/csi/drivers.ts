@@ -1,21 +1,15 @@
 import { type FSWatcher, watch } from 'node:fs';
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
+import { type Clock, type DeepReadonly, errorMessage, Semaphore, type Timer } from '#machinery';
 import { type SocketClient } from '#protocols/csi';
-import { type Clock, type DeepReadonly, type Timer, errorMessage, Semaphore } from '#machinery';
 import { type Logger } from '#telemetry';
+import { type NodeConfig } from '../../config';
+import { CLIENT, CLOCK, CONFIG, LOGGER } from '../../tokens';
 import { publishDriver, withdrawDriver } from './csi-node';
-
-interface CsiDriversOptions {
-  /** See `CsiVolumesOptions.root`. Drivers put the sockets with which they register into `plugins_registry`. */
-  readonly root: string;
-  readonly nodeName: string;
-  readonly client: ObjectClient;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
 
 interface Registration {
   /** Changes when a restarted driver creates its socket again. */
@@ -28,7 +22,8 @@ const firstRetryMs = 1_000;
 const maxRetryMs = 120_000;
 
 /** The CSI drivers that have registered with this node, in the way of the kubelet's plugin registration. */
-export class CsiDrivers {
+@Injectable()
+export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
   /** By path of the socket. */
   private readonly registrations = new Map<string, Registration>();
   private readonly clients = new Set<SocketClient>();
@@ -42,19 +37,28 @@ export class CsiDrivers {
   private scanning: Promise<unknown> = Promise.resolve();
   private isStopped = false;
 
-  constructor(private readonly options: CsiDriversOptions) {}
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
+
+  /** Does not wait: pods with volumes of a driver wait until it has registered. */
+  onApplicationBootstrap(): void {
+    if (this.config.usesHostFilesystem) void this.start();
+  }
 
   /**
    * Resolves after the attempt to register the drivers whose sockets exist already, which can take minutes if a driver hangs. New ones are found as soon
    * as they appear. Never rejects.
    */
   async start(): Promise<void> {
-    const { root, logger } = this.options;
-    const onError = (error: unknown): void => logger.warn({ err: error }, 'new CSI drivers will not be noticed');
+    const onError = (error: unknown): void => this.logger.warn({ err: error }, 'new CSI drivers will not be noticed');
     try {
       // Manifests of drivers mount both, and some expect that they exist.
       for (const name of ['plugins', 'plugins_registry'])
-        await fs.mkdir(path.join(root, name), { recursive: true, mode: 0o750 });
+        await fs.mkdir(path.join(this.config.directory, name), { recursive: true, mode: 0o750 });
       if (this.isStopped) return;
       this.watcher = watch(this.registry, { persistent: false }, () => void this.look());
       this.watcher.on('error', onError);
@@ -78,12 +82,12 @@ export class CsiDrivers {
   follow({ metadata }: DeepReadonly<Node>): void {
     const isAnother = this.nodeUid !== undefined && this.nodeUid !== metadata?.uid;
     this.nodeUid = metadata?.uid;
-    if (!isAnother) return;
+    if (!isAnother || !this.config.usesHostFilesystem) return;
     for (const socket of [...this.registrations.keys()]) this.forget(socket);
     void this.look();
   }
 
-  async stop(): Promise<void> {
+  async onModuleDestroy(): Promise<void> {
     this.isStopped = true;
     this.watcher?.close();
     this.timer?.cancel();
@@ -92,8 +96,9 @@ export class CsiDrivers {
     await Promise.all(this.running);
   }
 
+  /** Drivers put the sockets with which they register here. */
   private get registry(): string {
-    return path.join(this.options.root, 'plugins_registry');
+    return path.join(this.config.directory, 'plugins_registry');
   }
 
   private close(client: SocketClient): void {
@@ -150,20 +155,18 @@ export class CsiDrivers {
   }
 
   private withdraw(name: string): Promise<void> {
-    const { client, nodeName } = this.options;
-    return this.writes.run(() => withdrawDriver(client, nodeName, name));
+    return this.writes.run(() => withdrawDriver(this.client, this.config.nodeName, name));
   }
 
   private retry(error: unknown): void {
     if (this.isStopped) return;
-    this.options.logger.warn({ err: error }, 'a CSI driver could not be registered');
+    this.logger.warn({ err: error }, 'a CSI driver could not be registered');
     this.timer?.cancel();
     const delayMs = Math.min(maxRetryMs, firstRetryMs * 2 ** this.failures++);
-    this.timer = this.options.clock.setTimer(delayMs, () => void this.look());
+    this.timer = this.clock.setTimer(delayMs, () => void this.look());
   }
 
   private async register(socket: string): Promise<NonNullable<Registration['driver']>> {
-    const { client, nodeName } = this.options;
     // Loaded only on nodes with drivers.
     const { connectSocket, nodeService, registrationService } = await import('#protocols/csi');
     if (this.isStopped) throw new Error('the agent stops');
@@ -184,7 +187,7 @@ export class CsiDrivers {
         const { nodeId, maxVolumesPerNode, accessibleTopology } = await driver.call(nodeService.nodeGetInfo, {});
         const topology = accessibleTopology?.segments ?? {};
         const facts = { name, nodeId, maxVolumes: Number(maxVolumesPerNode), topology };
-        await this.writes.run(() => publishDriver(client, nodeName, facts));
+        await this.writes.run(() => publishDriver(this.client, this.config.nodeName, facts));
       } catch (error) {
         this.close(driver);
         const cause = errorMessage(error);

@@ -1,0 +1,43 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type Clock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type NodeConfig } from '../config';
+import { type NetworkHooks } from '../dependencies';
+import { type PodObject, podText } from '../pods/pod-containers';
+import { addressesOf } from '../pods/pod-status';
+import { waitAtMost } from '../timing';
+import { CLOCK, CONFIG, LOGGER, NETWORK_HOOKS } from '../tokens';
+import { LocalNode } from './local-node';
+
+/** Tells the service proxy and the network policies of the host when a pod gets and loses its network. */
+@Injectable()
+export class PodNetwork {
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(NETWORK_HOOKS) private readonly hooks: NetworkHooks,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly node: LocalNode,
+  ) {}
+
+  /** Waits until the network policies of the pod, which gets this address, are in effect. Rejects if they cannot be applied. */
+  async isolate(pod: PodObject, ip: string): Promise<void> {
+    await this.hooks.beforeSandbox?.(pod, ip, this.node.ipv6Of(ip));
+  }
+
+  /** Waits until the service proxy sends no traffic to the pod, for a limited time. Never rejects. */
+  async drain(pod: PodObject): Promise<void> {
+    const drained = this.hooks.beforeSigterm?.(pod).catch((error: unknown) => {
+      this.logger.warn({ err: error, pod: podText(pod) }, 'the service proxy did not stop sending traffic to the pod');
+    });
+    if (drained !== undefined) await waitAtMost(this.clock, this.config.beforeSigtermMs, drained);
+  }
+
+  /** Makes the host forget connections to the pod, which has the address `ip` of its own. Await it before the pod loses its network. Never rejects. */
+  async disconnect(pod: PodObject, ip: string): Promise<void> {
+    const removals = addressesOf(this.node, ip).map(async (one) => this.hooks.beforeNetworkRemoval?.(pod, one));
+    await Promise.all(removals).catch((error: unknown) => {
+      this.logger.warn({ err: error, pod: podText(pod) }, 'connections to the ended pod may remain');
+    });
+  }
+}

@@ -1,0 +1,52 @@
+import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { type Node } from '#api';
+import { type DeepReadonly } from '#machinery';
+import { type NodeConfig } from '../config';
+import { LocalNode } from '../node/local-node';
+import { NodePods } from '../node/node-pods';
+import { NodeReporter } from '../node/node-reporter';
+import { isUsablePodCidr, PodAddressPool } from '../node/pod-addresses';
+import { CONFIG } from '../tokens';
+import { CsiDrivers } from '../volumes/csi/drivers';
+import { DeletedVolumes } from '../volumes/local-volumes';
+
+/** Reacts to what others write to the Node: its podCIDR, attached volumes, and volumes to remove. */
+@Injectable()
+export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
+  private attached = '[]';
+  private unsubscribe: (() => void) | undefined;
+
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    private readonly node: LocalNode,
+    private readonly reporter: NodeReporter,
+    private readonly addresses: PodAddressPool,
+    private readonly pods: NodePods,
+    private readonly deletedVolumes: DeletedVolumes,
+    private readonly drivers: CsiDrivers,
+  ) {}
+
+  onModuleInit(): void {
+    this.unsubscribe = this.node.watch((node) => this.follow(node));
+  }
+
+  onModuleDestroy(): void {
+    this.unsubscribe?.();
+  }
+
+  private follow(node: DeepReadonly<Node>): void {
+    const { spec, status } = node;
+    this.deletedVolumes.follow(node);
+    this.drivers.follow(node);
+    const attached = JSON.stringify(status?.volumesAttached ?? []);
+    if (attached !== this.attached) this.pods.wakeWaiting();
+    this.attached = attached;
+    // Another client has overwritten the port, which logs and exec need.
+    if (this.node.port !== 0 && !status?.daemonEndpoints?.kubeletEndpoint?.Port) this.reporter.refresh();
+    // Until the node has a podCIDR it is not ready, and its pods wait.
+    if (this.addresses.isReady || !isUsablePodCidr(spec?.podCIDR)) return;
+    this.addresses.configure(spec.podCIDR, this.config.hasIpv6 === true ? spec.podCIDRs?.[1] : undefined);
+    for (const pod of this.pods.all()) pod.wake();
+    this.reporter.refresh();
+  }
+}

@@ -1,0 +1,96 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type EventRecorder } from '#controller';
+import { type ContainerRuntime } from '#runtime';
+import { ContainerStopper } from '../../containers/container-stopper';
+import { PodFilesystem } from '../../containers/pod-filesystem';
+import { LocalNode } from '../../node/local-node';
+import { PodNetwork } from '../../node/pod-network';
+import { RECORDER, RUNTIME } from '../../tokens';
+import { type MountedVolume, VolumeError, VolumePending } from '../../volumes/volume';
+import { type PodAction } from '../pod-action';
+import { addressesOf } from '../pod-status';
+import { activeSandbox, type PodView } from '../pod-view';
+import { ContainerStarts } from './container-starts';
+import { type PodWorker } from './pod-worker';
+import { SandboxCreator } from './sandbox-creator';
+
+/** Carries out what `decide` asks for, and keeps the volumes of pods current. */
+@Injectable()
+export class PodActions {
+  constructor(
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(RECORDER) private readonly recorder: EventRecorder,
+    private readonly node: LocalNode,
+    private readonly network: PodNetwork,
+    private readonly sandboxes: SandboxCreator,
+    private readonly starts: ContainerStarts,
+    private readonly stopper: ContainerStopper,
+    private readonly filesystem?: PodFilesystem,
+  ) {}
+
+  /** @returns whether an action changed something, so that another pass is needed */
+  async perform(worker: PodWorker, actions: readonly PodAction[], view: PodView): Promise<boolean> {
+    let hasActed = false;
+    let volumes: ReadonlyMap<string, MountedVolume> | undefined;
+    for (const action of actions) {
+      switch (action.type) {
+        case 'create-sandbox':
+          hasActed = (await this.sandboxes.create(worker, action.attempt)) || hasActed;
+          break;
+        case 'stop-sandbox':
+          // A pod with the network of the node has the node's address.
+          if (worker.ip !== undefined && worker.current.spec?.hostNetwork !== true)
+            await this.network.disconnect(worker.current, worker.ip);
+          await this.runtime.stopSandbox(action.id);
+          hasActed = true;
+          break;
+        case 'stop-container':
+          // Only before the first signal, and only if the whole pod terminates.
+          if (worker.lifecycle.termination !== undefined && worker.lifecycle.stage === 'running') {
+            await this.network.drain(worker.current);
+            worker.dispatch({ type: 'drained' });
+          }
+          this.stopper.stop(worker.current, action, worker.ip);
+          break;
+        case 'start-container':
+          if (worker.signal.aborted || this.starts.isHeld(worker, action.name)) break;
+          volumes ??= await this.setUpVolumes(worker, view);
+          await this.starts.start(worker, action, view, volumes);
+          hasActed = true;
+          break;
+      }
+    }
+    return hasActed;
+  }
+
+  /** Updates volumes whose content comes from the API. */
+  async refreshVolumes({ lifecycle, isMissingVolumes, allocated, ip }: PodWorker): Promise<void> {
+    if (lifecycle.stage !== 'running' || lifecycle.termination !== undefined || ip === undefined) return;
+    // A mount can take minutes, and other pods wait for their updates.
+    if (isMissingVolumes || !this.filesystem?.volumes.hasLiveVolumes(allocated)) return;
+    await this.filesystem.setUpVolumes(allocated, this.node.podAddresses(ip));
+  }
+
+  private async setUpVolumes(worker: PodWorker, view: PodView): Promise<ReadonlyMap<string, MountedVolume>> {
+    const { filesystem, node } = this;
+    if (filesystem === undefined) return new Map();
+    // From the beginning, so that no change is missed while the volumes are checked.
+    worker.waitsFor = 'volumes';
+    worker.isMissingVolumes = true;
+    try {
+      const ip = activeSandbox(view)?.ip;
+      await filesystem.writePodFiles(worker.current, ip === undefined ? [] : addressesOf(node, ip));
+      const volumes = await filesystem.setUpVolumes(worker.allocated, node.podAddresses(worker.ip));
+      worker.waitsFor = undefined;
+      worker.isMissingVolumes = false;
+      return volumes;
+    } catch (error) {
+      if (!(error instanceof VolumePending)) worker.waitsFor = undefined;
+      if (error instanceof VolumeError) {
+        const message = `MountVolume.${error.operation} failed for volume "${error.volume}" : ${error.message}`;
+        this.recorder.event(worker.current, 'Warning', 'FailedMount', message);
+      }
+      throw error;
+    }
+  }
+}

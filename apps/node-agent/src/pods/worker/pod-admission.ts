@@ -1,0 +1,66 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type NodeConfig } from '../../config';
+import { LocalNode } from '../../node/local-node';
+import { NodePods } from '../../node/node-pods';
+import { NodePressure } from '../../node/node-pressure';
+import { extendedResources, nodeLabels } from '../../node/node-status';
+import { CONFIG } from '../../tokens';
+import { BackOff } from '../back-off';
+import { containersOf, type PodObject, uidOf } from '../pod-containers';
+import { type Verdict } from '../pod-status';
+import { admitPod } from './admission';
+import { sysctlCheck } from './sysctls';
+
+const shutdownRejection: Verdict = {
+  reason: 'NodeShutdown',
+  message: 'Pod was rejected as the node is shutting down.',
+};
+
+/** Decides which pods may run on this node. */
+@Injectable()
+export class PodAdmission {
+  private readonly checkSysctls: (pod: PodObject) => Verdict | undefined;
+  /** By UID of the pods' controller. */
+  private readonly rejections = new BackOff();
+
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    private readonly node: LocalNode,
+    private readonly pods: NodePods,
+    private readonly pressure: NodePressure,
+  ) {
+    this.checkSysctls = sysctlCheck(config.allowedUnsafeSysctls);
+  }
+
+  /** Checks a new pod, or a running pod with other resources, against the node and its other pods. Undefined: the pod is admitted. */
+  check(pod: PodObject): Verdict | undefined {
+    const { config, node } = this;
+    if (node.isShuttingDown) return shutdownRejection;
+    const isPrivileged = containersOf(pod).some(
+      ({ spec, kind }) => kind !== 'ephemeral' && spec.securityContext?.privileged === true,
+    );
+    if (isPrivileged && config.allowPrivileged === false) {
+      return { reason: 'Forbidden', message: 'privileged containers are disallowed on this node' };
+    }
+    const room = {
+      allocatable: { ...extendedResources(node.object), ...node.allocatable },
+      maxPods: config.maxPods,
+      node: node.object ?? { metadata: { name: node.name, labels: nodeLabels(config) } },
+      pods: this.pods.admitted().filter((other) => uidOf(other) !== uidOf(pod)),
+    };
+    return this.pressure.admit(pod) ?? this.checkSysctls(pod) ?? admitPod(pod, room);
+  }
+
+  /**
+   * Controllers replace a rejected pod at once, and the replacement is often rejected for the same reason. To avoid a
+   * storm of rejected pods, each additional rejection for the same controller is delayed longer.
+   * @returns until when to wait, in wall-clock milliseconds; undefined if the pod is rejected now
+   */
+  delayRejection({ metadata }: PodObject, now: number): number | undefined {
+    const controller = metadata?.ownerReferences?.find((owner) => owner.controller === true)?.uid;
+    if (controller === undefined) return undefined;
+    const until = this.rejections.blockedUntilSinceUpdate(controller, now);
+    if (until === undefined) this.rejections.next(controller, now, now);
+    return until;
+  }
+}

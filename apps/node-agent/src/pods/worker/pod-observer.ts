@@ -1,0 +1,145 @@
+import { Writable } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
+import { type EventRecorder } from '#controller';
+import { type Clock } from '#machinery';
+import { mayRestartAllContainers } from '#pods';
+import { type ContainerRuntime, type ContainerStatus, type SandboxStatus } from '#runtime';
+import { ContainerStopper } from '../../containers/container-stopper';
+import { PodFilesystem } from '../../containers/pod-filesystem';
+import { LocalNode } from '../../node/local-node';
+import { PodAddressPool } from '../../node/pod-addresses';
+import { ProbeManager } from '../../probes/probe-manager';
+import { CLOCK, RECORDER, RUNTIME } from '../../tokens';
+import { hashOfContainer } from '../container-hash';
+import { fieldPathOf, findContainer, type PodObject, uidOf } from '../pod-containers';
+import { activeSandbox, type PodView } from '../pod-view';
+import { currentRound } from '../restart-policy';
+import { ContainerStarts } from './container-starts';
+import { type PodWorker } from './pod-worker';
+
+export interface Observation {
+  readonly sandboxes: readonly SandboxStatus[];
+  readonly containers: readonly ContainerStatus[];
+}
+
+const fallbackLines = 80;
+const fallbackBytes = 2048;
+
+/** Reads the state of pods from the runtime, and has their running containers probed. */
+@Injectable()
+export class PodObserver {
+  /** The termination message of a container is read once. */
+  private readonly messages = new WeakMap<PodWorker, Map<string, string | undefined>>();
+
+  constructor(
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RECORDER) private readonly recorder: EventRecorder,
+    private readonly node: LocalNode,
+    private readonly addresses: PodAddressPool,
+    private readonly probes: ProbeManager,
+    private readonly starts: ContainerStarts,
+    private readonly stopper: ContainerStopper,
+    private readonly filesystem?: PodFilesystem,
+  ) {}
+
+  /** Newest first. */
+  async observe(worker: PodWorker): Promise<Observation> {
+    const { runtime } = this;
+    const { uid } = worker;
+    const [sandboxes, containers] = await Promise.all([runtime.listSandboxes(uid), runtime.listContainers(uid)]);
+    for (const { ip, ipv6 } of sandboxes) {
+      if (ip !== undefined && ipv6 !== undefined) this.addresses.pair(uid, ip, ipv6);
+    }
+    const enriched = await Promise.all(containers.map((container) => this.withMessage(worker, container)));
+    return {
+      sandboxes: [...sandboxes].sort((a, b) => b.pod.attempt - a.pod.attempt || b.createdAt - a.createdAt),
+      containers: enriched.sort((a, b) => b.attempt - a.attempt || b.createdAt - a.createdAt),
+    };
+  }
+
+  /** The input of `decide` and `computeStatus`. */
+  viewOf(worker: PodWorker, { sandboxes, containers }: Observation): PodView {
+    const {
+      current: pod,
+      lifecycle: { termination },
+    } = worker;
+    worker.ip = pod.spec?.hostNetwork === true ? this.node.hostIp : (activeSandbox({ sandboxes })?.ip ?? worker.ip);
+    for (const container of containers) this.probe(worker, container);
+    const now = this.clock.now();
+    return {
+      pod: worker.allocated,
+      resize: worker.resizer,
+      isMissingVolumes: worker.isMissingVolumes && this.filesystem !== undefined,
+      now,
+      sandboxes,
+      containers,
+      termination,
+      round: mayRestartAllContainers(pod) ? currentRound(pod, containers, termination !== undefined) : undefined,
+      health: (id) => (this.starts.hasPendingHook(id) ? { isStarted: false, isReady: false } : this.probes.health(id)),
+      stopping: this.stopper.stopping,
+      blockedUntil: (name, finishedAt) => this.starts.blockedUntil(pod, name, finishedAt, now),
+      startErrors: this.starts.errorsOf(worker),
+      hashOf: (name) => hashOfContainer(pod, name),
+    };
+  }
+
+  private probe(worker: PodWorker, { id, name, state, startedAt, createdAt }: ContainerStatus): void {
+    const { metadata, status } = worker.current;
+    const found = findContainer(worker.current, name);
+    if (state !== 'running' || found === undefined) return this.probes.untrack(id);
+    const { initContainerStatuses = [], containerStatuses = [] } = status ?? {};
+    const warn = (reason: string, message: string): void =>
+      this.recorder.event(worker.current, 'Warning', reason, message, fieldPathOf(worker.current, name));
+    this.probes.track({
+      podUid: worker.uid,
+      namespace: metadata?.namespace ?? '',
+      podName: metadata?.name ?? '',
+      containerId: id,
+      container: found.spec,
+      ip: worker.ip ?? this.node.hostIp,
+      startedAt: startedAt ?? createdAt,
+      previous: [...initContainerStatuses, ...containerStatuses].find((other) => other.name === name),
+      onChange: () => worker.wake(),
+      onUnhealthy: (message) => warn('Unhealthy', message),
+      onWarning: (message) => warn('ProbeWarning', message),
+    });
+  }
+
+  private async withMessage(worker: PodWorker, container: ContainerStatus): Promise<ContainerStatus> {
+    if (container.state !== 'exited' || this.filesystem === undefined) return container;
+    const messages = this.messages.get(worker) ?? new Map<string, string | undefined>();
+    this.messages.set(worker, messages);
+    if (!messages.has(container.id)) messages.set(container.id, await this.readMessage(worker.current, container));
+    const message = messages.get(container.id);
+    return message === undefined ? container : { ...container, message };
+  }
+
+  private async readMessage(
+    pod: PodObject,
+    { id, name, attempt, exitCode }: ContainerStatus,
+  ): Promise<string | undefined> {
+    const written = await this.filesystem?.terminationMessage(uidOf(pod), name, attempt);
+    if (written !== undefined) return written;
+    const policy = findContainer(pod, name)?.spec.terminationMessagePolicy;
+    if (policy !== 'FallbackToLogsOnError' || exitCode === 0) return undefined;
+    const chunks: Buffer[] = [];
+    const sink = new Writable({
+      write(chunk: Buffer, _encoding, done) {
+        chunks.push(chunk);
+        done();
+      },
+    });
+    await this.runtime.logs(id, { follow: false, timestamps: false, tailLines: fallbackLines }, sink, sink);
+    const text = Buffer.concat(chunks);
+    return text.subarray(Math.max(0, text.length - fallbackBytes)).toString('utf8') || undefined;
+  }
+}
+
+/** The IDs and states of containers as one string, to detect changes. */
+export function fingerprintOf(containers: readonly ContainerStatus[]): string {
+  return containers
+    .map(({ id, state }) => `${id}:${state}`)
+    .sort()
+    .join(' ');
+}

@@ -1,0 +1,86 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type ObjectClient } from '#client';
+import { type EventRecorder } from '#controller';
+import { errorMessage } from '#machinery';
+import { hasPodLevelResources } from '#pods';
+import { type ContainerRuntime } from '#runtime';
+import { type NodeConfig } from '../../config';
+import { sandboxConfigOf } from '../../containers/container-config';
+import { hostnameOf } from '../../containers/hostname';
+import { PodFilesystem } from '../../containers/pod-filesystem';
+import { podCgroupResources } from '../../containers/resources';
+import { LocalNode } from '../../node/local-node';
+import { NodePods } from '../../node/node-pods';
+import { networkNotReady } from '../../node/node-status';
+import { PodAddressPool } from '../../node/pod-addresses';
+import { PodNetwork } from '../../node/pod-network';
+import { CLIENT, CONFIG, RECORDER, RUNTIME } from '../../tokens';
+import { type PodObject } from '../pod-containers';
+import { addressesOf } from '../pod-status';
+import { type PodWorker } from './pod-worker';
+import { resolveRuntimeHandler } from './runtime-handler';
+import { checkAppArmor, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
+
+/** Gives a pod its address, files, cgroup and sandbox. */
+@Injectable()
+export class SandboxCreator {
+  constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
+    @Inject(RECORDER) private readonly recorder: EventRecorder,
+    private readonly node: LocalNode,
+    private readonly pods: NodePods,
+    private readonly addresses: PodAddressPool,
+    private readonly network: PodNetwork,
+    private readonly filesystem?: PodFilesystem,
+  ) {}
+
+  /** @returns false if the pod has to wait */
+  async create(worker: PodWorker, attempt: number): Promise<boolean> {
+    const { addresses, runtime, recorder, filesystem, node } = this;
+    const { clusterDomain, cgroupParent } = this.config;
+    const pod = worker.current;
+    const isHostNetwork = pod.spec?.hostNetwork === true;
+    if (!isHostNetwork && !addresses.isReady) {
+      // All workers are woken when the node gets its podCIDR.
+      recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${networkNotReady}`);
+      return false;
+    }
+    // The worker is woken when a deleted pod has released its ports.
+    worker.waitsFor = this.pods.areHostPortsFree(pod) ? undefined : 'host ports';
+    if (worker.waitsFor !== undefined) return false;
+    if (attempt > 0)
+      recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
+    const { hostname } = hostnameOf(pod, clusterDomain);
+    try {
+      const runtimeHandler = await resolveRuntimeHandler(this.client, runtime, pod);
+      if (filesystem !== undefined) await this.checkSupport(pod);
+      const ip = isHostNetwork ? undefined : addresses.allocate(worker.uid);
+      if (!isHostNetwork && ip === undefined) throw new Error('no addresses left in the podCIDR of the node');
+      const warnings = await filesystem?.writePodFiles(pod, ip === undefined ? [] : addressesOf(node, ip));
+      for (const warning of warnings ?? []) recorder.event(pod, 'Warning', 'DNSConfigForming', warning);
+      if (ip !== undefined) await this.network.isolate(worker.current, ip);
+      const ipv6 = ip === undefined ? undefined : addresses.ipv6Of(ip);
+      const { allocated } = worker;
+      if (hasPodLevelResources(allocated.spec?.resources)) {
+        await runtime.podCgroups?.create(worker.uid, podCgroupResources(allocated));
+        await warnIfLimitsAreNotShared(runtime, recorder, allocated);
+      }
+      await runtime.runSandbox(
+        sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }),
+      );
+    } catch (error) {
+      recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${errorMessage(error)}`);
+      throw error;
+    }
+    return true;
+  }
+
+  /** Rejects if the node cannot confine the pod as it asks, and warns about fields that it ignores. */
+  private async checkSupport(pod: PodObject): Promise<void> {
+    const info = this.node.runtimeInfo ?? (await this.runtime.info());
+    checkAppArmor(pod, info);
+    for (const warning of ignoredFields(pod, info)) this.recorder.event(pod, 'Warning', 'UnsupportedField', warning);
+  }
+}

@@ -1,0 +1,37 @@
+import { type Clock, type Timer } from '#machinery';
+
+/** Repeats work, with a pause between the end of one run and the start of the next. */
+export class PeriodicTask {
+  private timer: Timer | undefined;
+  private running: Promise<void> | undefined;
+  private isStopped = false;
+
+  /** @param work must not reject */
+  constructor(
+    private readonly clock: Clock,
+    private readonly pauseMs: number,
+    private readonly work: () => Promise<void>,
+  ) {}
+
+  startNow(): void {
+    this.running = this.work().finally(() => this.start());
+  }
+
+  start(afterMs = this.pauseMs): void {
+    if (!this.isStopped) this.timer = this.clock.setTimer(afterMs, () => this.startNow());
+  }
+
+  /** Resolves when the current run has ended. */
+  async stop(): Promise<void> {
+    this.isStopped = true;
+    this.timer?.cancel();
+    await this.running;
+  }
+}
+
+/** Settles like `work`, or resolves to undefined after `ms`. The work goes on. */
+export function waitAtMost<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
+  let timer: Timer;
+  const limit = new Promise<undefined>((resolve) => (timer = clock.setTimer(ms, () => resolve(undefined))));
+  return Promise.race([work, limit]).finally(() => timer.cancel());
+}

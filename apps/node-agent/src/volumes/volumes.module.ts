@@ -1,0 +1,54 @@
+import path from 'node:path';
+import { Module } from '@nestjs/common';
+import { type ObjectClient } from '#client';
+import { type EventRecorder } from '#controller';
+import { type Clock } from '#machinery';
+import { type ContainerRuntime } from '#runtime';
+import { type Logger } from '#telemetry';
+import { type NodeConfig } from '../config';
+import { KubeletMetrics } from '../metrics/kubelet-metrics';
+import { LocalNode } from '../node/local-node';
+import { NodeModule } from '../node/node.module';
+import { ObjectReader } from '../node/object-reader';
+import { CLIENT, CLOCK, CONFIG, LOGGER, RECORDER, RUNTIME } from '../tokens';
+import { CsiVolumes } from './csi/csi-volumes';
+import { CsiDrivers } from './csi/drivers';
+import { DeletedVolumes } from './local-volumes';
+import { MemoryBacking } from './memory-backing';
+import { VolumeManager } from './volume-manager';
+
+/** Undefined on simulated nodes. */
+function createVolumeManager(
+  { directory, hostRoot, usesHostFilesystem }: NodeConfig,
+  client: ObjectClient,
+  runtime: ContainerRuntime,
+  clock: Clock,
+  logger: Logger,
+  recorder: EventRecorder,
+  metrics: KubeletMetrics,
+  { allocatable }: LocalNode,
+  objects: ObjectReader,
+  csi: CsiVolumes,
+): VolumeManager | undefined {
+  if (!usesHostFilesystem) return undefined;
+  const files = { podLogs: path.join(directory, 'logs'), hostRoot, memory: new MemoryBacking(logger) };
+  const services = { client, runtime, clock, recorder, metrics, objects, csi, allocatable: () => allocatable };
+  return new VolumeManager(path.join(directory, 'pods'), { ...services, ...files });
+}
+
+/** Sets up the volumes of pods, and registers CSI drivers. */
+@Module({
+  imports: [NodeModule],
+  providers: [
+    CsiDrivers,
+    CsiVolumes,
+    DeletedVolumes,
+    {
+      provide: VolumeManager,
+      useFactory: createVolumeManager,
+      inject: [CONFIG, CLIENT, RUNTIME, CLOCK, LOGGER, RECORDER, KubeletMetrics, LocalNode, ObjectReader, CsiVolumes],
+    },
+  ],
+  exports: [CsiDrivers, DeletedVolumes, VolumeManager],
+})
+export class VolumesModule {}
