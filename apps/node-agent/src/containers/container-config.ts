@@ -8,10 +8,11 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '#runtime';
+import { containerHash } from '../pods/container-hash';
+import { hashAnnotation } from '../pods/pod-action';
 import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
 import { roundAnnotation } from '../pods/restart-policy';
-import { expand } from './expansion';
-import { containerAnnotations, containerLabels, sandboxLabels } from './labels';
+import { expand } from './environment';
 import { containerResources } from './resources';
 import { containerSecurity } from './security';
 
@@ -115,5 +116,35 @@ function portMapping({ containerPort, port, ip, protocol }: HostPort): PortMappi
     // Without an address, Docker binds the port for IPv6 too.
     ...(ip === '0.0.0.0' ? {} : { hostIp: ip }),
     protocol: protocol as PortMapping['protocol'],
+  };
+}
+
+type Strings = Readonly<Record<string, string>>;
+
+/** The kubelet's labels, by which a restarted agent finds its sandboxes. */
+function sandboxLabels(pod: PodObject): Strings {
+  return { ...pod.metadata?.labels, ...podLabels(pod) };
+}
+
+function containerLabels(pod: PodObject, container: ContainerSpec): Strings {
+  return { ...podLabels(pod), 'io.kubernetes.container.name': container.name };
+}
+
+function containerAnnotations(pod: PodObject, container: ContainerSpec, attempt: number): Strings {
+  const grace = pod.spec?.terminationGracePeriodSeconds;
+  return {
+    [hashAnnotation]: containerHash(container),
+    'io.kubernetes.container.restartCount': String(attempt),
+    'io.kubernetes.container.terminationMessagePath': container.terminationMessagePath ?? '/dev/termination-log',
+    'io.kubernetes.container.terminationMessagePolicy': container.terminationMessagePolicy ?? 'File',
+    ...(grace === undefined ? {} : { 'io.kubernetes.pod.terminationGracePeriod': String(grace) }),
+  };
+}
+
+function podLabels({ metadata }: PodObject): Strings {
+  return {
+    'io.kubernetes.pod.name': metadata?.name ?? '',
+    'io.kubernetes.pod.namespace': metadata?.namespace ?? '',
+    'io.kubernetes.pod.uid': metadata?.uid ?? '',
   };
 }

@@ -8,8 +8,12 @@ import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
 import { LocalNode } from '../node/local-node';
 import { ObjectReader } from '../node/object-reader';
-import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
-import { supportsRecursiveReadOnly, wantsRecursiveReadOnly } from '../pods/recursive-read-only';
+import {
+  type ContainerSpec,
+  type PodObject,
+  supportsRecursiveReadOnly,
+  wantsRecursiveReadOnly,
+} from '../pods/pod-containers';
 import { CONFIG, INFORMERS, LOGGER, RUNTIME } from '../tokens';
 import { type MountedVolume } from '../volumes/volume';
 import { containerConfigOf, type ContainerInput } from './container-config';

@@ -2,17 +2,15 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
-import { type ContainerSpec, type PodObject, podText, uidOf } from '../pods/pod-containers';
-import { wantsRecursiveReadOnly } from '../pods/recursive-read-only';
+import { type ContainerSpec, type PodObject, podText, uidOf, wantsRecursiveReadOnly } from '../pods/pod-containers';
 import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
 import { isPodDirectory, type MountedVolume, type VolumeError } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
 import { type PodAddresses } from './downward';
+import { expand } from './environment';
 import { configError } from './errors';
-import { expand } from './expansion';
 import { readHostResolver } from './host-resolver';
-import { hostnameOf } from './hostname';
-import { type ClusterDns, etcHosts, resolvConf } from './pod-files';
+import { type ClusterDns, etcHosts, hostnameOf, resolvConf } from './pod-files';
 
 const maxMessageBytes = 4096;
 

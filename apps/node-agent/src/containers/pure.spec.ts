@@ -1,12 +1,11 @@
 import fc from 'fast-check';
 import { formatDuration } from '#machinery';
 import { defaultPullPolicy, normalizeImage } from '../images/image-name';
-import { BackOff } from '../pods/back-off';
 import { PodAddressPool } from '../node/pod-addresses';
+import { BackOff } from '../pods/back-off';
 import { fieldValue, resourceValue } from './downward';
-import { expand } from './expansion';
-import { hostnameOf } from './hostname';
-import { resolvConf } from './pod-files';
+import { expand } from './environment';
+import { hostnameOf, resolvConf } from './pod-files';
 import { containerResources, oomScoreAdjust } from './resources';
 import { serviceEnvironment } from './service-env';
 

@@ -1,6 +1,6 @@
 import { type DetailedContainerStats, type GroupStats, type InterfaceStats, type PodStats } from '#runtime';
 import { type HostInfo } from '../node/node-info';
-import { type Family, type Sample } from './exposition';
+import { type Family, gaugeFamily, type Sample } from './exposition';
 import { type PodUsage } from './pod-usage';
 import { type Measurement } from './resource-metrics';
 
@@ -17,7 +17,7 @@ interface Metric<Stats> {
   readonly labels?: readonly string[];
   readonly values: Values<Stats>;
   /** Set for limits and start times, which are no measurements and so have no timestamp. */
-  readonly isFact?: true;
+  readonly isStatic?: true;
 }
 
 const gauge = <Stats>(name: string, help: string, values: Values<Stats>): Metric<Stats> => ({
@@ -33,9 +33,9 @@ const counter = <Stats>(name: string, help: string, values: Values<Stats>, ...la
   values,
   labels,
 });
-const fact = <Stats>(name: string, help: string, values: Values<Stats>): Metric<Stats> => ({
+const staticGauge = <Stats>(name: string, help: string, values: Values<Stats>): Metric<Stats> => ({
   ...gauge(name, help, values),
-  isFact: true,
+  isStatic: true,
 });
 
 /** Known for every group: the machine, pods, sandboxes and containers. */
@@ -48,8 +48,10 @@ const usageMetrics: readonly Metric<Usage>[] = [
   gauge('container_last_seen', 'Last time a container was seen by the exporter', ({ timestamp }) =>
     Math.floor(timestamp / 1000),
   ),
-  fact('container_start_time_seconds', 'Start time of the container since unix epoch in seconds.', ({ startedAt }) =>
-    Math.floor(startedAt / 1000),
+  staticGauge(
+    'container_start_time_seconds',
+    'Start time of the container since unix epoch in seconds.',
+    ({ startedAt }) => Math.floor(startedAt / 1000),
   ),
   counter(
     'container_cpu_usage_seconds_total',
@@ -91,10 +93,13 @@ const throttled =
   (stats) =>
     stats.limits.cpuQuotaMicroseconds === undefined ? undefined : value(stats);
 
-const perDevice =
-  (value: (disk: Group['disks'][number]) => number): Values<Group> =>
-  ({ disks }) =>
-    disks.map((disk) => [value(disk), disk.device]);
+const perDevice = (name: string, help: string, value: (disk: Group['disks'][number]) => number): Metric<Group> =>
+  counter(
+    `container_fs_${name}_total`,
+    `Cumulative count of ${help}`,
+    ({ disks }) => disks.map((disk) => [value(disk), disk.device]),
+    'device',
+  );
 
 const groupMetrics: readonly Metric<Group>[] = [
   counter(
@@ -133,40 +138,28 @@ const groupMetrics: readonly Metric<Group>[] = [
     'failure_type',
     'scope',
   ),
-  counter(
-    'container_fs_reads_total',
-    'Cumulative count of reads completed',
-    perDevice(({ reads }) => reads),
-    'device',
+  perDevice('reads', 'reads completed', ({ reads }) => reads),
+  perDevice('reads_bytes', 'bytes read', ({ readBytes }) => readBytes),
+  perDevice('writes', 'writes completed', ({ writes }) => writes),
+  perDevice('writes_bytes', 'bytes written', ({ writtenBytes }) => writtenBytes),
+  staticGauge(
+    'container_spec_cpu_period',
+    'CPU period of the container.',
+    ({ limits }) => limits.cpuPeriodMicroseconds,
   ),
-  counter(
-    'container_fs_reads_bytes_total',
-    'Cumulative count of bytes read',
-    perDevice(({ readBytes }) => readBytes),
-    'device',
+  staticGauge('container_spec_cpu_quota', 'CPU quota of the container.', ({ limits }) => limits.cpuQuotaMicroseconds),
+  staticGauge('container_spec_cpu_shares', 'CPU share of the container.', ({ limits }) => limits.cpuShares),
+  staticGauge(
+    'container_spec_memory_limit_bytes',
+    'Memory limit for the container.',
+    ({ limits }) => limits.memoryBytes ?? 0,
   ),
-  counter(
-    'container_fs_writes_total',
-    'Cumulative count of writes completed',
-    perDevice(({ writes }) => writes),
-    'device',
-  ),
-  counter(
-    'container_fs_writes_bytes_total',
-    'Cumulative count of bytes written',
-    perDevice(({ writtenBytes }) => writtenBytes),
-    'device',
-  ),
-  fact('container_spec_cpu_period', 'CPU period of the container.', ({ limits }) => limits.cpuPeriodMicroseconds),
-  fact('container_spec_cpu_quota', 'CPU quota of the container.', ({ limits }) => limits.cpuQuotaMicroseconds),
-  fact('container_spec_cpu_shares', 'CPU share of the container.', ({ limits }) => limits.cpuShares),
-  fact('container_spec_memory_limit_bytes', 'Memory limit for the container.', ({ limits }) => limits.memoryBytes ?? 0),
-  fact(
+  staticGauge(
     'container_spec_memory_swap_limit_bytes',
     'Memory swap limit for the container.',
     ({ limits }) => limits.swapBytes ?? 0,
   ),
-  fact(
+  staticGauge(
     'container_spec_memory_reservation_limit_bytes',
     'Memory reservation limit for the container.',
     ({ limits }) => limits.memoryReservationBytes ?? 0,
@@ -201,14 +194,14 @@ class Families {
   private readonly byName = new Map<string, Family & { readonly samples: Sample[] }>();
 
   add<Stats>(metrics: readonly Metric<Stats>[], labels: Labels, stats: Stats, time: number): void {
-    for (const { name, type, help, labels: own = [], values, isFact } of metrics) {
+    for (const { name, type, help, labels: own = [], values, isStatic } of metrics) {
       const found = values(stats);
       if (found === undefined) continue;
       const family = this.byName.get(name) ?? { name, type, help, samples: [] };
       this.byName.set(name, family);
       for (const [value, ...texts] of typeof found === 'number' ? [[found] as const] : found) {
         const more = Object.fromEntries(own.map((label, index) => [label, texts[index] ?? '']));
-        family.samples.push({ labels: { ...labels, ...more }, value, ...(isFact ? {} : { time }) });
+        family.samples.push({ labels: { ...labels, ...more }, value, ...(isStatic ? {} : { time }) });
       }
     }
   }
@@ -254,12 +247,8 @@ function labelsOf(ofPod: Labels, { id, cgroup, image }: PodStats['sandbox'], con
 }
 
 export function containerScrapeError(hasFailed: boolean): Family {
-  return {
-    name: 'container_scrape_error',
-    type: 'gauge',
-    help: '1 if there was an error while getting container metrics, 0 otherwise',
-    samples: [{ value: hasFailed ? 1 : 0 }],
-  };
+  const help = '1 if there was an error while getting container metrics, 0 otherwise';
+  return gaugeFamily('container_scrape_error', help, [{ value: hasFailed ? 1 : 0 }]);
 }
 
 /** The node's CPUs, memory and swap space. */
@@ -268,15 +257,13 @@ export function machineMetrics(
   swapBytes: number,
 ): readonly Family[] {
   const labels = { machine_id: host.machineId, system_uuid: host.systemUuid, boot_id: host.bootId };
-  const machine = (name: string, help: string, value: number): Family => ({
-    name: `machine_${name}`,
-    type: 'gauge',
-    help,
-    samples: [{ labels, value }],
-  });
   return [
-    machine('cpu_cores', 'Number of logical CPU cores.', host.cpus),
-    machine('memory_bytes', 'Amount of memory installed on the machine.', host.memoryBytes),
-    machine('swap_bytes', 'Amount of swap memory available on the machine.', swapBytes),
+    gaugeFamily('machine_cpu_cores', 'Number of logical CPU cores.', [{ labels, value: host.cpus }]),
+    gaugeFamily('machine_memory_bytes', 'Amount of memory installed on the machine.', [
+      { labels, value: host.memoryBytes },
+    ]),
+    gaugeFamily('machine_swap_bytes', 'Amount of swap memory available on the machine.', [
+      { labels, value: swapBytes },
+    ]),
   ];
 }

@@ -15,6 +15,10 @@ export interface Family {
   readonly samples: readonly Sample[];
 }
 
+export function gaugeFamily(name: string, help: string, samples: readonly Sample[]): Family {
+  return { name, type: 'gauge', help, samples };
+}
+
 export const expositionType = 'text/plain; version=0.0.4; charset=utf-8';
 
 /** Formats metrics for Prometheus. As upstream, they are sorted by name, and those without samples are left out. */

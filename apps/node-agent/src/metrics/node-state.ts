@@ -1,5 +1,5 @@
 import { type ContainerStatus, type SandboxStatus } from '#runtime';
-import { type Family, type Sample } from './exposition';
+import { type Family, gaugeFamily, type Sample } from './exposition';
 import { type ClaimUsage } from './volume-usage';
 
 /** How many volumes of a type the pods of this node use, and how many are mounted. */
@@ -23,21 +23,16 @@ export interface NodeState {
   readonly servingRenewalErrors: number;
 }
 
+const gauge = (name: string, help: string, samples: readonly Sample[]): Family =>
+  gaugeFamily(name, `[ALPHA] ${help}`, samples);
+
 /** Metrics of the kubelet that describe the present, and are therefore read when a client asks for them. */
 export function nodeStateMetrics(state: NodeState): readonly Family[] {
   const { nodeName, sandboxes, containers, volumes } = state;
-  const gauge = (name: string, help: string, samples: readonly Sample[]): Family => ({
-    name,
-    type: 'gauge',
-    help: `[ALPHA] ${help}`,
-    samples,
-  });
   // Counters upstream. Without `_total` in their names, linters reject that type.
-  const errors = (name: string, help: string, value: number): Family => ({
-    name,
+  const errors = (name: string, value: number): Family => ({
+    ...gauge(name, 'Counter of certificate renewal errors.', [{ value }]),
     type: 'untyped',
-    help: `[ALPHA] ${help}`,
-    samples: [{ value }],
   });
   const containersIn = (wanted: ContainerStatus['state']): Sample[] => {
     const value = containers.filter(({ state: is }) => is === wanted).length;
@@ -71,16 +66,8 @@ export function nodeStateMetrics(state: NodeState): readonly Family[] {
       "Gauge of the shortest TTL (time-to-live) of the Kubelet's serving certificate. The value is in seconds until certificate expiry (negative if already expired). If serving certificate is invalid or unused, the value will be +INF.",
       [{ value: state.servingCertificateSeconds }],
     ),
-    errors(
-      'kubelet_certificate_manager_client_expiration_renew_errors',
-      'Counter of certificate renewal errors.',
-      state.clientRenewalErrors,
-    ),
-    errors(
-      'kubelet_server_expiration_renew_errors',
-      'Counter of certificate renewal errors.',
-      state.servingRenewalErrors,
-    ),
+    errors('kubelet_certificate_manager_client_expiration_renew_errors', state.clientRenewalErrors),
+    errors('kubelet_server_expiration_renew_errors', state.servingRenewalErrors),
     ...volumeStats(state.claims),
   ];
 }
@@ -88,15 +75,14 @@ export function nodeStateMetrics(state: NodeState): readonly Family[] {
 /** Pods may share a claim, which has one sample. */
 function volumeStats(claims: readonly ClaimUsage[]): Family[] {
   const unique = [...new Map(claims.map((usage) => [`${usage.namespace}/${usage.claim}`, usage])).values()];
-  const family = (name: string, help: string, valueOf: (usage: ClaimUsage) => number): Family => ({
-    name: `kubelet_volume_stats_${name}`,
-    type: 'gauge',
-    help: `[ALPHA] ${help}`,
-    samples: unique.map((usage) => ({
-      labels: { namespace: usage.namespace, persistentvolumeclaim: usage.claim },
-      value: valueOf(usage),
-    })),
-  });
+  const family = (name: string, help: string, valueOf: (usage: ClaimUsage) => number): Family => {
+    const labelsOf = ({ namespace, claim }: ClaimUsage) => ({ namespace, persistentvolumeclaim: claim });
+    return gauge(
+      `kubelet_volume_stats_${name}`,
+      help,
+      unique.map((usage) => ({ labels: labelsOf(usage), value: valueOf(usage) })),
+    );
+  };
   return [
     family('capacity_bytes', 'Capacity in bytes of the volume', ({ capacityBytes }) => capacityBytes),
     family('available_bytes', 'Number of available bytes in the volume', ({ availableBytes }) => availableBytes),

@@ -1,5 +1,5 @@
 import { type MachineStats, type PodStats } from '#runtime';
-import { type Family, type Sample } from './exposition';
+import { type Family, gaugeFamily, type Sample } from './exposition';
 import { type PodUsage } from './pod-usage';
 
 /** What was measured for one scrape. */
@@ -8,13 +8,7 @@ export interface Measurement {
   readonly pods: ReadonlyMap<PodStats, PodUsage>;
 }
 
-const family = (
-  level: 'STABLE' | 'ALPHA',
-  type: Family['type'],
-  name: string,
-  help: string,
-  samples: readonly Sample[],
-): Family => ({ name, type, help: `[${level}] ${help}`, samples });
+type Usage = Pick<PodUsage, 'cpuNanoseconds' | 'memoryWorkingSetBytes' | 'swapBytes'>;
 
 /** The metrics of the kubelet's `/metrics/resource`. */
 export function resourceMetrics({ machine, pods }: Measurement): readonly Family[] {
@@ -33,95 +27,48 @@ export function resourceMetrics({ machine, pods }: Measurement): readonly Family
       }),
     );
   const ofNode = (value: number): Sample[] => [{ value, time: machine.timestamp }];
-  const withoutTime = (samples: readonly Sample[]): Sample[] => samples.map(({ time: _time, ...sample }) => sample);
+  /** The node, containers and pods have the same three metrics. */
+  const usage = (of: string, samples: (valueOf: (usage: Usage) => number) => Sample[]): Family[] => [
+    {
+      name: `${of}_cpu_usage_seconds_total`,
+      type: 'counter',
+      help: `[STABLE] Cumulative cpu time consumed by the ${of} in core-seconds`,
+      samples: samples(({ cpuNanoseconds }) => cpuNanoseconds / 1e9),
+    },
+    gaugeFamily(
+      `${of}_memory_working_set_bytes`,
+      `[STABLE] Current working set of the ${of} in bytes`,
+      samples(({ memoryWorkingSetBytes }) => memoryWorkingSetBytes),
+    ),
+    gaugeFamily(
+      `${of}_swap_usage_bytes`,
+      swapHelp(of === 'node' ? 'swap usage of the node' : `amount of the ${of} swap usage`),
+      samples(({ swapBytes }) => swapBytes),
+    ),
+  ];
   return [
-    family(
-      'STABLE',
-      'counter',
-      'node_cpu_usage_seconds_total',
-      'Cumulative cpu time consumed by the node in core-seconds',
-      ofNode(machine.cpuNanoseconds / 1e9),
-    ),
-    family(
-      'STABLE',
-      'gauge',
-      'node_memory_working_set_bytes',
-      'Current working set of the node in bytes',
-      ofNode(machine.memoryWorkingSetBytes),
-    ),
-    family(
-      'ALPHA',
-      'gauge',
-      'node_swap_usage_bytes',
-      'Current swap usage of the node in bytes. Reported only on non-windows systems',
-      ofNode(machine.swapUsageBytes),
-    ),
-    family(
-      'STABLE',
-      'gauge',
+    ...usage('node', (valueOf) => ofNode(valueOf({ ...machine, swapBytes: machine.swapUsageBytes }))),
+    ...usage('container', ofContainers),
+    ...usage('pod', ofPods),
+    gaugeFamily(
       'container_start_time_seconds',
-      'Start time of the container since unix epoch in seconds',
-      withoutTime(ofContainers(({ startedAt }) => startedAt / 1000)),
+      '[STABLE] Start time of the container since unix epoch in seconds',
+      ofContainers(({ startedAt }) => startedAt / 1000).map(({ labels, value }) => ({ labels, value })),
     ),
-    family(
-      'STABLE',
-      'counter',
-      'container_cpu_usage_seconds_total',
-      'Cumulative cpu time consumed by the container in core-seconds',
-      ofContainers(({ cpuNanoseconds }) => cpuNanoseconds / 1e9),
-    ),
-    family(
-      'STABLE',
-      'gauge',
-      'container_memory_working_set_bytes',
-      'Current working set of the container in bytes',
-      ofContainers(({ memoryWorkingSetBytes }) => memoryWorkingSetBytes),
-    ),
-    family(
-      'ALPHA',
-      'gauge',
-      'container_swap_usage_bytes',
-      'Current amount of the container swap usage in bytes. Reported only on non-windows systems',
-      ofContainers(({ swapBytes }) => swapBytes),
-    ),
-    family(
-      'ALPHA',
-      'gauge',
+    gaugeFamily(
       'container_swap_limit_bytes',
-      'Current amount of the container swap limit in bytes. Reported only on non-windows systems',
+      swapHelp('amount of the container swap limit'),
       ofContainers(({ limits }) => limits.swapBytes),
-    ),
-    family(
-      'STABLE',
-      'counter',
-      'pod_cpu_usage_seconds_total',
-      'Cumulative cpu time consumed by the pod in core-seconds',
-      ofPods(({ cpuNanoseconds }) => cpuNanoseconds / 1e9),
-    ),
-    family(
-      'STABLE',
-      'gauge',
-      'pod_memory_working_set_bytes',
-      'Current working set of the pod in bytes',
-      ofPods(({ memoryWorkingSetBytes }) => memoryWorkingSetBytes),
-    ),
-    family(
-      'ALPHA',
-      'gauge',
-      'pod_swap_usage_bytes',
-      'Current amount of the pod swap usage in bytes. Reported only on non-windows systems',
-      ofPods(({ swapBytes }) => swapBytes),
     ),
   ];
 }
 
+function swapHelp(what: string): string {
+  return `[ALPHA] Current ${what} in bytes. Reported only on non-windows systems`;
+}
+
 /** Whether the values above could be measured. */
 export function resourceScrapeError(hasFailed: boolean): Family {
-  return family(
-    'STABLE',
-    'gauge',
-    'resource_scrape_error',
-    '1 if there was an error while getting container metrics, 0 otherwise',
-    [{ value: hasFailed ? 1 : 0 }],
-  );
+  const help = '[STABLE] 1 if there was an error while getting container metrics, 0 otherwise';
+  return gaugeFamily('resource_scrape_error', help, [{ value: hasFailed ? 1 : 0 }]);
 }

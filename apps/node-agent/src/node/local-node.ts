@@ -7,7 +7,7 @@ import { type ContainerRuntime, type RuntimeInfo } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
 import { type Allocatable, type PodAddresses } from '../containers/downward';
-import { type NodeProperties } from '../pods/node-properties';
+import { type NodeProperties } from '../pods/pod-view';
 import { CLIENT, CONFIG, HOST, INFORMERS, LOGGER, RECORDER, RUNTIME } from '../tokens';
 import { type HostInfo } from './node-info';
 import { nodeAllocatable, nodeCapacity } from './node-status';

@@ -1,11 +1,18 @@
 import { type ContainerImage, type Node, type NodeCondition, type NodeStatus } from '#api';
 import { type ImageStatus } from '#images';
-import { type DeepReadonly, formatTime, parseQuantity, subtractQuantities, formatQuantity } from '#machinery';
+import {
+  type DeepReadonly,
+  formatQuantity,
+  formatTime,
+  parseQuantity,
+  subtractQuantities,
+  withTransitionTime,
+} from '#machinery';
 import { type RuntimeInfo } from '#runtime';
 import { type NodeAgentConfig } from '../config';
-import { type PressureCondition } from './thresholds';
-import { isUsablePodCidr } from './pod-addresses';
 import { goArchitecture, type HostInfo } from './node-info';
+import { isUsablePodCidr } from './pod-addresses';
+import { type PressureCondition } from './thresholds';
 
 /** The version of the kubelet whose behavior this agent implements. */
 export const kubeletVersion = 'v1.36.2';
@@ -217,11 +224,9 @@ export function nodeConditions(
     ),
     Ready: ready,
   };
-  return Object.entries(verdicts).map(([type, verdict]) => {
-    const before = previous.find((condition) => condition.type === type);
-    const since = before?.status === verdict.status ? before.lastTransitionTime : undefined;
-    return { type, ...verdict, lastHeartbeatTime: formatTime(now), lastTransitionTime: since ?? formatTime(now) };
-  });
+  return Object.entries(verdicts).map(([type, verdict]) =>
+    withTransitionTime({ conditions: previous }, { type, ...verdict, lastHeartbeatTime: formatTime(now) }, now),
+  );
 }
 
 /** The largest images, which the scheduler's ImageLocality plugin uses. */

@@ -1,6 +1,5 @@
 import { type ContainerStatus, type PodCondition } from '#api';
-import { type DeepReadonly, formatTime, goQuote } from '#machinery';
-import { podCondition } from '#pods';
+import { type DeepReadonly, findCondition, goQuote, isConditionTrue, withTransitionTime } from '#machinery';
 import { containersOf, type PodObject } from './pod-containers';
 
 interface ConditionInput {
@@ -39,28 +38,18 @@ export function conditionsOf(facts: ConditionInput, now: number): PodCondition[]
       : { DisruptionTarget: { status: 'True', reason: 'TerminationByKubelet', message: facts.disruption } }),
   };
   const { pod } = facts;
-  return Object.entries(verdicts).map(([type, verdict]) => {
-    const before = pod.status?.conditions?.find((condition) => condition.type === type);
-    const isSame = before?.status === verdict.status && before.lastTransitionTime !== undefined;
-    return {
-      type,
-      ...verdict,
-      lastTransitionTime: isSame ? before.lastTransitionTime : formatTime(now),
-      ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
-    };
-  });
+  const generation = pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation };
+  return Object.entries(verdicts).map(([type, verdict]) =>
+    withTransitionTime(pod.status, { type, ...verdict, ...generation }, now),
+  );
 }
 
 /**
  * The `Initialized` condition: all init containers have succeeded, and all sidecars have started. It stays true while a
  * sidecar restarts.
  */
-export function initializedVerdict({
-  pod,
-  phase,
-  init,
-  main,
-}: Omit<ConditionInput, 'hasSandbox' | 'current'>): Verdict {
+export function initializedVerdict(input: Pick<ConditionInput, 'pod' | 'phase' | 'init' | 'main'>): Verdict {
+  const { pod, phase, init, main } = input;
   const names = containersOf(pod).filter(({ kind }) => kind === 'init' || kind === 'sidecar');
   const unknown: string[] = [];
   const incomplete: string[] = [];
@@ -71,16 +60,12 @@ export function initializedVerdict({
   }
   if (phase === 'Succeeded' && unknown.length === 0) return { status: 'True', reason: 'PodCompleted' };
   if (main.some(({ state }) => state?.running !== undefined || state?.terminated !== undefined)) return isTrue;
-  const message = [
-    ...(unknown.length === 0 ? [] : [`containers with unknown status: [${unknown.join(' ')}]`]),
-    ...(incomplete.length === 0 ? [] : [`containers with incomplete status: [${incomplete.join(' ')}]`]),
-  ].join(', ');
-  return message === '' ? isTrue : { status: 'False', reason: 'ContainersNotInitialized', message };
+  return trueUnless('ContainersNotInitialized', { unknown, incomplete });
 }
 
 /** A restart of all containers runs the init containers again, but the pod remains initialized. */
 function staysInitialized({ pod, phase, isRestartingAll }: ConditionInput): boolean {
-  return isRestartingAll !== undefined && phase === 'Running' && podCondition(pod, 'Initialized')?.status === 'True';
+  return isRestartingAll !== undefined && phase === 'Running' && isConditionTrue(pod.status, 'Initialized');
 }
 
 function restartingVerdict({ phase, isRestartingAll }: ConditionInput): Verdict {
@@ -105,11 +90,14 @@ function containersReadyVerdict({ pod, phase, init, main }: ConditionInput): Ver
   }
   if (phase === 'Succeeded' && unknown.length === 0) return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
-  const message = [
-    ...(unknown.length === 0 ? [] : [`containers with unknown status: [${unknown.join(' ')}]`]),
-    ...(unready.length === 0 ? [] : [`containers with unready status: [${unready.join(' ')}]`]),
-  ].join(', ');
-  return message === '' ? isTrue : { status: 'False', reason: 'ContainersNotReady', message };
+  return trueUnless('ContainersNotReady', { unknown, unready });
+}
+
+/** False if one of the lists names a container. */
+function trueUnless(reason: string, namesByStatus: Readonly<Record<string, readonly string[]>>): Verdict {
+  const lists = Object.entries(namesByStatus).filter(([, names]) => names.length > 0);
+  const message = lists.map(([status, names]) => `containers with ${status} status: [${names.join(' ')}]`).join(', ');
+  return message === '' ? isTrue : { status: 'False', reason, message };
 }
 
 /** Readiness gates (KEP-580) are conditions that other components set. */
@@ -117,7 +105,7 @@ function readyVerdict({ pod, current }: ConditionInput, containersReady: Verdict
   if (containersReady.status !== 'True') return containersReady;
   const messages: string[] = [];
   for (const { conditionType } of pod.spec?.readinessGates ?? []) {
-    const condition = current?.find(({ type }) => type === conditionType);
+    const condition = findCondition({ conditions: current }, conditionType);
     if (condition === undefined) {
       messages.push(`corresponding condition of pod readiness gate ${goQuote(conditionType)} does not exist.`);
     } else if (condition.status !== 'True') {

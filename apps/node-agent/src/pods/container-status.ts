@@ -1,10 +1,8 @@
 import { type ContainerStatus as ApiContainerStatus, type ContainerState } from '#api';
 import { type DeepReadonly, formatTime } from '#machinery';
 import { type ContainerStatus } from '#runtime';
-import { type NodeProperties } from './node-properties';
-import { type PodContainer } from './pod-containers';
-import { isSuperseded, type PodView } from './pod-view';
-import { supportsRecursiveReadOnly, wantsRecursiveReadOnly } from './recursive-read-only';
+import { type PodContainer, supportsRecursiveReadOnly, wantsRecursiveReadOnly } from './pod-containers';
+import { isSuperseded, type NodeProperties, type PodView } from './pod-view';
 import { resourceStatus } from './resources';
 
 /**

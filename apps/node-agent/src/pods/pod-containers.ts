@@ -1,5 +1,6 @@
-import { type Container, type EphemeralContainer, type Pod } from '#api';
+import { type Container, type EphemeralContainer, type Pod, type VolumeMount } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { type RuntimeInfo } from '#runtime';
 
 export type PodObject = DeepReadonly<Pod>;
 export type ContainerSpec = DeepReadonly<Container | EphemeralContainer>;
@@ -53,4 +54,13 @@ export function fieldPathOf(pod: PodObject, name: string): string {
     ephemeral: 'ephemeralContainers',
   };
   return `spec.${list[findContainer(pod, name)?.kind ?? 'main']}{${name}}`;
+}
+
+/** Runtimes report the feature for their default handler only, so pods with a RuntimeClass do not get it. */
+export function supportsRecursiveReadOnly({ spec }: PodObject, info: RuntimeInfo | undefined): boolean {
+  return info?.hasRecursiveReadOnlyMounts === true && (spec?.runtimeClassName ?? '') === '';
+}
+
+export function wantsRecursiveReadOnly({ recursiveReadOnly }: DeepReadonly<VolumeMount>): boolean {
+  return recursiveReadOnly === 'Enabled' || recursiveReadOnly === 'IfPossible';
 }

@@ -5,9 +5,8 @@ import { conditionsOf, initializedVerdict } from './conditions';
 import { containerStatusOf, endedStatuses } from './container-status';
 import { phaseOf } from './phase';
 import { containersOf } from './pod-containers';
-import { type NodeProperties } from './node-properties';
 import { podResourceStatus } from './pod-resources';
-import { activeSandbox, type PodView, supersededRunning } from './pod-view';
+import { activeSandbox, type NodeProperties, type PodView, supersededRunning } from './pod-view';
 
 /** Why the node ended or rejected a pod. */
 export interface Verdict {
@@ -33,26 +32,21 @@ export function computeStatus(
 ): PodStatus {
   const current = view.pod.status?.conditions;
   const pod = previous === undefined ? view.pod : { ...view.pod, status: previous };
-  const statuses = (kinds: readonly string[], known: PodStatus['initContainerStatuses'] | undefined) =>
+  const statuses = (kinds: readonly string[], reported: DeepReadonly<PodStatus['containerStatuses']>) =>
     containersOf(pod)
       .filter(({ kind }) => kinds.includes(kind))
-      .map((container) =>
-        containerStatusOf(
-          view,
-          container,
-          known?.find(({ name }) => name === container.spec.name),
-          node,
-          isTerminal,
-        ),
-      );
+      .map((container) => {
+        const before = reported?.find(({ name }) => name === container.spec.name);
+        return containerStatusOf(view, container, before, node, isTerminal);
+      });
   const found = {
-    init: statuses(['init', 'sidecar'], previous?.initContainerStatuses as PodStatus['initContainerStatuses']),
-    main: statuses(['main'], previous?.containerStatuses as PodStatus['containerStatuses']),
+    init: statuses(['init', 'sidecar'], previous?.initContainerStatuses),
+    main: statuses(['main'], previous?.containerStatuses),
   };
   const { init, main } = isTerminal
     ? endedStatuses(found.init, found.main, initializedVerdict({ pod, phase: '', ...found }).status === 'True')
     : found;
-  const ephemeral = statuses(['ephemeral'], previous?.ephemeralContainerStatuses as PodStatus['containerStatuses']);
+  const ephemeral = statuses(['ephemeral'], previous?.ephemeralContainerStatuses);
 
   const isFinal = previous?.phase === 'Succeeded' || previous?.phase === 'Failed';
   const computed = verdict !== undefined ? 'Failed' : phaseOf(pod, { init, main }, isTerminal);

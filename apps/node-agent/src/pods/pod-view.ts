@@ -1,4 +1,4 @@
-import { type ContainerStatus, type SandboxStatus } from '#runtime';
+import { type ContainerStatus, type RuntimeInfo, type SandboxStatus } from '#runtime';
 import { type ContainerSpec, findContainer, type PodObject } from './pod-containers';
 import { type ResizeState } from './resources';
 import { restartsAllContainers, roundOf } from './restart-policy';
@@ -84,4 +84,15 @@ export function runningTargetOf(view: Pick<PodView, 'containers'>, container: Co
 export function activeSandbox(view: Pick<PodView, 'sandboxes'>): SandboxStatus | undefined {
   const [newest] = view.sandboxes;
   return newest?.state === 'ready' ? newest : undefined;
+}
+
+/** The properties of a node that are needed to compute the status of its pods. */
+export interface NodeProperties {
+  readonly hostIp: string;
+  /** Dual stack: maps the IPv4 address of the node or of a pod to its IPv6 address. Absent in an IPv4-only cluster. */
+  readonly ipv6Of?: (ip: string) => string | undefined;
+  /** Prefix of container IDs, for instance `docker`. */
+  readonly runtimeName: string;
+  /** The latest result of `runtime.info()`. Undefined until a call has succeeded. */
+  readonly runtimeInfo?: RuntimeInfo;
 }

@@ -2,10 +2,10 @@ import http from 'node:http';
 import http2 from 'node:http2';
 import { type AddressInfo, type Server } from 'node:net';
 import { Worker } from 'node:worker_threads';
+import { tcpConnect } from './dial';
 import { checkRequest, grpcCheck, servingStatus } from './grpc-action';
 import { httpGet, httpTarget } from './http-action';
 import { ProbeState } from './probe-state';
-import { tcpConnect } from './tcp-action';
 
 const listen = (server: Server): Promise<number> =>
   new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));

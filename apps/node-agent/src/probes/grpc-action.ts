@@ -1,7 +1,6 @@
 import http2 from 'node:http2';
 import { formatDuration, goQuote } from '#machinery';
-import { startDeadline } from './deadline';
-import { dialError } from './dial-error';
+import { dialError, startDeadline } from './dial';
 import { type ProbeResult } from './probe-state';
 
 const statusNames = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];

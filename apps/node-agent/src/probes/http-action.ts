@@ -2,8 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { type HTTPGetAction } from '#api';
 import { type DeepReadonly, goQuote } from '#machinery';
-import { startDeadline } from './deadline';
-import { dialError } from './dial-error';
+import { dialError, startDeadline } from './dial';
 import { type ProbeResult } from './probe-state';
 
 export interface HttpTarget {

@@ -1,12 +1,11 @@
-import { type LifecycleHandler, type Probe } from '#api';
+import { type IntOrString, type LifecycleHandler, type Probe } from '#api';
 import { type DeepReadonly, errorMessage, formatDuration, goQuote } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type ContainerSpec } from '../pods/pod-containers';
+import { tcpConnect } from './dial';
 import { grpcCheck } from './grpc-action';
 import { httpGet, httpTarget } from './http-action';
-import { resolvePort } from './port';
 import { type ProbeResult } from './probe-state';
-import { tcpConnect } from './tcp-action';
 
 export interface ProbeTarget {
   readonly containerId: string;
@@ -90,4 +89,14 @@ export async function runHook(
     // As upstream, any HTTP response is a success.
     if (outcome !== 'success' && !message.startsWith('HTTP probe failed with statuscode')) throw new Error(message);
   }
+}
+
+/** Resolves a port number or the name of a container port. Throws if it is neither. */
+export function resolvePort(port: DeepReadonly<IntOrString>, container: ContainerSpec): number {
+  const named = container.ports?.find(({ name }) => name === port)?.containerPort;
+  const number = named ?? Number(port);
+  if (!Number.isInteger(number) || number < 1 || number > 65_535) {
+    throw new Error(`invalid port number: ${String(port)}`);
+  }
+  return number;
 }

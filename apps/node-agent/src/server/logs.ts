@@ -5,7 +5,7 @@ import { findContainer } from '../pods/pod-containers';
 import { CLOCK, RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
 import { PodFinder } from './pod-finder';
-import { type PlainRequest } from './requests';
+import { type PlainRequest } from './routes';
 
 @Injectable()
 export class ContainerLogs {

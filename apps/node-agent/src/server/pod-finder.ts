@@ -4,7 +4,7 @@ import { NodePods } from '../node/node-pods';
 import { findContainer, type PodObject, uidOf } from '../pods/pod-containers';
 import { RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
-import { type Parameters } from './requests';
+import { type Parameters } from './routes';
 
 /** Finds the pod or container that a path names. Throws `HttpFailure` 404 if there is none. */
 @Injectable()

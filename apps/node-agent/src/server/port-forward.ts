@@ -8,9 +8,8 @@ import { type Logger } from '#telemetry';
 import { uidOf } from '../pods/pod-containers';
 import { LOGGER, RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
-import { joinStreams } from './join-streams';
 import { PodFinder } from './pod-finder';
-import { type RouteRequest, type StreamHandler } from './requests';
+import { type RouteRequest, type StreamHandler } from './routes';
 
 /** SPDY frames in WebSocket messages (KEP-4006). */
 export const tunnelProtocol = 'SPDY/3.1+portforward.k8s.io';
@@ -109,4 +108,26 @@ export class PortForwarder {
       signal.removeEventListener('abort', onAbort);
     }
   }
+}
+
+/** Copies data in both directions until both streams have ended. A half-closed stream stays open in the other direction. */
+export function joinStreams(a: Duplex, b: Duplex): Promise<void> {
+  return new Promise((resolve, reject) => {
+    let open = 2;
+    const ended = (): void => {
+      if (--open === 0) resolve();
+    };
+    // A stream that closes without a regular end also closes the other one.
+    const closed = (from: Duplex, to: Duplex) => (): void => {
+      if (!from.readableEnded) to.destroy();
+      resolve();
+    };
+    const fail = (error: Error): void => {
+      a.destroy();
+      b.destroy();
+      reject(error);
+    };
+    a.on('error', fail).on('end', ended).on('close', closed(a, b)).pipe(b);
+    b.on('error', fail).on('end', ended).on('close', closed(b, a)).pipe(a);
+  });
 }

@@ -7,7 +7,7 @@ import { RUNTIME } from '../tokens';
 import { CommandChannels } from './channels';
 import { HttpFailure } from './http-failure';
 import { PodFinder } from './pod-finder';
-import { type RouteRequest, type StreamHandler } from './requests';
+import { type RouteRequest, type StreamHandler } from './routes';
 
 export const streamProtocols = ['v5.channel.k8s.io'] as const;
 

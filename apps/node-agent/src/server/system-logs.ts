@@ -3,7 +3,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { HttpFailure } from './http-failure';
-import { type PlainRequest } from './requests';
+import { type PlainRequest } from './routes';
 
 const failures: Readonly<Record<string, number>> = {
   ENOENT: 404,

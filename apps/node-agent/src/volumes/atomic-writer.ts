@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { giveTo } from './owner';
+import { giveTo } from './fs-group';
 
 export interface PayloadFile {
   readonly data: Buffer;

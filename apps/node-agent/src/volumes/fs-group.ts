@@ -2,7 +2,6 @@ import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
 import { ignoreMissing } from '#process/host';
 import { type PodObject } from '../pods/pod-containers';
-import { giveTo } from './owner';
 
 const setGroupId = 0o2000;
 const readWrite = { file: 0o660, directory: 0o770 | setGroupId };
@@ -54,4 +53,20 @@ async function giveTree(file: Buffer, gid: number, added: typeof readWrite): Pro
 export async function openToAll(directory: string): Promise<void> {
   const { mode } = await fs.stat(directory);
   if ((mode & 0o777) !== 0o777) await fs.chmod(directory, 0o777);
+}
+
+/**
+ * Sets the owner and group of a file, without following links. If the IDs are not mapped in the user namespace of a
+ * rootless node, the error says what to install.
+ */
+export async function giveTo(file: string | Buffer, uid: number, gid: number): Promise<void> {
+  try {
+    await fs.lchown(file, uid, gid);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error;
+    throw new Error(
+      `files cannot be given to user ${uid} and group ${gid}, which are not mapped in the user namespace of this node: to map more, install newuidmap (Debian: uidmap) and add a range to /etc/subuid and /etc/subgid`,
+      { cause: error },
+    );
+  }
 }

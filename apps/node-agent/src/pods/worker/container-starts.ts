@@ -7,7 +7,7 @@ import { runtimeHandlerOf, sandboxConfigOf } from '../../containers/container-co
 import { ContainerStarter } from '../../containers/container-starter';
 import { ContainerStopper } from '../../containers/container-stopper';
 import { ContainerError } from '../../containers/errors';
-import { hostnameOf } from '../../containers/hostname';
+import { hostnameOf } from '../../containers/pod-files';
 import { ImageManager } from '../../images/image-manager';
 import { CLOCK, CONFIG, RANDOM, RECORDER, RUNTIME } from '../../tokens';
 import { type MountedVolume } from '../../volumes/volume';

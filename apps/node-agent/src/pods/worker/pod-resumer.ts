@@ -7,7 +7,7 @@ import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
 import { sandboxConfigOf } from '../../containers/container-config';
 import { ContainerConfigurator } from '../../containers/container-configurator';
-import { hostnameOf } from '../../containers/hostname';
+import { hostnameOf } from '../../containers/pod-files';
 import { LocalNode } from '../../node/local-node';
 import { CONFIG, LOGGER, RUNTIME } from '../../tokens';
 import { findContainer, type PodObject, podText, uidOf } from '../pod-containers';

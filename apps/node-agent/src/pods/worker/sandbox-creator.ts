@@ -1,12 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type EventRecorder } from '#controller';
-import { errorMessage } from '#machinery';
+import { errorMessage, goQuote } from '#machinery';
 import { hasPodLevelResources } from '#pods';
 import { type ContainerRuntime } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { sandboxConfigOf } from '../../containers/container-config';
-import { hostnameOf } from '../../containers/hostname';
+import { hostnameOf } from '../../containers/pod-files';
 import { PodFilesystem } from '../../containers/pod-filesystem';
 import { podCgroupResources } from '../../containers/resources';
 import { LocalNode } from '../../node/local-node';
@@ -18,7 +19,6 @@ import { CLIENT, CONFIG, RECORDER, RUNTIME } from '../../tokens';
 import { type PodObject } from '../pod-containers';
 import { addressesOf } from '../pod-status';
 import { type PodWorker } from './pod-worker';
-import { resolveRuntimeHandler } from './runtime-handler';
 import { checkAppArmor, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
 
 /** Gives a pod its address, files, cgroup and sandbox. */
@@ -54,7 +54,7 @@ export class SandboxCreator {
       recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
     const { hostname } = hostnameOf(pod, clusterDomain);
     try {
-      const runtimeHandler = await resolveRuntimeHandler(this.client, runtime, pod);
+      const runtimeHandler = await this.runtimeHandlerOf(pod);
       if (filesystem !== undefined) await this.checkSupport(pod);
       const ip = isHostNetwork ? undefined : addresses.allocate(worker.uid);
       if (!isHostNetwork && ip === undefined) throw new Error('no addresses left in the podCIDR of the node');
@@ -82,5 +82,26 @@ export class SandboxCreator {
     const info = this.node.runtimeInfo ?? (await this.runtime.info());
     checkAppArmor(pod, info);
     for (const warning of ignoredFields(pod, info)) this.recorder.event(pod, 'Warning', 'UnsupportedField', warning);
+  }
+
+  /**
+   * The `handler` of a pod's RuntimeClass, or undefined for the default. Rejects if the runtime cannot isolate the pod in
+   * the way it asks for: Pod Security relaxes its checks for pods with a user namespace, so they must not run without one.
+   */
+  private async runtimeHandlerOf({ spec }: PodObject): Promise<string | undefined> {
+    const { client, runtime } = this;
+    const name = spec?.runtimeClassName ?? '';
+    const needsUserNamespace = spec?.hostUsers === false;
+    if (name === '' && !needsUserNamespace) return undefined;
+    const handler =
+      name === '' ? undefined : (await client.get(resources.runtimeClasses, { namespace: '', name })).handler;
+    const { handlers } = await runtime.info();
+    if (handlers === undefined) return handler;
+    if (handler !== undefined && !handlers.includes(handler)) {
+      throw new Error(`no runtime for ${goQuote(handler)} is configured; this node has ${handlers.join(', ')}`);
+    }
+    if (needsUserNamespace)
+      throw new Error("can't set `spec.hostUsers: false`, runtime does not support user namespaces");
+    return handler;
   }
 }

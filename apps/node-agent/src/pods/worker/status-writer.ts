@@ -2,7 +2,7 @@ import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type PodCondition, type PodStatus, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
-import { type Clock, type DeepReadonly, findCondition, hasReason, type Timer } from '#machinery';
+import { backoffMs, type Clock, type DeepReadonly, findCondition, hasReason, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../tokens';
 import { type PodObject, podText, uidOf } from '../pod-containers';
@@ -163,7 +163,7 @@ export class StatusWriter implements OnModuleDestroy {
     const { clock, random, logger } = this;
     entry.failures++;
     logger.warn({ err: error, pod: podText(entry.pod) }, 'cannot write pod status');
-    const delayMs = Math.min(10_000, 100 * 2 ** entry.failures) * (0.5 + random() / 2);
+    const delayMs = backoffMs(entry.failures, { firstMs: 100, maxMs: 10_000 }, random);
     if (this.retriesEnded) return settle(entry, false);
     const timer = clock.setTimer(delayMs, () => {
       this.retries.delete(timer);

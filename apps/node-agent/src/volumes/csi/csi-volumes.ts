@@ -13,8 +13,8 @@ import { applyFsGroup } from '../fs-group';
 import { requestToken } from '../payloads';
 import { asVolumeError, type MountedVolume, type VolumeContext, type VolumeError, VolumePending } from '../volume';
 import { CsiDrivers } from './drivers';
-import { pathsForDrivers } from './kubelet-directory';
 import {
+  pathsForDrivers,
   publishedVolumes,
   removeData,
   removeMountPoint,

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type CSIDriver, type PersistentVolume, type PersistentVolumeClaim } from '#api';
-import { type AccessMode, type VolumeCapability } from '#protocols/csi';
 import { type DeepReadonly, parseQuantity, wholeValue } from '#machinery';
-import { type VolumeContext } from '../volume';
+import { type AccessMode, type VolumeCapability } from '#protocols/csi';
+import { type VolumeContext, type VolumePlugin, type VolumeServices } from '../volume';
 
 /** A volume as its driver knows it, whether from a PersistentVolume or directly from a pod. */
 export interface CsiVolume {
@@ -132,4 +132,14 @@ export function appliesFsGroup(
   if (isReadOnly || isBlock || policy === 'None') return false;
   const isExclusive = accessModes.some((mode) => mode === 'ReadWriteOnce' || mode === 'ReadWriteOncePod');
   return policy === 'File' || (fsType !== '' && isExclusive);
+}
+
+/** Volumes that a pod gets from a driver without a claim. */
+export function inlineCsi({ csi }: VolumeServices): VolumePlugin {
+  return {
+    folder: 'kubernetes.io~csi',
+    handles: (volume) => volume.csi !== undefined && csi !== undefined,
+    isLive: false,
+    setUp: (context) => csi!.mount(context, inlineCsiVolume(context)),
+  };
 }
