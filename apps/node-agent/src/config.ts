@@ -55,7 +55,7 @@ export interface NodeAgentConfig {
     readonly loadsCertificateLazily?: boolean;
     /** How many renewals of the certificate have failed. Default: none. */
     readonly renewalErrors?: () => number;
-    /** The authority that signs client certificates. */
+    /** The CA that signs client certificates. */
     readonly clientCaPem: string;
     /**
      * Common names of the clients that may do everything. Default: all clients with a certificate of the CA. The API
@@ -68,7 +68,7 @@ export interface NodeAgentConfig {
     readonly current: () => { readonly certificatePem: string };
     readonly renewalErrors: () => number;
   };
-  /** The port to report in the Node's status if the server of another agent answers for this node. */
+  /** The port to report in the Node's status if the server of another agent serves this node. */
   readonly announcedPort?: number;
   /**
    * Whether containers use this host's file system: the agent then creates volumes, resolv.conf, hosts and termination

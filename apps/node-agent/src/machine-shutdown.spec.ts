@@ -3,12 +3,12 @@ import { type ShutdownPeriods } from './pods/worker/node-shutdown';
 
 const periods = { totalMs: 20_000, criticalPodsMs: 5000 };
 
-/** @param answer the output of `systemctl`, or the error when it cannot be started */
-async function periodsAfterStop(answer: string | Error): Promise<ShutdownPeriods[]> {
+/** @param result the output of `systemctl`, or the error when it cannot be started */
+async function periodsAfterStop(result: string | Error): Promise<ShutdownPeriods[]> {
   const calls: ShutdownPeriods[] = [];
   const agent = { shutDown: (given: ShutdownPeriods) => Promise.resolve(void calls.push(given)) };
   const run = () =>
-    answer instanceof Error ? Promise.reject(answer) : Promise.resolve({ code: 1, stdout: answer, stderr: '' });
+    result instanceof Error ? Promise.reject(result) : Promise.resolve({ code: 1, stdout: result, stderr: '' });
   await endPodsWithMachine([agent, agent], periods, run).stop();
   return calls;
 }
@@ -20,6 +20,6 @@ it('ends the pods of all nodes when the machine shuts down', async () => {
 it.each([
   ['when only the agent stops', 'degraded\n'],
   ['without systemd', Object.assign(new Error('spawn systemctl ENOENT'), { code: 'ENOENT' })],
-])('keeps pods running %s', async (_, answer) => {
-  expect(await periodsAfterStop(answer)).toEqual([]);
+])('keeps pods running %s', async (_, result) => {
+  expect(await periodsAfterStop(result)).toEqual([]);
 });

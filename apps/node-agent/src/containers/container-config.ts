@@ -79,28 +79,28 @@ export interface ContainerInput {
 }
 
 /** Throws `ContainerError` if the spec's security settings cannot be satisfied. */
-export function containerConfigOf(pod: PodObject, container: ContainerSpec, facts: ContainerInput): ContainerConfig {
+export function containerConfigOf(pod: PodObject, container: ContainerSpec, input: ContainerInput): ContainerConfig {
   const value = (name: string): string | undefined => variables.get(name);
-  const variables = new Map(facts.env.map((variable) => [variable.name, variable.value]));
+  const variables = new Map(input.env.map((variable) => [variable.name, variable.value]));
   const expanded = (words: readonly string[] | undefined): readonly string[] | undefined =>
     words?.map((word) => expand(word, value));
   return {
     name: container.name,
-    attempt: facts.attempt,
-    image: container.image ?? facts.image.id,
+    attempt: input.attempt,
+    image: container.image ?? input.image.id,
     command: expanded(container.command),
     args: expanded(container.args),
     ...(container.workingDir === undefined || container.workingDir === '' ? {} : { workingDir: container.workingDir }),
-    env: facts.env,
-    mounts: facts.mounts,
-    devices: facts.devices,
+    env: input.env,
+    mounts: input.mounts,
+    devices: input.devices,
     labels: containerLabels(pod, container),
     annotations: {
-      ...containerAnnotations(pod, container, facts.attempt),
-      ...(facts.round === undefined ? {} : { [roundAnnotation]: String(facts.round) }),
+      ...containerAnnotations(pod, container, input.attempt),
+      ...(input.round === undefined ? {} : { [roundAnnotation]: String(input.round) }),
     },
-    resources: containerResources(pod, container, facts.memoryCapacity),
-    security: containerSecurity(pod, container, facts.image, facts.seccompRoot),
+    resources: containerResources(pod, container, input.memoryCapacity),
+    security: containerSecurity(pod, container, input.image, input.seccompRoot),
     stdin: container.stdin === true,
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,

@@ -20,7 +20,7 @@ type Variables = { readonly name: string; readonly value: string }[];
 
 /**
  * A container's environment, in the order of precedence: `envFrom`, then `env`, which may refer to earlier variables
- * and to those of Services, then Services. Throws `ContainerError` with upstream's message if a required object or key
+ * and to the variables of Services, then Services. Throws `ContainerError` with upstream's message if a required object or key
  * is missing.
  */
 export async function environmentOf(

@@ -31,7 +31,7 @@ export function httpConnect({ clock, random }: HttpConnectOptions): Connect {
     });
 }
 
-/** Calls one of several API servers, beginning with the last one that answered. */
+/** Calls one of several API servers, beginning with the last one that responded. */
 export class ApiAccess {
   private preferred = 0;
 
@@ -44,8 +44,8 @@ export class ApiAccess {
   }
 
   /**
-   * Tries one server after the other until one answers. Rejects with its error response, or with the last failure if no
-   * server answers.
+   * Tries one server after the other until one responds. Rejects with its error response, or with the last failure if no
+   * server responds.
    */
   async call<T>(credentials: Credentials, use: (client: ObjectClient) => Promise<T>): Promise<T> {
     let failure: unknown;

@@ -4,7 +4,7 @@ import { bootstrapTokens, isSignedBy, parseBootstrapToken, publicKeyPin, readClu
 
 /**
  * Reads a path of a server without credentials.
- * @param authorityPem verifies the server; absent: the certificate of the server is not verified
+ * @param caPem verifies the server; absent: the certificate of the server is not verified
  */
 export type FetchText = (server: string, path: string, caPem?: string) => Promise<string>;
 
@@ -24,9 +24,9 @@ export class DiscoveryError extends Error {
   override readonly name = 'DiscoveryError';
 }
 
-/** No server answered. A later attempt may succeed. */
+/** No server responded. A later attempt may succeed. */
 export class NoResponseError extends Error {
-  override readonly name = 'UnansweredError';
+  override readonly name = 'NoResponseError';
 }
 
 /** The cluster does not know the token. A token that was created a moment ago may not be published yet. */
@@ -54,7 +54,7 @@ export async function discoverCa({ servers, bootstrapToken, caHash, fetchText }:
     try {
       text = await fetchText(server, path);
     } catch (cause) {
-      failure = new NoResponseError(`${server} does not answer: ${errorMessage(cause)}`, { cause });
+      failure = new NoResponseError(`${server} does not respond: ${errorMessage(cause)}`, { cause });
       continue;
     }
     const data = dataOf(text);
@@ -111,14 +111,14 @@ export function httpsFetchText(deadlineMs = 10_000): FetchText {
       connect: caPem === undefined ? { rejectUnauthorized: false } : { ca: caPem },
     });
     try {
-      const answer = await request(new URL(wanted, server), {
+      const response = await request(new URL(wanted, server), {
         dispatcher,
         headers: { accept: 'application/json' },
         signal: AbortSignal.timeout(deadlineMs),
       });
-      const text = await answer.body.text();
-      if (answer.statusCode === 200) return text;
-      throw new Error(`${server} answered ${answer.statusCode} to the request for cluster-info`);
+      const text = await response.body.text();
+      if (response.statusCode === 200) return text;
+      throw new Error(`${server} responded with ${response.statusCode} to the request for cluster-info`);
     } finally {
       await dispatcher.destroy();
     }

@@ -28,7 +28,7 @@ class Cluster {
   readonly clock = new FakeClock();
   readonly asked: { readonly signer: string; readonly by: string }[] = [];
   ca!: KeyPair;
-  /** Errors to answer the next requests with, in order. */
+  /** Errors for the next requests, in order. */
   failures: Error[] = [];
   accepts = (credentials: Credentials): boolean =>
     'token' in credentials
@@ -175,7 +175,7 @@ describe('a node that joins', () => {
     );
   });
 
-  it('retries until the API answers', async () => {
+  it('retries until the API responds', async () => {
     const failure = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code: 503 } as const;
     cluster.failures = [new ApiError({ ...failure, message: '1' }), new ApiError({ ...failure, message: '2' })];
     const identity = await join({ caPem: cluster.ca.certificatePem, servers: [server, 'https://10.0.0.2'] });

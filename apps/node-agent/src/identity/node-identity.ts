@@ -153,7 +153,7 @@ class Joining {
 
   private async obtainFirst(file: string, token: string, signal: AbortSignal): Promise<KeyPair> {
     try {
-      return await untilAnswered(() => this.obtainClient(file, { token }, signal), this.options, signal);
+      return await untilResponse(() => this.obtainClient(file, { token }, signal), this.options, signal);
     } catch (cause) {
       if (!hasReason(cause, 'Unauthorized')) throw cause;
       const [id = ''] = token.split('.');
@@ -220,7 +220,7 @@ async function ensureCa(options: NodeIdentityOptions): Promise<string> {
   }
   if (caHash === undefined)
     logger.warn('the CA of the cluster is trusted because of the token alone: no hash of its key is configured');
-  const discovered = await untilAnswered(
+  const discovered = await untilResponse(
     () => discoverCa({ servers, bootstrapToken, fetchText, ...(caHash === undefined ? {} : { caHash }) }),
     options,
     options.signal ?? new AbortController().signal,
@@ -229,8 +229,8 @@ async function ensureCa(options: NodeIdentityOptions): Promise<string> {
   return discovered;
 }
 
-/** Retries with increasing delays while no server answers. */
-async function untilAnswered<T>(
+/** Retries with increasing delays while no server responds. */
+async function untilResponse<T>(
   attempt: () => Promise<T>,
   { clock, random, logger }: Pick<NodeIdentityOptions, 'clock' | 'random' | 'logger'>,
   signal: AbortSignal,
@@ -251,7 +251,7 @@ async function untilAnswered<T>(
   }
 }
 
-/** Whether a later attempt may succeed: a server did not answer, or the token may be too new to be known. */
+/** Whether a later attempt may succeed: a server did not respond, or the token may be too new to be known. */
 function mayPass(error: unknown, waitedMs: number): boolean {
   if (error instanceof UnknownTokenError) return waitedMs < tokenPatienceMs;
   return error instanceof NoResponseError || (error instanceof ApiError && isRetryable(error));

@@ -66,7 +66,9 @@ async function untilIssued(name: string, options: RequestOptions): Promise<strin
     const certificate = request?.status?.certificate;
     if (certificate) return Buffer.from(certificate, 'base64').toString('utf8');
     if (clock.monotonic() > deadline) {
-      throw new CertificateRefusedError(`certificate request ${name} was neither approved nor denied in time`);
+      throw new CertificateRefusedError(
+        `certificate request ${name} was neither approved nor denied within ${patienceMs / 60_000} minutes`,
+      );
     }
   }
 }

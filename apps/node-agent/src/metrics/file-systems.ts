@@ -17,7 +17,7 @@ const patienceMs = 1000;
 
 /**
  * Measures file systems. A network file system whose server is gone blocks a thread of Node for minutes. To leave the
- * other threads alone, only one is asked at a time, and callers get no answer after a second.
+ * other threads alone, only one is asked at a time, and callers get no response after a second.
  */
 @Injectable()
 export class FileSystems {
@@ -26,7 +26,7 @@ export class FileSystems {
 
   constructor(@Inject(CLOCK) private readonly clock: Clock) {}
 
-  /** The file system of a directory. Undefined if it does not exist or does not answer. */
+  /** The file system of a directory. Undefined if it does not exist or does not respond. */
   usageOf(directory: string): Promise<FileSystemUsage | undefined> {
     return waitAtMost(this.clock, patienceMs, this.pending.get(directory) ?? this.ask(directory));
   }

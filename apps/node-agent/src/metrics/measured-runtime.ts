@@ -2,7 +2,7 @@ import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type KubeletMetrics } from './kubelet-metrics';
 
-/** Calls that are counted, with the names that the kubelet has for those of CRI. */
+/** Calls that are counted, with the names that the kubelet has for the calls of CRI. */
 const operations: { readonly [Method in keyof ContainerRuntime]?: string } = {
   info: 'version',
   runSandbox: 'run_podsandbox',

@@ -3,7 +3,7 @@ import { type PodStats, type ResourceStats } from '#runtime';
 const counters = ['cpuNanoseconds', 'cpuUserNanoseconds', 'cpuSystemNanoseconds'] as const;
 type Counters = Readonly<Record<(typeof counters)[number], number>>;
 
-/** The usage of a pod: that of its sandbox and containers together. */
+/** The usage of a pod: the sum of its sandbox and containers. */
 export interface PodUsage extends ResourceStats, Counters {
   readonly swapBytes: number;
   readonly processes: number;

@@ -121,7 +121,7 @@ function swapOf(timestamp: number, usedBytes: number, limitBytes?: number): obje
   };
 }
 
-/** As the kubelet's: the values of `eth0`, if there is one, are also those of the whole. */
+/** As the kubelet's: the values of `eth0`, if there is one, are also the values of the whole. */
 function networkOf(all: readonly InterfaceStats[], time: string): object {
   const interfaces = all.map(({ name, receivedBytes, receiveErrors, sentBytes, sendErrors }) => ({
     name,

@@ -60,7 +60,7 @@ test('one in four reports has the network traffic', async () => {
   await bus.close();
 });
 
-test('reports resume when the engine answers again', async () => {
+test('reports resume when the engine responds again', async () => {
   const { clock, bus, reports, reporterOf } = setUp();
   const { runtime, reporter } = reporterOf('n1', () => 0);
   runtime.setAvailable(false);

@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import os from 'node:os';
 
-/** Facts about the host, measured once at start. */
+/** Properties of the host, measured once at start. */
 export interface HostInfo {
   readonly machineId: string;
   readonly systemUuid: string;

@@ -210,7 +210,7 @@ export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
 
 /**
  * A patch that replaces the whole list of addresses, since two of the same type cannot be merged: the node may have, or may have had,
- * an IPv6 address. Keeps those of types that others set.
+ * an IPv6 address. Keeps addresses of types that others set.
  */
 function replacement({ addresses = [] }: NodeStatus, before: DeepReadonly<NodeStatus> | undefined): object[] {
   const own = new Set(addresses.map(({ type }) => type));

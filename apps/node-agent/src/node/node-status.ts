@@ -53,7 +53,7 @@ export const pressureTexts = {
   },
 } as const satisfies Record<PressureCondition, object>;
 
-/** Message while the node has no podCIDR: that of a kubelet whose network plugin is not initialized. */
+/** Message while the node has no podCIDR, as from a kubelet whose network plugin is not initialized. */
 export const networkNotReady =
   'container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:Network plugin returns error: cni plugin not initialized';
 
@@ -123,8 +123,8 @@ interface NodeStatusInput {
   readonly previous: DeepReadonly<Node> | undefined;
 }
 
-export function computeNodeStatus(facts: NodeStatusInput): NodeStatus {
-  const { config, host, health, images, port, now, previous } = facts;
+export function computeNodeStatus(input: NodeStatusInput): NodeStatus {
+  const { config, host, health, images, port, now, previous } = input;
   const capacity = { ...extendedResources(previous), ...nodeCapacity(config, host) };
   return {
     addresses: [

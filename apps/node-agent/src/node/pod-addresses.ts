@@ -3,8 +3,8 @@ import ipaddr from 'ipaddr.js';
 import { type AddressBlock, formatAddress, parseBlock } from '#network';
 
 /**
- * Allocates pod addresses from the node's podCIDR. The network address, the first host address (by convention that of a
- * gateway) and the broadcast address are not used. Addresses are allocated in turn, so that a released address is not
+ * Allocates pod addresses from the node's podCIDR. The network address, the first host address (by convention the bridge
+ * address) and the broadcast address are not used. Addresses are allocated in turn, so that a released address is not
  * reused at once.
  */
 @Injectable({ scope: Scope.REQUEST })

@@ -5,7 +5,7 @@ interface Entry {
 
 /**
  * Exponential back-off by key, like `flowcontrol.Backoff` of client-go: the first failure is delayed by `initialMs`,
- * each further one by twice as much, up to `maxMs`. After `2 * maxMs` without a failure it starts again. Times are
+ * each additional one by twice as much, up to `maxMs`. After `2 * maxMs` without a failure it starts again. Times are
  * wall-clock milliseconds, because they are compared with timestamps of the runtime.
  */
 export class BackOff {

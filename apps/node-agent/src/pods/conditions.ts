@@ -24,20 +24,20 @@ const isTrue: Verdict = { status: 'True' };
  * The pod conditions that the kubelet owns, with upstream's reasons and messages. `lastTransitionTime` changes only
  * with the status.
  */
-export function conditionsOf(facts: ConditionInput, now: number): PodCondition[] {
-  const containersReady = containersReadyVerdict(facts);
+export function conditionsOf(input: ConditionInput, now: number): PodCondition[] {
+  const containersReady = containersReadyVerdict(input);
   const verdicts: Record<string, Verdict> = {
-    PodReadyToStartContainers: { status: facts.hasSandbox ? 'True' : 'False' },
-    Initialized: staysInitialized(facts) ? isTrue : initializedVerdict(facts),
-    Ready: readyVerdict(facts, containersReady),
+    PodReadyToStartContainers: { status: input.hasSandbox ? 'True' : 'False' },
+    Initialized: staysInitialized(input) ? isTrue : initializedVerdict(input),
+    Ready: readyVerdict(input, containersReady),
     ContainersReady: containersReady,
     PodScheduled: isTrue,
-    ...(facts.isRestartingAll === undefined ? {} : { AllContainersRestarting: restartingVerdict(facts) }),
-    ...(facts.disruption === undefined
+    ...(input.isRestartingAll === undefined ? {} : { AllContainersRestarting: restartingVerdict(input) }),
+    ...(input.disruption === undefined
       ? {}
-      : { DisruptionTarget: { status: 'True', reason: 'TerminationByKubelet', message: facts.disruption } }),
+      : { DisruptionTarget: { status: 'True', reason: 'TerminationByKubelet', message: input.disruption } }),
   };
-  const { pod } = facts;
+  const { pod } = input;
   const generation = pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation };
   return Object.entries(verdicts).map(([type, verdict]) =>
     withTransitionTime(pod.status, { type, ...verdict, ...generation }, now),

@@ -69,7 +69,7 @@ export function reportedAllocation(pod: PodObject, ofPod: Resources): Allocation
   return { containers: allocation, pod: ofPod };
 }
 
-/** The pod with these resources instead of those of its spec. Returns the same object if nothing differs. */
+/** The pod with these resources instead of the resources in its spec. Returns the same object if nothing differs. */
 export function withAllocation(pod: PodObject, allocation: Allocation): PodObject {
   const { spec } = pod;
   if (spec === undefined) return pod;

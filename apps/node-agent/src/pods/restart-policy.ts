@@ -41,7 +41,7 @@ export function roundOf({ annotations }: ContainerStatus): number {
  * it has the action `RestartAllContainers` (KEP-5532): the others are killed, and the pod starts again with its first
  * init container, in the same sandbox.
  * @param containers newest first
- * @param isTerminating no further round begins
+ * @param isTerminating no new round begins
  */
 export function currentRound(pod: PodObject, containers: readonly ContainerStatus[], isTerminating: boolean): number {
   const round = Math.max(0, ...containers.map(roundOf));

@@ -66,7 +66,7 @@ describe('HTTP probe', () => {
     }
   });
 
-  it('replaces default headers by those of the probe', async () => {
+  it('replaces default headers by the headers of the probe', async () => {
     const target = httpTarget(
       {
         path: 'headers',

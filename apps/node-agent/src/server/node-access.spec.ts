@@ -43,7 +43,7 @@ test('streams require `create`', async () => {
   await setUp(['create proxy']).access.admitStream(request('/exec/default/web/main'));
 });
 
-test('answers 500 if the API cannot decide', async () => {
+test('responds with 500 if the API cannot decide', async () => {
   const access = new NodeAccess(
     { nodeName: 'n1' },
     {

@@ -246,7 +246,7 @@ describe("the node's HTTPS server", () => {
     ['/containerLogs/default/%2e%2e%2fetc/main', 404, 'pod does not exist\n'],
     ['/containerLogs/default/%zz/main', 400, 'the path is not properly encoded\n'],
     ['/exec/default/web/main?command=ls&output=1', 400, 'unable to upgrade: missing upgrade headers in request\n'],
-  ])('GET %s answers %d', async (path, code, body) => {
+  ])('GET %s responds with %d', async (path, code, body) => {
     expect(await get(path)).toEqual({ code, body });
   });
 
@@ -328,7 +328,7 @@ describe("the node's HTTPS server", () => {
     });
   });
 
-  it('answers an invalid stream request with an error instead of upgrading', async () => {
+  it('responds to an invalid stream request with an error instead of upgrading', async () => {
     const refused = await new Promise<number>((resolve) => {
       connect('/exec/default/web/main', 'v5.channel.k8s.io').on('unexpected-response', (_, response) =>
         resolve(response.statusCode ?? 0),
@@ -356,9 +356,9 @@ describe("the node's HTTPS server", () => {
     const error = await open('error');
     const data = await open('data');
     error.resume();
-    const answer = new Promise<string>((resolve) => data.once('data', (chunk: Buffer) => resolve(chunk.toString())));
+    const response = new Promise<string>((resolve) => data.once('data', (chunk: Buffer) => resolve(chunk.toString())));
     data.write('ping');
-    expect(await answer).toBe('ping');
+    expect(await response).toBe('ping');
     expect(forward).toHaveBeenCalledWith(expect.any(String), 80);
     socket.terminate();
     echo.close();

@@ -18,13 +18,13 @@ type Request = Readonly<Record<string, unknown>>;
 export class CsiDriver {
   /** Calls of the node agent, oldest first. */
   readonly calls: { readonly method: string; readonly request: Request }[] = [];
-  /** Errors that the driver answers with, by method. */
+  /** Errors that the driver responds with, by method. */
   readonly failures = new Map<string, Pick<ServiceError, 'code' | 'details'>>();
   private readonly server = new Server();
 
   constructor(private readonly options: CsiDriverOptions) {
     const { name, data } = options;
-    const answer = (method: string, reply: (request: never) => object): UntypedHandleCall =>
+    const handler = (method: string, reply: (request: never) => object): UntypedHandleCall =>
       ((call: { request: Request }, done: (error: Error | null, response?: object) => void) => {
         this.calls.push({ method, request: call.request });
         const failure = this.failures.get(method);
@@ -39,28 +39,28 @@ export class CsiDriver {
       type: { $case: 'rpc', rpc: { type } },
     }));
     this.server.addService(registrationService, {
-      getInfo: answer('getInfo', () => ({ type: 'CSIPlugin', name, endpoint: '', supportedVersions: ['1.0.0'] })),
-      notifyRegistrationStatus: answer('notifyRegistrationStatus', () => ({})),
+      getInfo: handler('getInfo', () => ({ type: 'CSIPlugin', name, endpoint: '', supportedVersions: ['1.0.0'] })),
+      notifyRegistrationStatus: handler('notifyRegistrationStatus', () => ({})),
     });
     this.server.addService(nodeService, {
-      nodeGetInfo: answer('nodeGetInfo', () => ({
+      nodeGetInfo: handler('nodeGetInfo', () => ({
         nodeId: 'machine-1',
         maxVolumesPerNode: 8n,
         accessibleTopology: { segments: { 'topology.example.com/rack': 'r1' } },
       })),
-      nodeGetCapabilities: answer('nodeGetCapabilities', () => ({ capabilities })),
-      nodeStageVolume: answer('nodeStageVolume', ({ volumeId, stagingTargetPath }: Staging) => {
+      nodeGetCapabilities: handler('nodeGetCapabilities', () => ({ capabilities })),
+      nodeStageVolume: handler('nodeStageVolume', ({ volumeId, stagingTargetPath }: Staging) => {
         if (data === undefined) return {};
         mkdirSync(path.join(data, volumeId), { recursive: true });
         return bind(path.join(data, volumeId), stagingTargetPath);
       }),
-      nodePublishVolume: answer('nodePublishVolume', ({ stagingTargetPath, targetPath }: Publishing) => {
+      nodePublishVolume: handler('nodePublishVolume', ({ stagingTargetPath, targetPath }: Publishing) => {
         mkdirSync(targetPath, { recursive: true });
         return data === undefined ? {} : bind(stagingTargetPath, targetPath);
       }),
-      nodeUnpublishVolume: answer('nodeUnpublishVolume', ({ targetPath }: Publishing) => unbind(targetPath)),
-      nodeExpandVolume: answer('nodeExpandVolume', () => ({ capacityBytes: 0n })),
-      nodeUnstageVolume: answer('nodeUnstageVolume', ({ stagingTargetPath }: Staging) => unbind(stagingTargetPath)),
+      nodeUnpublishVolume: handler('nodeUnpublishVolume', ({ targetPath }: Publishing) => unbind(targetPath)),
+      nodeExpandVolume: handler('nodeExpandVolume', () => ({ capacityBytes: 0n })),
+      nodeUnstageVolume: handler('nodeUnstageVolume', ({ stagingTargetPath }: Staging) => unbind(stagingTargetPath)),
     });
   }
 

@@ -28,7 +28,7 @@ export class ScriptedRuntime implements ContainerRuntime {
   /** Errors by verb and name (`create main`). Calls fail with them until they are removed. */
   readonly failures = new Map<string, Error>();
   /** Results of `execSync` by command line. */
-  readonly execAnswers = new Map<string, { exitCode: number; output: string }>();
+  readonly execResults = new Map<string, { exitCode: number; output: string }>();
   /** Result of `stats`. */
   usage: readonly ContainerStats[] = [];
   /** Result of `machineStats`, except the time. */
@@ -213,8 +213,8 @@ export class ScriptedRuntime implements ContainerRuntime {
   }
 
   async execSync(_id: string, command: readonly string[]) {
-    const answer = this.execAnswers.get(command.join(' ')) ?? { exitCode: 0, output: '' };
-    return { exitCode: answer.exitCode, stdout: Buffer.from(answer.output), stderr: Buffer.alloc(0), timedOut: false };
+    const result = this.execResults.get(command.join(' ')) ?? { exitCode: 0, output: '' };
+    return { exitCode: result.exitCode, stdout: Buffer.from(result.output), stderr: Buffer.alloc(0), timedOut: false };
   }
 
   exec = (): Promise<number> => Promise.resolve(0);
@@ -281,7 +281,7 @@ export class ScriptedRuntime implements ContainerRuntime {
   }
 
   private check(verb: string): void {
-    if (!this.isAvailable) throw new RuntimeError('unavailable', 'the engine does not answer');
+    if (!this.isAvailable) throw new RuntimeError('unavailable', 'the engine does not respond');
     const failure = this.failures.get(verb);
     if (failure !== undefined) throw failure;
   }

@@ -87,7 +87,7 @@ export class DeletedVolumes implements OnModuleDestroy {
   follow(node: DeepReadonly<Node>): void {
     const names = requestedRemovals(node);
     if (names.length === 0 || this.isStopped) return;
-    // An answer that is on its way makes this harmless: there is nothing left to remove.
+    // A response that is on its way makes this harmless: there is nothing left to remove.
     this.running = this.running.then(() => this.remove(node, names));
   }
 

@@ -19,7 +19,7 @@ interface MissingTexts {
   readonly key: string;
 }
 
-/** Files of a ConfigMap or Secret: all keys, or those of `items` under their paths. */
+/** Files of a ConfigMap or Secret: all keys, or the keys in `items` under their paths. */
 export function keyedFiles(
   missing: MissingTexts,
   data: ReadonlyMap<string, Buffer> | undefined,
@@ -139,16 +139,16 @@ export async function requestToken(
       boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid },
     },
   };
-  const answer = await client.createSubresource<AuthenticationTokenRequest, AuthenticationTokenRequest>(
+  const response = await client.createSubresource<AuthenticationTokenRequest, AuthenticationTokenRequest>(
     resources.serviceAccounts,
     { namespace, name: account },
     'token',
     request,
   );
-  const token = answer.status?.token;
+  const token = response.status?.token;
   if (token === undefined)
     throw new Error(`failed to fetch token: the response for ${namespace}/${account} has no token`);
-  return { token, expirationTimestamp: answer.status?.expirationTimestamp ?? '' };
+  return { token, expirationTimestamp: response.status?.expirationTimestamp ?? '' };
 }
 
 /** Files of one source of a projected volume, except tokens. */

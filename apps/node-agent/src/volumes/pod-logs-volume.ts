@@ -24,7 +24,7 @@ export const podLogs = ({ podLogs: directory, hostRoot }: VolumeServices): Volum
   },
 });
 
-/** Creates the machine's directories on which those of the node are mounted. @returns false if that is not permitted */
+/** Creates the machine's directories on which the node's directories are mounted. @returns false if that is not permitted */
 async function hasMountPoints(folders: readonly string[]): Promise<boolean> {
   try {
     for (const name of folders) await fs.mkdir(path.join(logRoot, name), { recursive: true, mode: 0o755 });

@@ -5,14 +5,14 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { AgentHarness } from '../testing/agent-harness';
 
-test('volumes are updated while those of another pod cannot be mounted', async () => {
+test('volumes are updated while the volumes of another pod cannot be mounted', async () => {
   const dataDir = await fs.mkdtemp(path.join(os.tmpdir(), 'updates-'));
   const harness = new AgentHarness();
   const { cluster } = harness;
-  let answer = (): void => undefined;
-  const answered = new Promise<void>((resolve) => (answer = resolve));
+  let respond = (): void => undefined;
+  const responded = new Promise<void>((resolve) => (respond = resolve));
   const get: ObjectClient['get'] = async (resource, key) => {
-    if (key.name === 'hanging') await answered;
+    if (key.name === 'hanging') await responded;
     return cluster.client.get(resource, key);
   };
   await harness.start({ dataDir, usesHostFilesystem: true }, { client: { ...cluster.client, get } });
@@ -38,7 +38,7 @@ test('volumes are updated while those of another pod cannot be mounted', async (
   for (let round = 0; round < 50 && (await read()) === '1'; round++) await harness.run(1000);
   expect(await read()).toBe('2');
 
-  answer();
+  respond();
   await harness.stop();
   await fs.rm(dataDir, { recursive: true });
 });

@@ -13,7 +13,7 @@ interface Segment {
 const bytesPerMs = 4096;
 
 /**
- * The files of a container's log, as one sequence of bytes. They are further names of the runtime's files, so that rotation and the removal of
+ * The files of a container's log, as one sequence of bytes. They are additional names of the runtime's files, so that rotation and the removal of
  * the container do not delete what was not read yet.
  */
 export class LogFiles {

@@ -33,10 +33,10 @@ class LogService {
   readonly lines: string[] = [];
   requests = 0;
   private readonly positions = new Map<string, number>();
-  /** The next request is stored, but its answer is lost. */
-  losesAnswer = false;
+  /** The next request is stored, but its response is lost. */
+  losesResponse = false;
 
-  answer({ batches }: LogRequest): object {
+  respond({ batches }: LogRequest): object {
     this.requests++;
     const positions = batches.map(({ source, from, to, data }) => {
       const known = this.positions.get(source.id) ?? from;
@@ -48,8 +48,8 @@ class LogService {
       this.positions.set(source.id, to);
       return to;
     });
-    if (!this.losesAnswer) return { positions };
-    this.losesAnswer = false;
+    if (!this.losesResponse) return { positions };
+    this.losesResponse = false;
     throw new Error('lost');
   }
 }
@@ -87,7 +87,7 @@ describe('LogShipper', () => {
   const linkedFiles = (): string[] =>
     readdirSync(path.join(root, 'log-shipping/c1')).filter((name) => /^\d+\.log$/.test(name));
   const lastLinked = (): number => statSync(path.join(root, 'log-shipping/c1', linkedFiles().sort().at(-1) ?? '')).ino;
-  const serve = () => bus.serve(logSubject(), 'logs', async ({ payload }) => service.answer(payload as LogRequest));
+  const serve = () => bus.serve(logSubject(), 'logs', async ({ payload }) => service.respond(payload as LogRequest));
   /** Repeats rounds, since compression and files take real time. */
   const until = async (isDone: () => boolean): Promise<void> => {
     while (!isDone()) {
@@ -126,14 +126,14 @@ describe('LogShipper', () => {
     await until(() => service.lines.length === 1);
   });
 
-  it('sends each line once, although answers are lost and the agent restarts', async () => {
+  it('sends each line once, although responses are lost and the agent restarts', async () => {
     serve();
     await shipper.onApplicationBootstrap();
     bus.publish(logReadySubject, {});
     await until(() => service.lines.length === 1);
-    service.losesAnswer = true;
+    service.losesResponse = true;
     write('two');
-    await until(() => !service.losesAnswer);
+    await until(() => !service.losesResponse);
     await shipper.onModuleDestroy();
     write('three');
     shipper = create();
@@ -144,7 +144,7 @@ describe('LogShipper', () => {
     expect(service.lines).toEqual(['one', 'two', 'three', 'four']);
   });
 
-  it('repeats a request within seconds if it is lost, or its answer', async () => {
+  it('repeats a request within seconds if it is lost, or its response', async () => {
     // The second number of each pair is for delays.
     const fates = [1, 0, 0.2, 0, 0.8, 0];
     const lossy = withFaults(bus, { clock, random: () => fates.shift() ?? 1, requestLossRate: 1 });
@@ -211,7 +211,7 @@ describe('LogShipper', () => {
     expect(service.lines).toEqual(['one', 'd'.repeat(40)]);
   });
 
-  it('keeps rotated files, and those of removed containers, until the service returns', async () => {
+  it('keeps rotated files, and the files of removed containers, until the service returns', async () => {
     const server = serve();
     await shipper.onApplicationBootstrap();
     bus.publish(logReadySubject, {});

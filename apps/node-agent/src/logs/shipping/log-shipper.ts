@@ -26,10 +26,10 @@ import { ShippedLog } from './shipped-log';
 const roundMs = 500;
 /** After the start of a container, which may soon be removed with its log. */
 const promptMs = 50;
-/** After a failure. Doubles each time, until the service answers or announces itself. */
+/** After a failure. Doubles each time, until the service responds or announces itself. */
 const retryMs = { first: 2_000, longest: 30_000 };
-/** Doubles each time an answer does not arrive, since the service may be overloaded. It stores a repeated request only once. */
-const answerMs = { first: 5_000, longest: 30_000 };
+/** Doubles each time a response does not arrive, since the service may be overloaded. It stores a repeated request only once. */
+const responseMs = { first: 5_000, longest: 30_000 };
 /** After a restart, how long to wait for the pod of a running container before its log is sent without the pod's labels and workload. */
 const podsMs = 10_000;
 /** The agent stops collecting logs if the service has not announced itself for this long, by default as long as it keeps lines. */
@@ -43,7 +43,7 @@ interface LogCopy {
 }
 
 /**
- * Sends the logs of a node's containers to the log service. Does nothing until the service announces itself. While it is away, the files of
+ * Sends the logs of a node's containers to the log service. Does nothing until the service announces itself. While it is down, the files of
  * the logs are kept, also of containers that are removed.
  */
 @Injectable()
@@ -67,7 +67,7 @@ export class LogShipper implements OnApplicationBootstrap, OnModuleDestroy {
   private begunAt = 0;
   private retryAt = 0;
   private retryMs = retryMs.first;
-  private answerMs = answerMs.first;
+  private responseMs = responseMs.first;
   private failure = '';
   /** Created when there is a log service. Has a directory for each container. */
   private readonly directory: string;
@@ -95,10 +95,10 @@ export class LogShipper implements OnApplicationBootstrap, OnModuleDestroy {
       this.begin();
     };
     this.announcement = bus.subscribe(logReadySubject, announced);
-    // A service that is there already answers. Any other announces itself when it starts.
+    // A service that is there already responds. Any other announces itself when it starts.
     const greeting: LogRequest = { batches: [] };
     bus
-      .request(logSubject(config.nodeName), greeting, { deadlineMs: answerMs.first, signal })
+      .request(logSubject(config.nodeName), greeting, { deadlineMs: responseMs.first, signal })
       .then(announced, () => undefined);
     const hasLogs = await this.restore();
     this.isRestored = true;
@@ -174,7 +174,7 @@ export class LogShipper implements OnApplicationBootstrap, OnModuleDestroy {
     });
   }
 
-  /** Logs a failure once, and not at each retry until the service answers. */
+  /** Logs a failure once, and not at each retry until the service responds. */
   private report(error: unknown): void {
     const { message } = error as Error;
     if (this.stopping.signal.aborted) return;
@@ -286,10 +286,10 @@ export class LogShipper implements OnApplicationBootstrap, OnModuleDestroy {
       batches.push(next.batch);
     }
     if (batches.length === 0) return false;
-    const answer = await this.request({ batches });
-    if (answer === undefined) return false;
+    const response = await this.request({ batches });
+    if (response === undefined) return false;
     for (const [index, log] of sent.entries()) {
-      const position = answer.positions[index] ?? batches[index]?.to ?? 0;
+      const position = response.positions[index] ?? batches[index]?.to ?? 0;
       await log.continueAt(position);
     }
     // The next messages begin with other logs, so that one with many lines does not delay the others.
@@ -297,20 +297,20 @@ export class LogShipper implements OnApplicationBootstrap, OnModuleDestroy {
     return true;
   }
 
-  /** @returns undefined if there is no answer; the lines are sent again then */
+  /** @returns undefined if there is no response; the lines are sent again then */
   private async request(request: LogRequest): Promise<LogAnswer | undefined> {
     const { bus, clock, config } = this;
     try {
-      const options = { deadlineMs: this.answerMs, signal: this.stopping.signal };
-      const answer = (await bus.request(logSubject(config.nodeName), request, options)) as LogAnswer;
-      this.answerMs = Math.max(answerMs.first, this.answerMs / 2);
+      const options = { deadlineMs: this.responseMs, signal: this.stopping.signal };
+      const response = (await bus.request(logSubject(config.nodeName), request, options)) as LogAnswer;
+      this.responseMs = Math.max(responseMs.first, this.responseMs / 2);
       this.retryMs = retryMs.first;
       this.failure = '';
-      return answer;
+      return response;
     } catch (error) {
       const { code } = error as Partial<BusError>;
       if (code === 'timeout') {
-        this.answerMs = Math.min(answerMs.longest, this.answerMs * 2);
+        this.responseMs = Math.min(responseMs.longest, this.responseMs * 2);
       } else {
         this.retryAt = clock.monotonic() + this.retryMs;
         this.retryMs = Math.min(retryMs.longest, this.retryMs * 2);

@@ -83,7 +83,7 @@ describe('admission of pods', () => {
     );
   });
 
-  it('delays further rejections of pods of one controller, and admits the pods if they fit by then', async () => {
+  it('delays repeated rejections of pods of one controller, and admits the pods if they fit by then', async () => {
     await harness.start({ maxPods: 1 });
     harness.cluster.add(harness.pod('first'));
     await harness.run(100);

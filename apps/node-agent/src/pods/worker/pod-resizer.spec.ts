@@ -186,7 +186,7 @@ describe('resizing a pod in place', () => {
       expect(harness.cluster.events.join()).not.toContain('Resize');
     });
 
-    it('raises limits of the pod before those of its containers, and lowers them afterwards', async () => {
+    it('raises limits of the pod before the limits of its containers, and lowers them afterwards', async () => {
       await addLimited();
       await resizePod(both('2', '100Mi'));
       expect(harness.runtime.takeCalls()).toEqual([

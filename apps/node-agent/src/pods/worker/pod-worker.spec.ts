@@ -165,7 +165,7 @@ describe('pod worker', () => {
 
   it('kills a container whose postStart hook fails', async () => {
     await harness.start();
-    harness.runtime.execAnswers.set('false', { exitCode: 1, output: 'no' });
+    harness.runtime.execResults.set('false', { exitCode: 1, output: 'no' });
     harness.cluster.add(
       harness.pod(
         'web',
@@ -220,7 +220,7 @@ describe('pod worker', () => {
 
   it('restarts a container whose liveness probe fails', async () => {
     await harness.start();
-    harness.runtime.execAnswers.set('check', { exitCode: 1, output: 'bad' });
+    harness.runtime.execResults.set('check', { exitCode: 1, output: 'bad' });
     harness.cluster.add(
       harness.pod('web', (pod) => {
         pod.spec!.containers[0]!.livenessProbe = {
@@ -232,23 +232,23 @@ describe('pod worker', () => {
     );
     await harness.run(100);
     expect(harness.runtime.running('main')?.attempt).toBe(0);
-    harness.runtime.execAnswers.clear();
+    harness.runtime.execResults.clear();
     await harness.run(100);
     await harness.run(3000);
-    harness.runtime.execAnswers.set('check', { exitCode: 1, output: 'bad' });
+    harness.runtime.execResults.set('check', { exitCode: 1, output: 'bad' });
     await harness.run(4000);
     expect(harness.cluster.events).toContain('Warning Unhealthy Pod/web: Liveness probe failed: bad');
     expect(harness.cluster.events).toContain(
       'Normal Killing Pod/web: Container main failed liveness probe, will be restarted',
     );
-    harness.runtime.execAnswers.clear();
+    harness.runtime.execResults.clear();
     await harness.run(100);
     expect(harness.runtime.running('main')?.attempt).toBe(1);
   });
 
   it('is ready after its startup and readiness probes succeed', async () => {
     await harness.start();
-    harness.runtime.execAnswers.set('up', { exitCode: 1, output: '' });
+    harness.runtime.execResults.set('up', { exitCode: 1, output: '' });
     harness.cluster.add(
       harness.pod('web', (pod) => {
         const probe = { exec: { command: ['up'] }, periodSeconds: 1, failureThreshold: 30 };
@@ -265,7 +265,7 @@ describe('pod worker', () => {
       reason: 'ContainersNotReady',
       message: 'containers with unready status: [main]',
     });
-    harness.runtime.execAnswers.clear();
+    harness.runtime.execResults.clear();
     await harness.run(1500);
     expect(harness.status('web').containerStatuses?.[0]).toMatchObject({ started: true, ready: true });
   });
@@ -484,7 +484,7 @@ describe('pod worker', () => {
     expect(ready()).toMatchObject({
       status: 'False',
       reason: 'KubeletNotReady',
-      message: 'container runtime is down: the engine does not answer',
+      message: 'container runtime is down: the engine does not respond',
     });
     harness.runtime.isAvailable = true;
     await harness.run(15_000);

@@ -54,7 +54,7 @@ describe('the restart rule RestartAllContainers', () => {
     expect(condition('AllContainersRestarting')?.status).toBe('False');
   });
 
-  it('delays only the container that causes further restarts', async () => {
+  it('delays only the container that causes repeated restarts', async () => {
     await add([container('watcher', restartAll('In', 42)), container('worker')]);
     await exit('watcher', 42);
     await exit('watcher', 42);

@@ -145,9 +145,9 @@ export class StatusWriter implements OnModuleDestroy {
     try {
       const patch = { metadata: { uid: uidOf(pod) }, status: statusPatch(wanted, entry.written) };
       const options = { subresource: 'status' };
-      const answer = await this.client.patch(resources.pods, { namespace, name }, 'strategic', patch, options);
+      const response = await this.client.patch(resources.pods, { namespace, name }, 'strategic', patch, options);
       entry.written = wanted;
-      entry.version = versionOf(answer);
+      entry.version = versionOf(response);
       entry.failures = 0;
     } catch (error) {
       // The pod was deleted, or replaced by another of the same name.

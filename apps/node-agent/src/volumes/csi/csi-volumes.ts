@@ -35,7 +35,7 @@ interface Mounting {
   readonly driverObject: DriverObject;
   readonly has: (capability: number) => boolean;
   readonly driverSetsGroup: boolean;
-  /** The volume's directory in that of the pod. */
+  /** The volume's directory in the pod's directory. */
   readonly directory: string;
   readonly data: VolumeData;
   readonly forDriver: (file: string) => string;

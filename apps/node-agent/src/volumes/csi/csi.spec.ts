@@ -136,7 +136,7 @@ describe('CSI', () => {
     expect(cluster.get(resources.csiNodes, 'n1')?.metadata?.ownerReferences?.[0]?.uid).toBe('new-uid');
   });
 
-  it('registers drivers although another one does not answer', async () => {
+  it('registers drivers although another one does not respond', async () => {
     const registry = path.join(root, 'plugins_registry');
     const connections: net.Socket[] = [];
     const silent = net.createServer((socket) => connections.push(socket));

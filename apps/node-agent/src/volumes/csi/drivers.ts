@@ -112,7 +112,7 @@ export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
     if (driver !== undefined) this.close(driver.client);
   }
 
-  /** Resolves when all drivers that were found have answered. A driver that does not answer delays no other. */
+  /** Resolves when all drivers that were found have responded. A driver that does not respond delays no other. */
   private async look(): Promise<void> {
     const scan = this.scanning.then(() => this.scan());
     this.scanning = scan.catch((error: unknown) => this.retry(error));
@@ -186,12 +186,12 @@ export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
           throw new Error(`none of the versions ${supportedVersions.join(', ')} of CSI is supported`);
         const { nodeId, maxVolumesPerNode, accessibleTopology } = await driver.call(nodeService.nodeGetInfo, {});
         const topology = accessibleTopology?.segments ?? {};
-        const facts = { name, nodeId, maxVolumes: Number(maxVolumesPerNode), topology };
-        await this.writes.run(() => publishDriver(this.client, this.config.nodeName, facts));
+        const driverInfo = { name, nodeId, maxVolumes: Number(maxVolumesPerNode), topology };
+        await this.writes.run(() => publishDriver(this.client, this.config.nodeName, driverInfo));
       } catch (error) {
         this.close(driver);
         const cause = errorMessage(error);
-        // The usual registrar exits instead of answering.
+        // The usual registrar exits instead of responding.
         await registrar
           .call(registrationService.notifyRegistrationStatus, { pluginRegistered: false, error: cause })
           .catch(() => undefined);
