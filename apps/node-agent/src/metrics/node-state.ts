@@ -1,14 +1,7 @@
 import { type ContainerStatus, type SandboxStatus } from '#runtime';
+import { type VolumeCount } from '../volumes/volume-manager';
 import { type Family, gaugeFamily, type Sample } from './exposition';
 import { type ClaimUsage } from './volume-usage';
-
-/** How many volumes of a type the pods of this node use, and how many are mounted. */
-export interface VolumeCount {
-  /** For example `kubernetes.io/configmap`. */
-  readonly plugin: string;
-  readonly wanted: number;
-  readonly mounted: number;
-}
 
 export interface NodeState {
   readonly nodeName: string;

@@ -2,7 +2,6 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { KeyedMutex } from '#machinery';
 import { type PodAddresses } from '../containers/downward';
-import { type VolumeCount } from '../metrics/node-state';
 import { type PodObject, uidOf } from '../pods/pod-containers';
 import { contentVolumes } from './content-volumes';
 import { inlineCsi } from './csi/volume-request';
@@ -19,6 +18,14 @@ import {
   type VolumePlugin,
   type VolumeServices,
 } from './volume';
+
+/** How many volumes of a type the pods of this node use, and how many are mounted. */
+export interface VolumeCount {
+  /** For example `kubernetes.io/configmap`. */
+  readonly plugin: string;
+  readonly wanted: number;
+  readonly mounted: number;
+}
 
 /**
  * Sets up the volumes of this node's pods, in `<pods>/<uid>/volumes/<type>/<name>`. A restarted agent needs none of the

@@ -4,9 +4,8 @@ import { type EventRecorder } from '#controller';
 import { type Clock, type DeepReadonly, errorMessage } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Allocatable, type PodAddresses } from '../containers/downward';
-import { type ObjectReader } from '../node/object-reader';
-import { type CsiVolumes } from './csi/csi-volumes';
 import { type KubeletMetrics } from '../metrics/kubelet-metrics';
+import { type ObjectReader } from '../node/object-reader';
 import { type PodObject } from '../pods/pod-containers';
 import { type MemoryBacking } from './memory-backing';
 import { type mount } from './mounts';
@@ -48,6 +47,31 @@ export interface VolumeContext {
   readonly previous?: MountedVolume;
 }
 
+/** A volume as its driver knows it, whether from a PersistentVolume or directly from a pod. */
+export interface CsiVolume {
+  readonly driver: string;
+  readonly volumeHandle: string;
+  /** Name of the PersistentVolume, or of the volume in the pod. */
+  readonly name: string;
+  readonly isInline: boolean;
+  readonly isBlock: boolean;
+  readonly isReadOnly: boolean;
+  readonly fsType: string;
+  readonly mountOptions: readonly string[];
+  readonly accessModes: readonly string[];
+  readonly attributes: Readonly<Record<string, string>>;
+  readonly stageSecret?: SecretReference;
+  readonly publishSecret?: SecretReference;
+  readonly expandSecret?: SecretReference;
+  /** The volume has grown to this number of bytes, and its file system has to follow. */
+  readonly expandTo?: bigint;
+}
+
+interface SecretReference {
+  readonly name?: string;
+  readonly namespace?: string;
+}
+
 /** Dependencies of volume plugins. */
 export interface VolumeServices {
   readonly client: ObjectClient;
@@ -62,7 +86,10 @@ export interface VolumeServices {
   /** Default: mount(8). */
   readonly mount?: typeof mount;
   /** Absent: volumes of CSI drivers are not supported. */
-  readonly csi?: Pick<CsiVolumes, 'mount' | 'unmount'>;
+  readonly csi?: {
+    mount(context: VolumeContext, volume: CsiVolume): Promise<MountedVolume>;
+    unmount(podDirectory: string): Promise<void>;
+  };
   /** Absent: all files are on disk. */
   readonly memory?: MemoryBacking;
   /** For events about expanded file systems. Absent: none are recorded. */

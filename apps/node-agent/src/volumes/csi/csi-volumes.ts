@@ -11,7 +11,14 @@ import { ObjectReader } from '../../node/object-reader';
 import { CLIENT, CLOCK, CONFIG } from '../../tokens';
 import { applyFsGroup } from '../fs-group';
 import { requestToken } from '../payloads';
-import { asVolumeError, type MountedVolume, type VolumeContext, type VolumeError, VolumePending } from '../volume';
+import {
+  asVolumeError,
+  type CsiVolume,
+  type MountedVolume,
+  type VolumeContext,
+  type VolumeError,
+  VolumePending,
+} from '../volume';
 import { CsiDrivers } from './drivers';
 import {
   pathsForDrivers,
@@ -23,7 +30,7 @@ import {
   volumesOfNode,
   writeData,
 } from './volume-data';
-import { appliesFsGroup, capabilityOf, type CsiVolume, podAttributes, sha256 } from './volume-request';
+import { appliesFsGroup, capabilityOf, podAttributes, sha256 } from './volume-request';
 
 type DriverObject = DeepReadonly<CSIDriver> | undefined;
 

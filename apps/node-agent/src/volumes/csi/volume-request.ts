@@ -1,33 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type CSIDriver, type PersistentVolume, type PersistentVolumeClaim } from '#api';
-import { type DeepReadonly, parseQuantity, wholeValue } from '#machinery';
+import { type DeepReadonly, isConditionTrue, parseQuantity, wholeValue } from '#machinery';
 import { type AccessMode, type VolumeCapability } from '#protocols/csi';
-import { type VolumeContext, type VolumePlugin, type VolumeServices } from '../volume';
-
-/** A volume as its driver knows it, whether from a PersistentVolume or directly from a pod. */
-export interface CsiVolume {
-  readonly driver: string;
-  readonly volumeHandle: string;
-  /** Name of the PersistentVolume, or of the volume in the pod. */
-  readonly name: string;
-  readonly isInline: boolean;
-  readonly isBlock: boolean;
-  readonly isReadOnly: boolean;
-  readonly fsType: string;
-  readonly mountOptions: readonly string[];
-  readonly accessModes: readonly string[];
-  readonly attributes: Readonly<Record<string, string>>;
-  readonly stageSecret?: SecretReference;
-  readonly publishSecret?: SecretReference;
-  readonly expandSecret?: SecretReference;
-  /** The volume has grown to this number of bytes, and its file system has to follow. */
-  readonly expandTo?: bigint;
-}
-
-interface SecretReference {
-  readonly name?: string;
-  readonly namespace?: string;
-}
+import { type CsiVolume, type VolumeContext, type VolumePlugin, type VolumeServices } from '../volume';
 
 /** @param isReadOnly as the pod wants it */
 export function persistentCsiVolume(
@@ -35,9 +10,7 @@ export function persistentCsiVolume(
   claim: DeepReadonly<PersistentVolumeClaim>,
   isReadOnly: boolean,
 ): CsiVolume {
-  const isGrown = claim.status?.conditions?.some(
-    ({ type, status }) => type === 'FileSystemResizePending' && status === 'True',
-  );
+  const isGrown = isConditionTrue(claim.status, 'FileSystemResizePending');
   const source = spec!.csi!;
   return {
     driver: source.driver,
