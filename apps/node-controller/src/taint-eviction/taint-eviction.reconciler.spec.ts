@@ -30,7 +30,7 @@ describe('taint eviction', () => {
     cluster.informers
       .informer(resources.pods)
       .lister.list()
-      .map(({ metadata }) => metadata!.name!)
+      .map(({ metadata }) => metadata.name)
       .sort();
 
   beforeEach(() => (cluster = new FakeCluster()));

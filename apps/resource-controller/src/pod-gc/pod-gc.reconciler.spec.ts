@@ -19,7 +19,7 @@ describe('pod garbage collection', () => {
     cluster.informers
       .informer(resources.pods)
       .lister.list()
-      .map(({ metadata }) => metadata!.name!)
+      .map(({ metadata }) => metadata.name)
       .sort();
 
   beforeEach(() => (cluster = new FakeCluster()));
