@@ -11,7 +11,6 @@ export {
   isPodTerminal,
   isPodTerminating,
   msUntilAvailable,
-  podCondition,
 } from './src/pod-state';
 export { computeQosClass, hasPodLevelResources, qosClassOf } from './src/qos';
 export { containerResources, isPodLevelResource, podLimits, podRequests, type ResourceAmounts } from './src/resources';

@@ -347,6 +347,8 @@ describeWith(podRuntimeNeeds, 'services', () => {
     await eventually(async () => {
       const { status } = await api.must<Service>('GET', `${SERVICES}/balanced`);
       const [ingress] = status?.loadBalancer?.ingress ?? [];
+      // Lookups of the host `undefined` would use up the time.
+      expect(ingress?.ip).toBeDefined();
       expect(who(await client.get(`http://${ingress?.ip}:30199`, 20))).toEqual(webNames());
     });
     await remove('balanced');

@@ -18,13 +18,6 @@ export function isPodTerminating(pod: PodView): boolean {
   return !isPodTerminal(pod) && pod.metadata?.deletionTimestamp !== undefined;
 }
 
-export function podCondition(
-  pod: PodView,
-  type: string,
-): NonNullable<NonNullable<PodView['status']>['conditions']>[number] | undefined {
-  return findCondition(pod.status, type);
-}
-
 export function isPodReady(pod: PodView): boolean {
   return isConditionTrue(pod.status, 'Ready');
 }
