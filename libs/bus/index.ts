@@ -1,14 +1,5 @@
 /** Requests and events between components, over NATS or within one process, with one contract. */
-export {
-  type Bus,
-  BusError,
-  type BusErrorCode,
-  type BusSubscription,
-  type Message,
-  type Payload,
-  type RequestOptions,
-  type SubscribeOptions,
-} from './src/bus';
+export { type Bus, BusError, type BusErrorCode, type BusSubscription, type Message, type Payload } from './src/bus';
 export {
   type EventMessage,
   type ObjectEvent,
@@ -18,7 +9,7 @@ export {
   isEventMessage,
   unbase32,
 } from './src/event-message';
-export { type Faults, withFaults } from './src/faults';
+export { withFaults } from './src/faults';
 export { type BusCredentials, type BusIdentity, inboxPrefix, requestSubjects } from './src/identity';
-export { type InProcessBusOptions, createInProcessBus } from './src/in-process-bus';
-export { type BusTls, type NatsBusOptions, createNatsBus } from './src/nats-bus';
+export { createInProcessBus } from './src/in-process-bus';
+export { type BusTls, createNatsBus } from './src/nats-bus';

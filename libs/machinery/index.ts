@@ -2,64 +2,31 @@
  * Pure functions on Kubernetes objects: no I/O, no clock of its own, no knowledge of particular kinds.
  */
 export { runSteps, type Steps } from './src/steps';
-export { applyConfiguration, type ApplyOptions } from './src/apply/applier';
+export { applyConfiguration } from './src/apply/applier';
 export { type FieldSet, fieldSetOf } from './src/apply/field-set';
 export { mergeTyped } from './src/apply/merge-typed';
 export { updateManagedFields, type VersionView, type WriteContext } from './src/apply/updater';
-export {
-  type BodyOptions,
-  decodeBody,
-  type DecodedBody,
-  decodingFailed,
-  duplicatesIn,
-  type FieldValidation,
-  parseText,
-  strictText,
-  unregistered,
-} from './src/body';
+export { type BodyOptions, decodeBody, decodingFailed, duplicatesIn, parseText, strictText, unregistered } from './src/body';
 export { type Clock, type Timer, delay, formatMicroTime, formatTime, systemClock } from './src/clock';
 export { type CronSchedule, CronScheduleError, parseCronSchedule } from './src/cron-schedule';
 export { findCondition, isConditionTrue, withCondition, withoutCondition, withTransitionTime } from './src/conditions';
 export { durationMs, formatDuration, parseDuration } from './src/duration';
 export { hasFinalizer, withFinalizer, withoutFinalizer } from './src/finalizers';
 export { asError, errorMessage } from './src/thrown';
-export { type Decoded, decodeValue, showEmptyCollections, zeroStruct } from './src/decode';
-export {
-  alreadyExists,
-  badRequest,
-  beingDeleted,
-  conflict,
-  expired,
-  forbidden,
-  generateNameConflict,
-  genericServerResponse,
-  internalError,
-  invalid,
-  methodNotSupported,
-  notAcceptable,
-  notFound,
-  optimisticLockText,
-  requestEntityTooLarge,
-  requestTimeout,
-  serviceUnavailable,
-  timeout,
-  tooManyRequests,
-  unauthorized,
-  unknownError,
-  unsupportedMediaType,
-} from './src/errors';
+export { decodeValue, showEmptyCollections, zeroStruct } from './src/decode';
+export { alreadyExists, badRequest, beingDeleted, conflict, expired, forbidden, generateNameConflict, genericServerResponse, internalError, invalid, methodNotSupported, notAcceptable, notFound, requestEntityTooLarge, requestTimeout, serviceUnavailable, timeout, tooManyRequests, unauthorized, unknownError, unsupportedMediaType } from './src/errors';
 export { chargeValidation, validationStopped, withValidationBudget } from './src/validation-budget';
 export { aggregate, field, formatFieldError } from './src/field-errors';
-export { type FieldError, type FieldErrorReason } from './src/field-error';
+export { type FieldError } from './src/field-error';
 export { FieldPath } from './src/field-path';
 export { type FieldRequirement, fieldsMatch, parseFieldSelector } from './src/field-selector';
-export { compareText, goNumber, goQuote, goValue } from './src/go-text';
+export { compareText, goQuote, goValue } from './src/go-text';
 export { goJsonKind } from './src/go-types';
 export { type IntOrString, scaledValue } from './src/int-or-string';
 export { applyJsonPatch, type JsonPatchResult } from './src/json-patch';
 export { copyJson, isObject, jsonEquals, type JsonObject, setOwn } from './src/json-tree';
 export { JsonSyntaxError } from './src/json-reader';
-export { decodeFrozenJson, decodeJson, encodeJson, type FrozenJsonOptions, type ParsedText } from './src/json-text';
+export { decodeFrozenJson, decodeJson, encodeJson, type ParsedText } from './src/json-text';
 export { parseJson } from './src/parse-json';
 export { freezeShared } from './src/frozen-json';
 export {
@@ -71,41 +38,11 @@ export {
   type GroupVersionKind,
   kindOf,
 } from './src/kinds';
-export { type LabelOperator, type LabelRequirement, type Labels, SelectorError } from './src/label-requirement';
-export {
-  type LabelMatcher,
-  type LabelSelector,
-  type LabelSelectorRequirement,
-  matchEverything,
-  labelSelectorMatcher,
-  labelsMatcher,
-  matchNothing,
-  parseLabelSelector,
-} from './src/label-selector';
+export { type LabelRequirement, type Labels, SelectorError } from './src/label-requirement';
+export { type LabelMatcher, type LabelSelector, matchEverything, labelSelectorMatcher, labelsMatcher, matchNothing, parseLabelSelector } from './src/label-selector';
 export { validateLabelName, validateLabels, validateLabelSelector } from './src/label-validation';
-export { applyMergePatch, createMergePatch, patchObject } from './src/merge-patch';
-export {
-  inclusiveRangeError,
-  isCIdentifier,
-  isConfigMapKey,
-  isDns1035Label,
-  isDns1123Label,
-  isDns1123Subdomain,
-  isHttpHeaderName,
-  isInRange,
-  isPathSegmentName,
-  isQualifiedName,
-  isRelaxedEnvVarName,
-  isValidLabelValue,
-  isValidPercent,
-  isValidPortName,
-  isValidPortNumber,
-  isWildcardDns1123Subdomain,
-  maskTrailingDash,
-  maxLengthError,
-  nodeNameOf,
-  regexError,
-} from './src/names';
+export { applyMergePatch } from './src/merge-patch';
+export { isCIdentifier, isConfigMapKey, isDns1035Label, isDns1123Label, isDns1123Subdomain, isHttpHeaderName, isInRange, isPathSegmentName, isQualifiedName, isRelaxedEnvVarName, isValidLabelValue, isValidPercent, isValidPortName, isValidPortNumber, isWildcardDns1123Subdomain, maskTrailingDash, nodeNameOf } from './src/names';
 export {
   type DeepReadonly,
   type JsonValue,
@@ -122,47 +59,14 @@ export {
   objectKey,
   parseKey,
 } from './src/objects';
-export {
-  addQuantities,
-  canonicalQuantity,
-  compareQuantities,
-  formatQuantity,
-  milliValue,
-  parseQuantity,
-  type Quantity,
-  QuantityError,
-  type QuantityFormat,
-  quantityOf,
-  quantityToNumber,
-  roundQuantityUp,
-  subtractQuantities,
-  wholeValue,
-  zeroQuantity,
-} from './src/quantity';
+export { addQuantities, canonicalQuantity, compareQuantities, formatQuantity, milliValue, parseQuantity, type Quantity, QuantityError, quantityOf, quantityToNumber, roundQuantityUp, subtractQuantities, wholeValue, zeroQuantity } from './src/quantity';
 export { DecodeError } from './src/scalars';
-export {
-  type FieldSchema,
-  freeForm,
-  type ListSchema,
-  type ListType,
-  type MapSchema,
-  type ScalarSchema,
-  type Schema,
-  type StructSchema,
-} from './src/schema';
-export {
-  ApiError,
-  type Status,
-  type StatusCause,
-  type StatusDetails,
-  type StatusReason,
-  hasReason,
-  ignoring,
-} from './src/status';
+export { type FieldSchema, freeForm, type ListSchema, type ListType, type ScalarSchema, type Schema, type StructSchema } from './src/schema';
+export { ApiError, type Status, type StatusReason, hasReason, ignoring } from './src/status';
 export { applyStrategicMergePatch } from './src/strategic-merge';
 export { nodesOf, strictErrorsOf } from './src/strict-errors';
 export { parseYaml, parseYamlDocuments, YamlSyntaxError } from './src/yaml-text';
 export { readAtMost } from './src/read-at-most';
 export { KeyedMutex, Semaphore } from './src/semaphore';
-export { type BackoffLimits, backoffMs } from './src/backoff';
+export { backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';

@@ -28,7 +28,6 @@ export { type ComponentContext, type ProcessContext } from './src/process-contex
 export { ProcessReporter } from './src/process-reporter';
 export { type Address, parsers } from './src/setting-kinds';
 export {
-  ineffectiveSettings,
   readSettings,
   type Setting,
   type Settings,

@@ -4,7 +4,6 @@ export {
   NodeBuilder,
   ObjectBuilder,
   PodBuilder,
-  WorkloadBuilder,
   deployment,
   node,
   pod,
@@ -13,7 +12,7 @@ export {
   statefulSet,
 } from './src/builders';
 export { FakeClock, settle } from './src/fake-clock';
-export { FakeCluster, type Write, apiError } from './src/fake-cluster';
+export { FakeCluster, apiError } from './src/fake-cluster';
 export { Random, seededRandom } from './src/random';
 export { type ReconcilerRun, startReconciler } from './src/run-reconciler';
 export { splitPair } from './src/split-pair';

@@ -1,4 +1,4 @@
-import { type ListMeta, type ObjectMeta } from './generated/types';
+import { type ListMeta } from './generated/types';
 
 // Types of server-side printing (KEP-869). They are not in the generated types, because they are not resources.
 
@@ -37,9 +37,3 @@ export interface TableRow {
   readonly object?: object;
 }
 
-/** The metadata of an object of any kind. */
-export interface PartialObjectMetadata {
-  readonly kind: 'PartialObjectMetadata';
-  readonly apiVersion: 'meta.k8s.io/v1';
-  readonly metadata: ObjectMeta;
-}

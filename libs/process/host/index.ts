@@ -1,6 +1,6 @@
 /** Files, programs and user IDs of the machine that this process runs on. */
 export { type DirectorySize, removeDirectory, measureDirectory } from './src/directory-trees';
-export { exists, ignoreMissing, ignoring } from './src/files';
+export { exists, ignoreMissing, ignoreCodes } from './src/files';
 export {
   type IdRange,
   type IdMaps,

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { durationMs } from '#machinery';
 import { isIpv4, parseBlock } from '#network';
-import { type Setting } from './settings';
 
 /** An address to listen on or connect to. */
 export interface Address {
@@ -41,7 +40,10 @@ export interface Kinds {
   choice: string;
 }
 
-type Parser<T> = (text: string, setting: Setting) => T;
+type Parser<T> = (
+  text: string,
+  setting: { readonly choices?: readonly string[]; readonly bounds?: readonly [number, number] },
+) => T;
 
 /** Parsers throw an `Error` whose message completes the sentence `X is "…", but …`. */
 export const parsers: { readonly [K in keyof Kinds]: Parser<Kinds[K]> } = {

@@ -18,7 +18,10 @@ const nameLabel = '__name__';
 /** Compiled once for each rule, since a page can have thousands of series. */
 const patterns = new WeakMap<Relabeling, RE2JS>();
 
-/** Applies rules to a series. @returns undefined if a rule drops it. @throws if an expression or an action is invalid */
+/**
+ * Applies rules to a series. @returns undefined if a rule drops it. @throws if an expression or an action is invalid
+ * @public loaded by `require`, which knip does not follow
+ */
 export function relabel(series: Series, rules: readonly Relabeling[]): Series | undefined {
   let labels: Labels | undefined = { ...series.labels, [nameLabel]: series.name };
   for (const rule of rules) {

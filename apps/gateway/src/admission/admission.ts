@@ -2,7 +2,7 @@ import { type ApiError, type DeepReadonly, forbidden } from '#machinery';
 import { type Admission, type AdmissionRequest } from '../storage/registry/admission-request';
 import { type TransactionPart } from '../storage/object-storage';
 
-export { type AdmissionRequest, type Operation } from '../storage/registry/admission-request';
+export { type AdmissionRequest } from '../storage/registry/admission-request';
 
 /**
  * One admission controller. `mutate` runs in the order of the list, before validation. `validate` runs on the object

@@ -4,7 +4,7 @@ import path from 'node:path';
 import tls from 'node:tls';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 import { type ImageFile, type LocalImage } from './docker-archive';
 import { type Architecture } from './pause-program';
 import { librariesOf, unusualDirectories } from './shared-libraries';
@@ -225,6 +225,6 @@ function withDirectories(files: readonly ImageFile[]): ImageFile[] {
 
 async function exists(file: string): Promise<boolean> {
   return access(file)
-    .then(() => true, ignoring('ENOENT', 'ENOTDIR', 'EACCES'))
+    .then(() => true, ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES'))
     .then(Boolean);
 }

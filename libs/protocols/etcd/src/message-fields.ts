@@ -14,7 +14,7 @@ export interface Field {
   readonly oneof?: string;
 }
 
-/** Full names of a method's message types. */
+/** Full names of a method's message types. @public for the generated code */
 export interface MethodTypes {
   readonly request: string;
   readonly response: string;

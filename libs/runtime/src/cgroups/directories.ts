@@ -1,6 +1,6 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 
 const root = '/sys/fs/cgroup';
 
@@ -17,13 +17,13 @@ async function cgroupPlaces(cgroup: string): Promise<string[]> {
  * the cgroup and recording the container.
  */
 export async function removeCgroup(cgroup: string): Promise<void> {
-  for (const place of await cgroupPlaces(cgroup)) await rmdir(place).catch(ignoring('ENOENT', 'ENOTDIR'));
+  for (const place of await cgroupPlaces(cgroup)) await rmdir(place).catch(ignoreCodes('ENOENT', 'ENOTDIR'));
 }
 
 /** The directories of a cgroup and of all groups below it, each after its children. */
 export async function cgroupTree(cgroup: string): Promise<string[]> {
   const below = async (directory: string): Promise<string[]> => {
-    const entries = await readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT', 'ENOTDIR'));
+    const entries = await readdir(directory, { withFileTypes: true }).catch(ignoreCodes('ENOENT', 'ENOTDIR'));
     if (entries === undefined) return [];
     const children = entries
       .filter((entry) => entry.isDirectory())

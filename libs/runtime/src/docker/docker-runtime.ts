@@ -3,7 +3,7 @@ import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
 import { type ImageCredentials, type ImageStatus } from '#images';
 import { delay, errorMessage } from '#machinery';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
@@ -457,5 +457,5 @@ function ofPod(uid: string | undefined): string[] {
 /** Creates the source of a mount as a directory if it does not exist, like containerd. */
 async function makeMissing(hostPath: string): Promise<void> {
   // An agent in a container with a read-only root does not see the path. The engine reports it if the host lacks it, too.
-  await mkdir(hostPath, { recursive: true }).catch(ignoring('EEXIST', 'EROFS', 'ENOENT'));
+  await mkdir(hostPath, { recursive: true }).catch(ignoreCodes('EEXIST', 'EROFS', 'ENOENT'));
 }

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 
 /**
  * Kills a process of the engine's host and all its descendants, because the engine has no call that ends a command in a
@@ -18,7 +18,7 @@ export async function killTree(pid: number): Promise<boolean> {
 }
 
 async function childrenOf(pid: number): Promise<number[]> {
-  const text = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(ignoring('ENOENT', 'ESRCH'));
+  const text = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(ignoreCodes('ENOENT', 'ESRCH'));
   return text?.split(' ').filter(Boolean).map(Number) ?? [];
 }
 

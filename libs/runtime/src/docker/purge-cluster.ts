@@ -1,5 +1,5 @@
 import { rmdir } from 'node:fs/promises';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
 import { isLocalImage } from '../local-image';
@@ -108,7 +108,7 @@ async function containerExists(docker: DockerApi, id: string): Promise<boolean> 
 /** The engine removes the control groups of containers, but not the parents that it created for them. systemd removes its own. */
 async function removeIfEmpty(directory: string): Promise<void> {
   // It does not exist, another engine of this machine uses it, or only root may remove it. An empty group does no harm.
-  await rmdir(directory).catch(ignoring('ENOENT', 'ENOTDIR', 'EBUSY', 'ENOTEMPTY', 'EACCES', 'EPERM', 'EROFS'));
+  await rmdir(directory).catch(ignoreCodes('ENOENT', 'ENOTDIR', 'EBUSY', 'ENOTEMPTY', 'EACCES', 'EPERM', 'EROFS'));
 }
 
 /** Removes the images of `nestor.local/`, unless a cluster has containers on this engine. */

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { ignoreMissing, ignoring, tryProgram } from '#process/host';
+import { ignoreMissing, ignoreCodes, tryProgram } from '#process/host';
 import { killTree } from '../docker/process-tree';
 import { type ExecOptions } from '../container-runtime';
 import { type OciProcess } from './oci/spec-types';
@@ -146,7 +146,7 @@ async function terminalOf(pid: number | undefined): Promise<string | undefined> 
 }
 
 async function unlessGone<T>(value: Promise<T>): Promise<T | undefined> {
-  return value.catch(ignoring('ENOENT', 'ESRCH'));
+  return value.catch(ignoreCodes('ENOENT', 'ESRCH'));
 }
 
 /** The process ID that the OCI runtime has written; undefined if it did not start the command. */

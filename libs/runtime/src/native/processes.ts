@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 
 /** Identifies a process even after its ID has been reused. */
 export interface ProcessRef {
@@ -37,6 +37,6 @@ export async function signalProcess(ref: ProcessRef | undefined, signal: NodeJS.
 
 /** The fields of /proc/pid/stat after the command name, which may contain spaces and parentheses (proc(5)). */
 async function statOf(pid: number): Promise<string[] | undefined> {
-  const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(ignoring('ENOENT', 'ESRCH'));
+  const text = await readFile(`/proc/${pid}/stat`, 'utf8').catch(ignoreCodes('ENOENT', 'ESRCH'));
   return text?.slice(text.lastIndexOf(')') + 2).split(' ');
 }

@@ -1,7 +1,7 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 import { type Layout } from './layout';
 import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
@@ -105,5 +105,5 @@ async function ends(clock: Clock, processes: readonly FoundProcess[]): Promise<v
 }
 
 async function argumentsOf(pid: number): Promise<string[]> {
-  return (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(ignoring('ENOENT', 'ESRCH')))?.split('\0') ?? [];
+  return (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(ignoreCodes('ENOENT', 'ESRCH')))?.split('\0') ?? [];
 }

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
-import { ignoring } from '#process/host';
+import { ignoreCodes } from '#process/host';
 
 /** The content of a file of the kernel; undefined: it does not exist, or is not accessible. */
 export async function readKernelFile(file: string): Promise<string | undefined> {
-  return readFile(file, 'utf8').catch(ignoring('ENOENT', 'ESRCH', 'EACCES', 'ENODEV', 'EOPNOTSUPP'));
+  return readFile(file, 'utf8').catch(ignoreCodes('ENOENT', 'ESRCH', 'EACCES', 'ENODEV', 'EOPNOTSUPP'));
 }
 
 /** The value of a line `name value`; 0 if there is none. */

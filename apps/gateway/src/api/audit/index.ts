@@ -18,6 +18,7 @@ export interface RunningAuditor extends Auditor {
 /**
  * Opens the audit log and the connection to the webhook. Rejects with a `SettingsError` for an invalid
  * policy, and if the log cannot be written or the webhook's kubeconfig cannot be read.
+ * @public loaded by `require`, which knip does not follow
  */
 export async function createAuditor(config: AuditConfig, clock: Clock, logger: Logger): Promise<RunningAuditor> {
   const policy = parseAuditPolicy(config.policy);

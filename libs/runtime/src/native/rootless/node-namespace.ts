@@ -8,7 +8,7 @@ import {
   idMapArguments,
   type IdMaps,
   ignoreMissing,
-  ignoring,
+  ignoreCodes,
   ownIds,
   type User,
   withSubordinateIds,
@@ -181,7 +181,7 @@ async function processesIn(user: string): Promise<ProcessRef[]> {
 
 /** The identity of a process's user namespace; undefined if the process has ended or belongs to another user. */
 async function userNamespaceOf(pid: number): Promise<string | undefined> {
-  return readlink(`/proc/${pid}/ns/user`).catch(ignoring('ENOENT', 'ESRCH', 'EACCES', 'EPERM'));
+  return readlink(`/proc/${pid}/ns/user`).catch(ignoreCodes('ENOENT', 'ESRCH', 'EACCES', 'EPERM'));
 }
 
 function recordOf(directory: string, suffix = ''): string {

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { type IdMaps, ignoring, parseIdMap } from '#process/host';
+import { type IdMaps, ignoreCodes, parseIdMap } from '#process/host';
 
 /** The user namespace of an unprivileged user in which this process is root. */
 export interface UserNamespace extends IdMaps {
@@ -60,5 +60,5 @@ export async function userNamespaceObstacles(read: ReadSetting = readSysctl): Pr
 
 async function readSysctl(setting: string): Promise<string | undefined> {
   // ENOENT: the kernel does not have the setting. EACCES: only root may read it, so its value is unknown.
-  return readFile(`/proc/sys/${setting.replaceAll('.', '/')}`, 'utf8').catch(ignoring('ENOENT', 'EACCES'));
+  return readFile(`/proc/sys/${setting.replaceAll('.', '/')}`, 'utf8').catch(ignoreCodes('ENOENT', 'EACCES'));
 }

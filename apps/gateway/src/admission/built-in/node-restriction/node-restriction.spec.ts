@@ -2,7 +2,7 @@ import { type Node, type Pod, type ResourceDefinition, resources } from '#api';
 import { type KubernetesObject } from '#machinery';
 import { createCertificateRequest } from '#pki';
 import { type ServedResource } from '../../../core/resources/served-resource';
-import { type AdmissionRequest, type Operation } from '../../admission';
+import { type AdmissionRequest, type Operation } from '../../../storage/registry/admission-request';
 import { nodeRestriction } from './node-restriction';
 
 const mirror = { 'kubernetes.io/config.mirror': 'x' };
