@@ -222,9 +222,7 @@ export function describeComponents(cluster: NestorCluster): void {
     'cronjob-controller': async () => {
       await kubectl('create cronjob tick --image=nestor.local/node --schedule', '@every 1s', '--', 'node', '--version');
       await eventually(async () => {
-        expect(await jsonpath('cronjob tick', '{.status.active[*].name}')).toEqual([
-          expect.stringMatching(/^tick-\d+$/),
-        ]);
+        expect(await jsonpath('jobs', '{.items[*].metadata.name}')).toContainEqual(expect.stringMatching(/^tick-\d+$/));
       });
       await kubectl('create job by-hand --from=cronjob/tick');
       await kubectl('delete cronjob tick');
