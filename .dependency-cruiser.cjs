@@ -23,7 +23,7 @@ module.exports = {
       name: 'apps-are-islands',
       comment: 'Only the composition root may use other apps.',
       severity: 'error',
-      from: { path: '^apps/([^/]+)/', pathNot: '^apps/nestor/src/(cluster[.]ts$|composition/)' },
+      from: { path: '^apps/([^/]+)/', pathNot: '^apps/nestor/src/cluster/' },
       to: { path: '^apps/', pathNot: '^apps/($1/|components[.]ts$)' },
     },
     ...gatewayRules,
