@@ -13,7 +13,14 @@ const loader = join(dist, 'libs/process/bundle/index.js');
 if (process.argv.includes('--cache')) {
   const { cacheFile, compile, evaluate } = createRequire(import.meta.url)(loader);
   const script = compile();
-  evaluate(script).preload();
+  const bundle = evaluate(script);
+  bundle.preload();
+  // V8 compiles a function at its first call, so only a cluster that has started leaves the code of a start in the cache.
+  try {
+    await (await bundle.entries['apps/nestor/testing/host.js']().startHost({ nodes: 1 })).stop();
+  } catch (error) {
+    console.warn(`nestor will start more slowly, because the build cannot start a cluster here: ${error.message}`);
+  }
   writeFileSync(cacheFile, script.createCachedData());
   process.exit(0);
 }
@@ -32,9 +39,11 @@ const entries = [
 // Most clusters run without these.
 const optional = ['dashboard', 'federation', 'ingress', 'logs'];
 const always = apps.filter((name) => !optional.includes(name));
-const preloaded = ['apps/nestor/src/up/foreground.js', ...always.map((name) => `apps/${name}/index.js`)].filter(
-  (path) => existsSync(join(dist, path)),
-);
+const preloaded = [
+  'apps/nestor/src/up/foreground.js',
+  'apps/nestor/src/config/resolve-config.js',
+  ...always.map((name) => `apps/${name}/index.js`),
+].filter((path) => existsSync(join(dist, path)));
 const load = (path) => `require(${JSON.stringify(`./${path}`)})`;
 
 await build({
@@ -91,3 +100,4 @@ const { status, stderr } = spawnSync(process.execPath, [fileURLToPath(import.met
   encoding: 'utf8',
 });
 if (status !== 0) throw new Error(`cannot compile the bundle:\n${stderr}`);
+process.stderr.write(stderr);
