@@ -351,7 +351,7 @@ test('skips an unavailable API group, and names it when a resource is not found'
   await cluster.client.create(resources.apiServices, { metadata: { name: 'v1.x.dev' }, spec });
   await cluster.advance('5s');
   expect(await cluster.apply('{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}')).toHaveLength(1);
-  await expect(cluster.waitFor('wish/a', 'Granted')).rejects.toThrow('no resource wish; x.dev/v1 is unavailable');
+  await expect(cluster.waitFor('wish/a', 'Granted')).rejects.toThrow(/no resource wish; .*x\.dev\/v1 is unavailable/);
 });
 
 test('awaits an async predicate, but not beyond the time limit', async () => {

@@ -12,13 +12,13 @@ const turns = async (count: number): Promise<void> => {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve));
 };
 
-test('waits for requests, and for the work that follows their answers', async () => {
+test('waits for requests, and for the work that follows their responses', async () => {
   const { quiescence, bus } = create();
   const log: string[] = [];
   bus.serve('slow', 'q', async () => {
     // Work outside this thread, such as signing, is invisible for many turns of the event loop.
     await turns(50);
-    return 'answer';
+    return 'response';
   });
   void bus.request('slow', {}, { deadlineMs: 1000 }).then(async () => {
     await turns(2);
@@ -36,6 +36,18 @@ test('waits for requests, and for the work that follows their answers', async ()
 test('waits for components with pending work', async () => {
   let isIdle = false;
   const { quiescence } = create(() => isIdle);
+  void turns(50).then(() => (isIdle = true));
+  await quiescence.settle();
+  expect(isIdle).toBe(true);
+});
+
+test('does not take a pause of the process for work that waits for the clock', async () => {
+  let isIdle = false;
+  let time = 0;
+  const { quiescence } = create(
+    () => isIdle,
+    () => (time += 1000),
+  );
   void turns(50).then(() => (isIdle = true));
   await quiescence.settle();
   expect(isIdle).toBe(true);

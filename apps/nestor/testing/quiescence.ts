@@ -14,6 +14,8 @@ export interface QuiescenceOptions {
 const QUIET_TURNS = 4;
 /** Pending work without activity for this long, in real time, waits for the cluster's clock. */
 const STALLED_MS = 25;
+/** A busy machine may not run the process at all in that time, so this many turns must pass too. */
+const STALLED_TURNS = 100;
 
 /**
  * Detects when a cluster in this process is idle: the bus has no pending requests or messages, no work queue processes a key, and
@@ -62,17 +64,17 @@ export class Quiescence {
   async settle(): Promise<void> {
     let seen = this.moves;
     let movedAt = this.options.now();
-    for (let quiet = 0; quiet < QUIET_TURNS;) {
+    for (let quiet = 0, turns = 0; quiet < QUIET_TURNS; turns++) {
       await nextTurn();
       if (this.moves !== seen) {
         seen = this.moves;
         movedAt = this.options.now();
-        quiet = 0;
+        quiet = turns = 0;
       } else if ((this.underWay === 0 && this.options.isIdle()) || this.stalledAt === seen) {
         quiet++;
       } else {
         quiet = 0;
-        if (this.options.now() - movedAt > STALLED_MS) this.stalledAt = seen;
+        if (turns > STALLED_TURNS && this.options.now() - movedAt > STALLED_MS) this.stalledAt = seen;
       }
     }
   }
