@@ -8,7 +8,7 @@ export const settings = wiring({
   CHECK_TIMEOUT: {
     kind: 'duration',
     default: '3s',
-    help: 'time after which an unanswered check counts as failed',
+    help: 'time after which a check without a response counts as failed',
   },
   CONNECT_TIMEOUT: {
     kind: 'duration',

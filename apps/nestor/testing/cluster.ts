@@ -156,9 +156,9 @@ function checkOptions(owner: string, options: unknown, known: readonly string[])
   if (unknown !== undefined) throw new TypeError(`${owner} has no option ${unknown}, only ${known.join(', ')}`);
 }
 
-/** Parses the answer in the test's own context, and throws errors there. */
-async function take<T>(answer: Promise<string>): Promise<T> {
-  const { value, status, error } = decodeJson(await answer) as unknown as Outcome;
+/** Parses the response in the test's own context, and throws errors there. */
+async function take<T>(response: Promise<string>): Promise<T> {
+  const { value, status, error } = decodeJson(await response) as unknown as Outcome;
   if (status !== undefined) throw new ApiError(status as Status);
   if (error !== undefined) throw new Error(error);
   return value as T;

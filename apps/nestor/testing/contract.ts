@@ -3,7 +3,7 @@ import { type Clock } from '#machinery';
 import { type ObjectRef } from './object-ref';
 
 /**
- * The interface between the test and the cluster. Answers are the JSON of an `Outcome`, and the test parses them. A test runner
+ * The interface between the test and the cluster. Responses are the JSON of an `Outcome`, and the test parses them. A test runner
  * may give each test its own built-in classes, and objects with another `Object` are not strictly equal to the test's.
  */
 export interface Host {

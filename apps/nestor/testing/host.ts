@@ -120,7 +120,7 @@ class ClusterHost implements Host {
   }
 
   call(method: string, args: readonly unknown[]): Promise<string> {
-    return answer(() => {
+    return respond(() => {
       const calls = this.parts.client as unknown as Readonly<Record<string, (...args: unknown[]) => Promise<unknown>>>;
       return calls[method]!(...args.map(copy));
     });
@@ -128,7 +128,7 @@ class ClusterHost implements Host {
 
   apply(manifests: unknown): Promise<string> {
     const { client } = this.parts;
-    return answer(() => {
+    return respond(() => {
       const objects: KubernetesObject[] =
         typeof manifests === 'string'
           ? readManifests(manifests)
@@ -153,16 +153,16 @@ class ClusterHost implements Host {
   waitFor: Host['waitFor'] = (ref, condition, { namespace = 'default', timeoutMs = WAIT_MS }) => {
     const { client, changes } = this.parts;
     const judged = typeof condition === 'string' ? condition : (object: unknown) => condition(encodeJson(object));
-    return answer(() => waitFor(client, this.discovery, changes, { ref, condition: judged, namespace, timeoutMs }));
+    return respond(() => waitFor(client, this.discovery, changes, { ref, condition: judged, namespace, timeoutMs }));
   };
 
   advance(duration: number | string): Promise<string> {
     const { clock, quiescence } = this.parts;
-    return answer(() => clock.advance(durationMs(duration), () => quiescence.settle()));
+    return respond(() => clock.advance(durationMs(duration), () => quiescence.settle()));
   }
 
   async writeKubeconfig(): Promise<string> {
-    return answer(async () => {
+    return respond(async () => {
       const directory = await (this.directory ??= mkdtemp(join(tmpdir(), 'nestor-testing-')));
       const file = join(directory, 'kubeconfig');
       await writeFile(file, this.kubeconfig, { mode: 0o600 });
@@ -171,7 +171,7 @@ class ClusterHost implements Host {
   }
 
   stopNode(name: string): Promise<string> {
-    return answer(async () => {
+    return respond(async () => {
       const agent = this.parts.cluster.agents.get(name);
       if (agent === undefined) throw new Error(`there is no node ${name}: the nodes are ${this.nodes.join(', ')}`);
       await agent.stop();
@@ -179,7 +179,7 @@ class ClusterHost implements Host {
   }
 
   stop(): Promise<string> {
-    return (this.stopped ??= answer(async () => {
+    return (this.stopped ??= respond(async () => {
       const { cluster, changes, closeBus } = this.parts;
       await this.hurried(cluster.stop());
       changes.stop();
@@ -210,7 +210,7 @@ function copy(value: unknown): unknown {
   return value === undefined ? undefined : decodeJson(encodeJson(value));
 }
 
-async function answer(act: () => Promise<unknown>): Promise<string> {
+async function respond(act: () => Promise<unknown>): Promise<string> {
   return encodeJson(await outcomeOf(act));
 }
 

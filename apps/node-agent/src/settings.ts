@@ -11,7 +11,7 @@ export const settings = {
   NODES: {
     kind: 'integer',
     default: '1',
-    help: 'number of nodes; further ones are named NODE_NAME-1, NODE_NAME-2 …',
+    help: 'number of nodes; additional ones are named NODE_NAME-1, NODE_NAME-2 …',
   },
   RUNTIME: {
     kind: 'choice',

@@ -18,7 +18,7 @@ export interface ClientFactoryOptions {
 export class ClientFactory {
   readonly refusedWrites: RefusedWrites;
   private readonly clients = new Map<string, ClosableObjectClient>();
-  private readonly answers = new Map<string, AnswerCounts>();
+  private readonly responses = new Map<string, ResponseCounts>();
 
   constructor(private readonly options: ClientFactoryOptions) {
     this.refusedWrites = new RefusedWrites(options.clock);
@@ -40,8 +40,8 @@ export class ClientFactory {
     const key = `${user} ${agent}`;
     let client = this.clients.get(key);
     if (client === undefined) {
-      const counts = new AnswerCounts();
-      this.answers.set(key, counts);
+      const counts = new ResponseCounts();
+      this.responses.set(key, counts);
       client = createBusClient({
         ...this.options,
         fence,
@@ -69,7 +69,7 @@ export class ClientFactory {
       registers: [registry],
       collect: () => {
         total.reset();
-        for (const [key, counts] of this.answers) {
+        for (const [key, counts] of this.responses) {
           if (!isMeant(key)) continue;
           for (const { method, code, count } of counts.list()) total.inc({ method, code, host: 'gateway' }, count);
         }
@@ -78,8 +78,8 @@ export class ClientFactory {
   }
 }
 
-/** Counts answers by method and status code. */
-class AnswerCounts {
+/** Counts responses by method and status code. */
+class ResponseCounts {
   private readonly counts = new Map<string, number>();
 
   add(method: string, status: number): void {

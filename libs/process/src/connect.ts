@@ -200,7 +200,7 @@ function dependencies(
     if (missing.length > 0) throw new Error(`not in sync yet: ${missing.join(', ')}`);
   });
   process.page('/debug/informers', () => informers.dump());
-  // The first component uses the registry of the process; further ones, such as simulated nodes, get their own.
+  // The first component uses the registry of the process; additional ones, such as simulated nodes, get their own.
   const registries = [process.metrics];
   return process.add(
     new ComponentDependencies({

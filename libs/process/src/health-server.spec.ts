@@ -19,8 +19,8 @@ describe('the health server', () => {
     },
   ];
   const get = async (path: string, method = 'GET'): Promise<[number, string]> => {
-    const answer = await fetch(`http://127.0.0.1:${server.address.port}${path}`, { method });
-    return [answer.status, await answer.text()];
+    const response = await fetch(`http://127.0.0.1:${server.address.port}${path}`, { method });
+    return [response.status, await response.text()];
   };
 
   beforeAll(async () => {
@@ -31,7 +31,7 @@ describe('the health server', () => {
   });
   afterAll(() => server.stop());
 
-  it('answers as upstream does', async () => {
+  it('responds as upstream does', async () => {
     expect(await get('/livez')).toEqual([200, 'ok']);
     expect(await get('/readyz')).toEqual([500, '[+]ping ok\n[-]ready failed: reason withheld\nreadyz check failed\n']);
     expect(await get('/readyz?exclude=ready')).toEqual([200, 'ok']);

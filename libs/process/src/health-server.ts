@@ -35,8 +35,8 @@ const HEADERS_MS = 5_000;
  */
 export async function startHealthServer(options: HealthServerOptions): Promise<RunningHealthServer> {
   const server = createServer({ headersTimeout: HEADERS_MS, requestTimeout: HEADERS_MS }, (request, response) => {
-    answer(options, request, response).catch((error: unknown) => {
-      options.logger.error({ err: error, path: request.url }, 'cannot answer on the health port');
+    respond(options, request, response).catch((error: unknown) => {
+      options.logger.error({ err: error, path: request.url }, 'cannot respond on the health port');
       if (response.headersSent) response.destroy();
       else reply(response, 500, 'internal server error\n');
     });
@@ -61,7 +61,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<R
   };
 }
 
-async function answer(
+async function respond(
   { checks, metrics, pages }: HealthServerOptions,
   request: IncomingMessage,
   response: ServerResponse,

@@ -1,7 +1,7 @@
 import { type RunningComponent, silentLogger } from '#telemetry';
 import { FakeClock, settle } from '#testing';
 import { type ProcessContext } from './process-context';
-import { type App, type Host, runApps } from './run-app';
+import { type Host, runApps } from './run-app';
 import { type SettingsTable } from './settings';
 
 /** A fake process that records output and exit codes. */
@@ -60,7 +60,7 @@ describe('runApps', () => {
               context = given;
               return start(given);
             },
-          } as App['component'],
+          },
         },
       ],
       host,

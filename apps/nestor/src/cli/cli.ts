@@ -124,7 +124,7 @@ function program(): Command {
     .option('--since <time>', 'a duration such as 90s, 15m, 2h, 7d, or a time such as 2026-01-31T10:00:00Z')
     .option('--until <time>', 'as --since')
     .option('--tail <count>', 'only the last lines; default: 100 without --since, otherwise all', integer(0, 1e9))
-    .option('-f, --follow', 'wait for further lines', false)
+    .option('-f, --follow', 'wait for new lines', false)
     .option('--timestamps', 'print the time of each line', false)
     .addOption(new Option('-o, --output <format>', 'format').choices(['text', 'raw', 'json']).default('text'))
     .addHelpText(

@@ -15,7 +15,7 @@ export function addStoreCommands(store: Command, dataDir: () => Option): void {
     .action(lazyCommand(async () => (await import('../commands/store-trio.js')).storeTrio));
   withStoreOptions(store.command('status'), dataDir)
     .description('print the status of each member: leader, term, applied index, revision')
-    .addHelpText('after', '\nFails if a member does not answer or reports errors.')
+    .addHelpText('after', '\nFails if a member does not respond or reports errors.')
     .action(lazyCommand(async () => (await import('../commands/store-status.js')).storeStatus));
   addMemberCommands(
     store

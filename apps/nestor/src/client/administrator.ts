@@ -48,7 +48,7 @@ export async function withCluster<T>(
   try {
     return await use(client);
   } catch (error) {
-    if (hasReason(error, 'ServiceUnavailable')) throw new UserError(`the cluster at ${server} does not answer`);
+    if (hasReason(error, 'ServiceUnavailable')) throw new UserError(`the cluster at ${server} does not respond`);
     throw error;
   } finally {
     await client.close();

@@ -88,8 +88,8 @@ export async function operateEach<T>(
 }
 
 /**
- * Calls `use` with a connection to the first member that answers.
- * @param last ID of a member to use only if no other answers, because a member that removes itself may not report the result
+ * Calls `use` with a connection to the first member that responds.
+ * @param last ID of a member to use only if no other responds, because a member that removes itself may not report the result
  */
 export function operate<T>(
   address: StoreAddress,
@@ -112,7 +112,7 @@ export function operate<T>(
       resort = operator;
     }
     if (resort !== undefined) return use(resort);
-    throw new UserError(`no member of the store answers:\n  ${failures.join('\n  ')}`);
+    throw new UserError(`no member of the store responds:\n  ${failures.join('\n  ')}`);
   });
 }
 

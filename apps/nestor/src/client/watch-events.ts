@@ -23,9 +23,9 @@ export async function* watchEvents(
     headers: isToken ? { authorization: `Bearer ${credentials.token}` } : {},
     ...(isToken ? {} : { cert: credentials.certificatePem, key: credentials.keyPem }),
   });
-  const [answer] = (await once(request, 'response')) as [IncomingMessage];
-  if (answer.statusCode !== 200) throw new UserError(messageOf(await text(answer)));
-  for await (const line of createInterface({ input: answer, crlfDelay: Infinity })) {
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  if (response.statusCode !== 200) throw new UserError(messageOf(await text(response)));
+  for await (const line of createInterface({ input: response, crlfDelay: Infinity })) {
     if (line !== '') yield JSON.parse(line) as WatchEvent;
   }
 }

@@ -21,7 +21,7 @@ export interface DashboardOptions {
 const POLL_MS = 50;
 /** The first start creates the database. */
 const START_MS = 120_000;
-const ANSWER_MS = 15_000;
+const RESPONSE_MS = 15_000;
 
 /** Opens the dashboard in the browser through a link that signs in once. Starts the dashboard of the local cluster if necessary. */
 export async function openDashboard(options: DashboardOptions): Promise<void> {
@@ -61,24 +61,24 @@ async function requestCode(server: string, kubeconfig: string): Promise<string> 
   const url = new URL('/api/session/links', server);
   const { caPem } = readClusterInfo(kubeconfig) ?? {};
   const ca = [...rootCertificates, ...(caPem === undefined ? [] : [caPem])];
-  const answer = await new Promise<{ readonly status: number; readonly body: string }>((resolve, reject) => {
-    const options = { method: 'POST', ca, timeout: ANSWER_MS, headers: { 'content-type': 'application/json' } };
+  const response = await new Promise<{ readonly status: number; readonly body: string }>((resolve, reject) => {
+    const options = { method: 'POST', ca, timeout: RESPONSE_MS, headers: { 'content-type': 'application/json' } };
     const sent = request(url, options, (response) => {
       text(response).then((body) => resolve({ status: response.statusCode ?? 0, body }), reject);
     });
-    sent.once('timeout', () => sent.destroy(new Error('no answer'))).once('error', reject);
+    sent.once('timeout', () => sent.destroy(new Error('no response'))).once('error', reject);
     sent.end(JSON.stringify({ kubeconfig }));
   }).catch((error: Error) => {
     throw new UserError(`the dashboard at ${server} cannot be reached: ${error.message}`, { cause: error });
   });
-  const { code, message } = parseAnswer(answer.body);
-  if (answer.status !== 201 || code === undefined) {
-    throw new UserError(`the dashboard at ${server} refuses the kubeconfig: ${message ?? `status ${answer.status}`}`);
+  const { code, message } = parseResponse(response.body);
+  if (response.status !== 201 || code === undefined) {
+    throw new UserError(`the dashboard at ${server} refuses the kubeconfig: ${message ?? `status ${response.status}`}`);
   }
   return code;
 }
 
-function parseAnswer(body: string): { readonly code?: string; readonly message?: string } {
+function parseResponse(body: string): { readonly code?: string; readonly message?: string } {
   try {
     const { code, message } = JSON.parse(body) as { readonly code?: unknown; readonly message?: unknown };
     return { ...(typeof code === 'string' ? { code } : {}), ...(typeof message === 'string' ? { message } : {}) };

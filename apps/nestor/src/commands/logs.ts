@@ -78,7 +78,7 @@ async function startLocal(options: LogsOptions): Promise<void> {
   });
 }
 
-/** Whether there is no log service, or none that answers. Of the latter, the gateway says so in plain text. */
+/** Whether there is no log service, or none that responds. Of the latter, the gateway says so in plain text. */
 function isMissing(error: unknown): boolean {
   return error instanceof ApiError && (error.status.code === 404 || error.status.code === 503);
 }

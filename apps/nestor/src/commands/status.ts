@@ -13,6 +13,6 @@ export async function status(options: { dataDir: string }): Promise<void> {
     return;
   }
   const holder = await holderOf(directory);
-  if (holder !== undefined) throw new UserError(`process ${holder.pid} holds ${directory.root} but does not answer`);
+  if (holder !== undefined) throw new UserError(`process ${holder.pid} holds ${directory.root} but does not respond`);
   throw new UserError(`no cluster is running on ${directory.root}; start it with: nestor up`);
 }

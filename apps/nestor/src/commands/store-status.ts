@@ -9,14 +9,16 @@ const HEAD = [
   ...['TERM', 'INDEX', 'APPLIED', 'REVISION', 'ERRORS'],
 ];
 
-/** Prints the status of each endpoint. Fails if one does not answer or reports errors. */
+/** Prints the status of each endpoint. Fails if one does not respond or reports errors. */
 export async function storeStatus(options: StoreConnectionOptions): Promise<void> {
   await operateEach(await findStore(options), async (operators) => {
-    const answers = await Promise.all(operators.map(async (operator) => ({ operator, answer: await ask(operator) })));
-    const rows = answers.map(({ operator, answer }) => rowOf(operator.endpoint, answer));
+    const responses = await Promise.all(
+      operators.map(async (operator) => ({ operator, response: await ask(operator) })),
+    );
+    const rows = responses.map(({ operator, response }) => rowOf(operator.endpoint, response));
     console.log(alignColumns([HEAD, ...rows]));
-    const bad = answers.filter(({ answer }) => answer instanceof StoreError || answer.errors.length > 0);
-    if (bad.length > 0) throw new UserError(`${bad.length} of ${answers.length} members are unhealthy`);
+    const bad = responses.filter(({ response }) => response instanceof StoreError || response.errors.length > 0);
+    if (bad.length > 0) throw new UserError(`${bad.length} of ${responses.length} members are unhealthy`);
   });
 }
 
@@ -29,20 +31,20 @@ async function ask(operator: StoreOperator): Promise<MemberStatus | StoreError> 
   }
 }
 
-function rowOf(endpoint: string, answer: MemberStatus | StoreError): string[] {
-  if (answer instanceof StoreError) return [endpoint, ...Array<string>(9).fill('-'), answer.message];
+function rowOf(endpoint: string, response: MemberStatus | StoreError): string[] {
+  if (response instanceof StoreError) return [endpoint, ...Array<string>(9).fill('-'), response.message];
   return [
     endpoint,
-    idOf({ id: answer.memberId }),
-    answer.version,
-    bytes(answer.size),
-    String(answer.leader === answer.memberId),
-    String(answer.isLearner),
-    String(answer.term),
-    String(answer.raftIndex),
-    String(answer.appliedIndex),
-    String(answer.revision),
-    answer.errors.join('; ').trim() || '-',
+    idOf({ id: response.memberId }),
+    response.version,
+    bytes(response.size),
+    String(response.leader === response.memberId),
+    String(response.isLearner),
+    String(response.term),
+    String(response.raftIndex),
+    String(response.appliedIndex),
+    String(response.revision),
+    response.errors.join('; ').trim() || '-',
   ];
 }
 

@@ -44,18 +44,18 @@ export interface DashboardReport {
 /** `dashboard` and `logs` start these services, if they do not run yet. */
 type Command = 'report' | 'stop' | 'dashboard' | 'logs';
 
-/** What commands do, besides their answer. */
+/** What commands do, besides their response. */
 type Actions = Readonly<Partial<Record<Exclude<Command, 'report'>, () => void>>>;
 
-/** Unlike the other commands, this one is answered with the bytes of a snapshot. */
+/** Unlike the other commands, this one returns the bytes of a snapshot. */
 const SNAPSHOT = 'snapshot';
 /** Longest pause in the transfer of a snapshot. */
 const SNAPSHOT_TIMEOUT_MS = 60_000;
 const MAX_REQUEST_BYTES = 1024;
-const ANSWER_TIMEOUT_MS = 2_000;
+const RESPONSE_TIMEOUT_MS = 2_000;
 
 /**
- * Serves the commands of `ask` on a Unix socket with mode 0600. A request is the command in a line, the answer a line of JSON.
+ * Serves the commands of `ask` on a Unix socket with mode 0600. A request is the command in a line, the response a line of JSON.
  */
 export class ControlSocket {
   private readonly sockets = new Set<Socket>();
@@ -97,7 +97,7 @@ export class ControlSocket {
     snapshot?: () => Promise<SnapshotDownload> | undefined,
   ): void {
     this.sockets.add(socket);
-    socket.setTimeout(ANSWER_TIMEOUT_MS, () => socket.destroy());
+    socket.setTimeout(RESPONSE_TIMEOUT_MS, () => socket.destroy());
     socket.on('close', () => this.sockets.delete(socket));
     // Ignore clients that disconnect early.
     socket.on('error', () => socket.destroy());
@@ -138,24 +138,24 @@ async function* readSnapshot(snapshot: Promise<SnapshotDownload> | undefined): A
  */
 export function requestSnapshot(path: string): AsyncIterable<Buffer> {
   const socket = createConnection(path);
-  socket.setTimeout(SNAPSHOT_TIMEOUT_MS, () => socket.destroy(new Error('the cluster has stopped answering')));
+  socket.setTimeout(SNAPSHOT_TIMEOUT_MS, () => socket.destroy(new Error('the cluster has stopped responding')));
   socket.write(`${SNAPSHOT}\n`);
   return socket;
 }
 
-/** Sends a command to the process that listens on the socket. Resolves with undefined if none answers. */
+/** Sends a command to the process that listens on the socket. Resolves with undefined if none responds. */
 export function ask(path: string, command: Command): Promise<ClusterReport | undefined> {
   return new Promise((resolve) => {
     const socket = createConnection(path);
-    let answer = '';
+    let response = '';
     const finish = (): void => {
       socket.destroy();
-      resolve(answer.endsWith('\n') ? (JSON.parse(answer) as ClusterReport) : undefined);
+      resolve(response.endsWith('\n') ? (JSON.parse(response) as ClusterReport) : undefined);
     };
-    socket.setTimeout(ANSWER_TIMEOUT_MS, finish);
+    socket.setTimeout(RESPONSE_TIMEOUT_MS, finish);
     socket.on('error', finish);
     socket.on('end', finish);
-    socket.setEncoding('utf8').on('data', (chunk: string) => (answer += chunk));
+    socket.setEncoding('utf8').on('data', (chunk: string) => (response += chunk));
     socket.on('connect', () => socket.write(`${command}\n`));
   });
 }

@@ -62,13 +62,13 @@ describe('the lock on a data directory', () => {
     await lock?.release();
   });
 
-  it('of a running process is respected even if the process does not answer', async () => {
+  it('of a running process is respected even if the process does not respond', async () => {
     await leaveLock(JSON.stringify(identify(process.pid)));
     expect(await lockDirectory(directory)).toBeUndefined();
     expect((await holderOf(directory))?.pid).toBe(process.pid);
   });
 
-  it('is respected if its process answers, even if the pid belongs to another PID namespace', async () => {
+  it('is respected if its process responds, even if the pid belongs to another PID namespace', async () => {
     await leaveLock(JSON.stringify({ pid: 2 ** 22 + 1, startedAt: 'another namespace' }));
     const control = await ControlSocket.listen(directory.socket, () => report, {});
     expect(await lockDirectory(directory)).toBeUndefined();
@@ -80,7 +80,7 @@ describe('the lock on a data directory', () => {
 });
 
 describe('the control socket', () => {
-  it('answers report and stop, and ignores invalid requests', async () => {
+  it('responds to report and stop, and ignores invalid requests', async () => {
     const root = await mkdtemp(join(tmpdir(), 'nestor-control-'));
     const path = join(root, 'socket');
     let stops = 0;

@@ -13,7 +13,7 @@ export interface DirectoryLock {
 /**
  * Locks the data directory. Resolves with undefined if a running process holds the lock.
  *
- * The lock is held if its process answers on the control socket or still runs, with the same pid and the same start time, since
+ * The lock is held if its process responds on the control socket or still runs, with the same pid and the same start time, since
  * pids are reused. A host-wide mutex ensures that only one process at a time replaces the lock of a dead one.
  */
 export function lockDirectory(directory: DataDirectory): Promise<DirectoryLock | undefined> {

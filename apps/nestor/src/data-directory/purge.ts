@@ -140,7 +140,7 @@ export async function removeFromHost(
   return leftovers;
 }
 
-/** Succeeds if no engine answers. */
+/** Succeeds if no engine responds. */
 async function removeContainers(cluster: string): Promise<readonly Leftover[]> {
   const docker = connectToDocker();
   try {

@@ -13,8 +13,8 @@ import { RotatingLog } from './rotating-log';
 import { releaseStartupMemory } from './startup-memory';
 import { UserError } from '../user-error';
 
-/** Time limit for the answer of the process that holds the lock. */
-const ANSWER_MS = 3_000;
+/** Time limit for the response of the process that holds the lock. */
+const RESPONSE_MS = 3_000;
 const POLL_MS = 50;
 const EXIT_GRACE_MS = 2_000;
 const logLimits = { maxBytes: 10 * 2 ** 20, keep: 4 };
@@ -74,12 +74,12 @@ export async function runForeground(
 
 async function askHolder(directory: DataDirectory): Promise<ClusterReport> {
   // A process that has just taken the lock may not listen on its socket yet.
-  for (const deadline = Date.now() + ANSWER_MS; Date.now() < deadline; await sleep(POLL_MS)) {
+  for (const deadline = Date.now() + RESPONSE_MS; Date.now() < deadline; await sleep(POLL_MS)) {
     const report = await ask(directory.socket, 'report');
     if (report !== undefined) return report;
   }
   const holder = await holderOf(directory);
   throw new UserError(
-    `process ${holder?.pid ?? '?'} holds ${directory.root} but does not answer; stop it, or choose another --data-dir`,
+    `process ${holder?.pid ?? '?'} holds ${directory.root} but does not respond; stop it, or choose another --data-dir`,
   );
 }
