@@ -1,5 +1,5 @@
 import { type Component } from '#process';
-import { type DiskStoreOptions, type KeyValueStore, type LocalStore } from '#store';
+import { type DiskStoreOptions, type KeyValueStore } from '#store';
 import { type RunningComponent } from '#telemetry';
 import { settings } from './src/settings';
 
@@ -56,6 +56,6 @@ export const component: Component<
       maxRequestBytes: values.STORE_MAX_REQUEST_BYTES,
       tls: servingTls(process),
     };
-    process.add(await createStoreServer(config, { store: store as LocalStore, clock, logger, metrics }));
+    process.add(await createStoreServer(config, { store, clock, logger, metrics }));
   },
 };

@@ -14,7 +14,7 @@ const largestText = 16 * 2 ** 20;
 
 /**
  * Reporters that send the metrics of each member of the store to the metrics service. It cannot read them itself, since only
- * gateways may connect to the store. If several gateways answer, the first response counts.
+ * gateways may connect to the store. If several gateways response, the first response counts.
  */
 export function storeReporters(process: ProcessContext<typeof settings>, bus: Bus): ProcessReporter[] {
   const { name, clock, logger } = process;
@@ -37,10 +37,10 @@ async function readMetrics(url: URL, tls: ConnectTls | undefined): Promise<strin
   const signal = AbortSignal.timeout(timeoutMs);
   const { caPem: ca, certificatePem: cert, keyPem: key } = tls ?? {};
   const request = url.protocol === 'http:' ? http.get(url, { signal }) : https.get(url, { signal, ca, cert, key });
-  const [answer] = (await once(request, 'response')) as [IncomingMessage];
-  if (answer.statusCode !== 200) {
-    answer.destroy();
-    throw new Error(`${url.href} answered ${answer.statusCode}`);
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  if (response.statusCode !== 200) {
+    response.destroy();
+    throw new Error(`${url.href} responded with ${response.statusCode}`);
   }
-  return (await readBody(answer, largestText)).toString();
+  return (await readBody(response, largestText)).toString();
 }
