@@ -1,3 +1,4 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 export const component = electedComponent({
@@ -6,7 +7,8 @@ export const component = electedComponent({
   actsAs: [users.controller('cronjob-controller')],
   settings: {},
   async create(_settings, dependencies) {
-    const { createCronJobController } = await import('./index.js');
-    return createCronJobController({}, dependencies.forController('cronjob-controller'));
+    const { CronJobControllerModule: module } = await import('./index.js');
+    const own = dependencies.forController('cronjob-controller');
+    return startController({ name: 'cronjob-controller', module, dependencies: own });
   },
 });

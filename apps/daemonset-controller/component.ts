@@ -1,3 +1,4 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 export const component = electedComponent({
@@ -6,7 +7,8 @@ export const component = electedComponent({
   actsAs: [users.controller('daemon-set-controller')],
   settings: {},
   async create(_settings, dependencies) {
-    const { createDaemonSetController } = await import('./index.js');
-    return createDaemonSetController({}, dependencies.forController('daemon-set-controller'));
+    const { DaemonSetControllerModule: module } = await import('./index.js');
+    const own = dependencies.forController('daemon-set-controller');
+    return startController({ name: 'daemonset-controller', module, dependencies: own });
   },
 });

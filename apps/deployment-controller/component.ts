@@ -1,3 +1,4 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 export const component = electedComponent({
@@ -6,7 +7,8 @@ export const component = electedComponent({
   actsAs: [users.controller('deployment-controller')],
   settings: {},
   async create(_settings, dependencies) {
-    const { createDeploymentController } = await import('./index.js');
-    return createDeploymentController({}, dependencies.forController('deployment-controller'));
+    const { DeploymentControllerModule: module } = await import('./index.js');
+    const own = dependencies.forController('deployment-controller');
+    return startController({ name: 'deployment-controller', module, dependencies: own });
   },
 });

@@ -1,3 +1,4 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 export const component = electedComponent({
@@ -7,8 +8,9 @@ export const component = electedComponent({
   readsAs: users.informers,
   settings: {},
   async create(_settings, dependencies) {
-    const { createJobController } = await import('./index.js');
-    const { clientAs } = dependencies;
-    return createJobController({ clientAs }, dependencies.forController('job-controller'));
+    const { JobControllerModule: module } = await import('./index.js');
+    const config = { clientAs: dependencies.clientAs };
+    const own = dependencies.forController('job-controller');
+    return startController({ name: 'job-controller', module, dependencies: own, config });
   },
 });

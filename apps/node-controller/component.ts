@@ -1,5 +1,7 @@
 import { rbac } from '#api';
+import { startController } from '#controller';
 import { busSettings, electedComponent, users } from '#process';
+import { type NodeControllerConfig } from './src/config';
 
 const { read, rule } = rbac;
 
@@ -48,16 +50,17 @@ export const component = electedComponent({
     },
   },
   async create(settings, dependencies) {
-    const { createNodeController } = await import('./index.js');
+    const { NodeControllerModule: module } = await import('./index.js');
     const { SIGNING_KEY_FILE: keyPem, TLS_CA_FILE: certificatePem } = settings;
     const canSign = keyPem !== undefined && certificatePem !== undefined;
-    const config = {
+    const config: NodeControllerConfig = {
       clientAs: dependencies.clientAs,
       clusterCidrs: settings.CLUSTER_CIDR,
       nodeCidrMaskSizes: [settings.NODE_CIDR_MASK_SIZE, settings.NODE_CIDR_MASK_SIZE_IPV6],
       gracePeriodMs: settings.NODE_MONITOR_GRACE_PERIOD,
       ...(canSign ? { signingCa: { keyPem, certificatePem } } : {}),
     };
-    return createNodeController(config, dependencies.forController('node-controller'));
+    const own = dependencies.forController('node-controller');
+    return startController({ name: 'node-controller', module, dependencies: own, config });
   },
 });

@@ -1,3 +1,4 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 export const component = electedComponent({
@@ -7,8 +8,9 @@ export const component = electedComponent({
   readsAs: users.informers,
   settings: {},
   async create(_settings, dependencies) {
-    const { createReplicaSetController } = await import('./index.js');
-    const { clientAs } = dependencies;
-    return createReplicaSetController({ clientAs }, dependencies.forController('replicaset-controller'));
+    const { ReplicaSetControllerModule: module } = await import('./index.js');
+    const config = { clientAs: dependencies.clientAs };
+    const own = dependencies.forController('replicaset-controller');
+    return startController({ name: 'replicaset-controller', module, dependencies: own, config });
   },
 });

@@ -1,4 +1,6 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
+import { type ResourceControllerConfig } from './src/config';
 
 export const component = electedComponent({
   name: 'resource-controller',
@@ -42,13 +44,14 @@ export const component = electedComponent({
     },
   },
   async create(settings, dependencies) {
-    const { createResourceController } = await import('./index.js');
+    const { ResourceControllerModule: module } = await import('./index.js');
     const { clientAs, recorderAs } = dependencies;
     const { TLS_CA_FILE: rootCa, SERVICE_ACCOUNT_KEY_FILE: keyPem } = settings;
     const { TERMINATED_POD_THRESHOLD: terminatedPodThreshold } = settings;
     const tokens =
       keyPem === undefined ? {} : { tokens: { client: dependencies.managerClient('tokens-controller'), keyPem } };
-    const config = { clientAs, recorderAs, rootCa, terminatedPodThreshold, ...tokens };
-    return createResourceController(config, dependencies.forController('resource-controller'));
+    const config: ResourceControllerConfig = { clientAs, recorderAs, rootCa, terminatedPodThreshold, ...tokens };
+    const own = dependencies.forController('resource-controller');
+    return startController({ name: 'resource-controller', module, dependencies: own, config });
   },
 });

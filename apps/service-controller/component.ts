@@ -1,4 +1,6 @@
+import { startController } from '#controller';
 import { electedComponent, SettingsError, users } from '#process';
+import { type ServiceControllerConfig } from './src/config';
 
 export const component = electedComponent({
   name: 'service-controller',
@@ -36,14 +38,15 @@ export const component = electedComponent({
         'LOAD_BALANCER_POOL has no effect with LOAD_BALANCER_ADDRESSES=none, which leaves all addresses to other controllers: remove one of them.',
       ]);
     }
-    const { AddressPool, createServiceController } = await import('./index.js');
-    const config = {
+    const { AddressPool, ServiceControllerModule: module } = await import('./index.js');
+    const config: ServiceControllerConfig = {
       clientAs: dependencies.clientAs,
       maxEndpointsPerSlice,
       assignsNodeAddresses: settings.LOAD_BALANCER_ADDRESSES === 'nodes',
       ...(pool === undefined ? {} : { addressPool: parsed(() => AddressPool.parse(pool)) }),
     };
-    return createServiceController(config, dependencies.forController('service-controller'));
+    const own = dependencies.forController('service-controller');
+    return startController({ name: 'service-controller', module, dependencies: own, config });
   },
 });
 

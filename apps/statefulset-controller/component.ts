@@ -1,3 +1,4 @@
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 export const component = electedComponent({
@@ -6,7 +7,8 @@ export const component = electedComponent({
   actsAs: [users.controller('statefulset-controller')],
   settings: {},
   async create(_settings, dependencies) {
-    const { createStatefulSetController } = await import('./index.js');
-    return createStatefulSetController({}, dependencies.forController('statefulset-controller'));
+    const { StatefulSetControllerModule: module } = await import('./index.js');
+    const own = dependencies.forController('statefulset-controller');
+    return startController({ name: 'statefulset-controller', module, dependencies: own });
   },
 });

@@ -1,4 +1,5 @@
 import { rbac } from '#api';
+import { startController } from '#controller';
 import { electedComponent, users } from '#process';
 
 const { read, rule } = rbac;
@@ -23,8 +24,9 @@ export const component = electedComponent({
   ],
   settings: {},
   async create(_settings, dependencies) {
-    const { createVolumeController } = await import('./index.js');
-    const { clientAs } = dependencies;
-    return createVolumeController({ clientAs }, dependencies.forController('persistent-volume-binder'));
+    const { VolumeControllerModule: module } = await import('./index.js');
+    const config = { clientAs: dependencies.clientAs };
+    const own = dependencies.forController('persistent-volume-binder');
+    return startController({ name: 'volume-controller', module, dependencies: own, config });
   },
 });

@@ -12,7 +12,22 @@ export { type EventWriterOptions } from './src/event-writer';
 export { type CacheView, Expectations } from './src/expectations';
 export { addFinalizer, removeFinalizer } from './src/finalizers';
 export { type Informer, type InformerFactory, type Lister } from './src/informer';
-export { InjectClient, InjectClock, InjectConfig, InjectControlled, InjectDependencies, InjectInformer, type InjectionSources, injectionsOf, InjectLister, InjectLogger, InjectRecorder, InjectRegistry, InjectWatches } from './src/injection';
+export {
+  type Identities,
+  InjectClient,
+  InjectClock,
+  InjectConfig,
+  InjectControlled,
+  InjectDependencies,
+  InjectInformer,
+  type InjectionSources,
+  injectionsOf,
+  InjectLister,
+  InjectLogger,
+  InjectRecorder,
+  InjectRegistry,
+  InjectWatches,
+} from './src/injection';
 export { type LeaderElector } from './src/leader-elector';
 export { leaseElector } from './src/lease-elector';
 export { type ControlledIndex, indexByController } from './src/controlled-index';

@@ -1,12 +1,7 @@
-import { type ObjectClient } from '#client';
+import { type Identities } from '#controller';
 import { type KeyPair } from '#pki';
 
-/** Service accounts of the controllers in this app. */
-export type NodeControllerIdentity = 'node-controller' | 'certificate-controller' | 'kubelet-serving-approver';
-
-export interface NodeControllerConfig {
-  /** A client with the identity `system:serviceaccount:kube-system:<identity>`. */
-  clientAs(identity: NodeControllerIdentity): ObjectClient;
+export interface NodeControllerConfig extends Pick<Identities, 'clientAs'> {
   /** Addresses of all pods, e.g. `10.244.0.0/16`; in a cluster with both IP families one range of each. */
   readonly clusterCidrs: readonly string[];
   /** Prefix lengths of each node's blocks, in the order of `clusterCidrs`. Default 24 for IPv4 and 64 for IPv6. */

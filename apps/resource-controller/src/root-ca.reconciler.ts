@@ -12,7 +12,7 @@ import {
   type Watches,
 } from '#controller';
 import { type Stored, hasReason } from '#machinery';
-import { type ResourceControllerConfig } from './identities';
+import { type ResourceControllerConfig } from './config';
 
 const NAME = 'kube-root-ca.crt';
 const DESCRIPTION_KEY = 'kubernetes.io/description';

@@ -11,7 +11,7 @@ import {
   startReconciler,
 } from '#testing';
 import { EndpointsReconciler } from './endpoints/endpoints.reconciler';
-import { type ServiceControllerConfig } from './identities';
+import { type ServiceControllerConfig } from './config';
 import { EndpointSliceMirroringReconciler } from './mirroring/endpointslicemirroring.reconciler';
 import { EndpointSliceReconciler } from './slices/endpointslice.reconciler';
 

@@ -8,7 +8,8 @@ import { type EventRecorder } from './event-recorder';
 import { type Watches } from './watches';
 
 /** The configuration of an app whose controllers have service accounts of their own. */
-interface Identities {
+export interface Identities {
+  /** A client with the identity `system:serviceaccount:kube-system:<serviceAccount>`. */
   clientAs(serviceAccount: string): ObjectClient;
   recorderAs(serviceAccount: string, component: string): EventRecorder;
 }

@@ -14,6 +14,9 @@ import { type Watches } from './watches';
 import { WorkQueue } from './work-queue';
 import { type WorkQueueMetrics, workQueueMetrics } from './work-queue-metrics';
 
+/** How long `stop` waits for running `reconcile` calls. */
+const stopTimeoutMs = 5000;
+
 export interface ControllerOptions {
   /** `replicaset-controller`: in logs and as the component's name. */
   readonly name: string;
@@ -26,8 +29,6 @@ export interface ControllerOptions {
   readonly httpAdapter?: AbstractHttpAdapter;
   /** Delivers messages to the `@MessagePattern` and `@EventPattern` methods of the module, on every replica. */
   readonly transport?: CustomTransportStrategy;
-  /** How long `stop` waits for running `reconcile` calls. Default 5 s. */
-  readonly stopTimeoutMs?: number;
 }
 
 /**
@@ -71,7 +72,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
   const stop = async (): Promise<void> => {
     for (const { loop } of parts) loop.binding.watches.close();
     const ended = Promise.allSettled([dependencies.elector.stop(), leading]);
-    if (!(await atMost(dependencies.clock, options.stopTimeoutMs ?? 5000, ended))) {
+    if (!(await atMost(dependencies.clock, stopTimeoutMs, ended))) {
       dependencies.logger.warn({ controller: name }, 'stopped although a reconcile call has not returned');
     }
     for (const { loop } of parts) loop.close();

@@ -17,7 +17,7 @@ import {
 import { type Clock, type Stored, formatTime, hasReason, ignoring, isConditionTrue, keyOf, parseKey } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { type Registry, Counter } from '#telemetry';
-import { type ResourceControllerConfig } from '../identities';
+import { type ResourceControllerConfig } from '../config';
 
 /** How long a node must be missing before its pods are deleted, since the cache may be out of date. */
 const QUARANTINE_MS = 40_000;

@@ -11,7 +11,7 @@ import {
 } from '#controller';
 import { type DeepReadonly, type ObjectKey, ignoring, keyOf } from '#machinery';
 import { issueLegacyToken } from '#pki';
-import { type ResourceControllerConfig } from '../identities';
+import { type ResourceControllerConfig } from '../config';
 
 const TYPE = 'kubernetes.io/service-account-token';
 const NAME = 'kubernetes.io/service-account.name';

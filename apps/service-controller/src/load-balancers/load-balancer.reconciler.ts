@@ -18,7 +18,7 @@ import {
 } from '#controller';
 import { type Clock, type DeepReadonly, findCondition, formatTime, hasReason, keyOf } from '#machinery';
 import { announcerOf, conditionsWithAnnouncer, ingressService, isIngressSlice } from '#network';
-import { type ServiceControllerConfig } from '../identities';
+import { type ServiceControllerConfig } from '../config';
 import { assignPoolAddresses } from './assign-pool-addresses';
 import { type Assignment, assignNodeAddresses, isOurs, serviceKeyOf } from './assign-addresses';
 

@@ -17,7 +17,7 @@ import {
   deepEqualSemantic,
 } from '#controller';
 import { type Clock, type DeepReadonly, type Stored, errorMessage, hasReason, keyOf, objectKey } from '#machinery';
-import { type ServiceControllerConfig } from '../identities';
+import { type ServiceControllerConfig } from '../config';
 import { Pace } from '../pace';
 import { ServicePods, isHeadless, selectsPods } from '../service-pods';
 import { TriggerTimes } from '../trigger-times';
