@@ -6,7 +6,15 @@ export { applyConfiguration } from './src/apply/applier';
 export { type FieldSet, fieldSetOf } from './src/apply/field-set';
 export { mergeTyped } from './src/apply/merge-typed';
 export { updateManagedFields, type VersionView, type WriteContext } from './src/apply/updater';
-export { type BodyOptions, decodeBody, decodingFailed, duplicatesIn, parseText, strictText, unregistered } from './src/body';
+export {
+  type BodyOptions,
+  decodeBody,
+  decodingFailed,
+  duplicatesIn,
+  parseText,
+  strictText,
+  unregistered,
+} from './src/body';
 export { type Clock, type Timer, delay, formatMicroTime, formatTime, systemClock } from './src/clock';
 export { type CronSchedule, CronScheduleError, parseCronSchedule } from './src/cron-schedule';
 export { findCondition, isConditionTrue, withCondition, withoutCondition, withTransitionTime } from './src/conditions';
@@ -14,7 +22,29 @@ export { durationMs, formatDuration, parseDuration } from './src/duration';
 export { hasFinalizer, withFinalizer, withoutFinalizer } from './src/finalizers';
 export { asError, errorMessage } from './src/thrown';
 export { decodeValue, showEmptyCollections, zeroStruct } from './src/decode';
-export { alreadyExists, badRequest, beingDeleted, conflict, expired, forbidden, generateNameConflict, genericServerResponse, internalError, invalid, methodNotSupported, notAcceptable, notFound, requestEntityTooLarge, requestTimeout, serviceUnavailable, timeout, tooManyRequests, unauthorized, unknownError, unsupportedMediaType } from './src/errors';
+export {
+  alreadyExists,
+  badRequest,
+  beingDeleted,
+  conflict,
+  expired,
+  forbidden,
+  generateNameConflict,
+  genericServerResponse,
+  internalError,
+  invalid,
+  methodNotSupported,
+  notAcceptable,
+  notFound,
+  requestEntityTooLarge,
+  requestTimeout,
+  serviceUnavailable,
+  timeout,
+  tooManyRequests,
+  unauthorized,
+  unknownError,
+  unsupportedMediaType,
+} from './src/errors';
 export { chargeValidation, validationStopped, withValidationBudget } from './src/validation-budget';
 export { aggregate, field, formatFieldError } from './src/field-errors';
 export { type FieldError } from './src/field-error';
@@ -39,10 +69,37 @@ export {
   kindOf,
 } from './src/kinds';
 export { type LabelRequirement, type Labels, SelectorError } from './src/label-requirement';
-export { type LabelMatcher, type LabelSelector, matchEverything, labelSelectorMatcher, labelsMatcher, matchNothing, parseLabelSelector } from './src/label-selector';
+export {
+  type LabelMatcher,
+  type LabelSelector,
+  matchEverything,
+  labelSelectorMatcher,
+  labelsMatcher,
+  matchNothing,
+  parseLabelSelector,
+} from './src/label-selector';
 export { validateLabelName, validateLabels, validateLabelSelector } from './src/label-validation';
+export { appendTo, getOrCreate, groupBy } from './src/maps';
 export { applyMergePatch } from './src/merge-patch';
-export { isCIdentifier, isConfigMapKey, isDns1035Label, isDns1123Label, isDns1123Subdomain, isHttpHeaderName, isInRange, isPathSegmentName, isQualifiedName, isRelaxedEnvVarName, isValidLabelValue, isValidPercent, isValidPortName, isValidPortNumber, isWildcardDns1123Subdomain, maskTrailingDash, nodeNameOf } from './src/names';
+export {
+  isCIdentifier,
+  isConfigMapKey,
+  isDns1035Label,
+  isDns1123Label,
+  isDns1123Subdomain,
+  isHttpHeaderName,
+  isInRange,
+  isPathSegmentName,
+  isQualifiedName,
+  isRelaxedEnvVarName,
+  isValidLabelValue,
+  isValidPercent,
+  isValidPortName,
+  isValidPortNumber,
+  isWildcardDns1123Subdomain,
+  maskTrailingDash,
+  nodeNameOf,
+} from './src/names';
 export {
   type DeepReadonly,
   type JsonValue,
@@ -59,9 +116,32 @@ export {
   objectKey,
   parseKey,
 } from './src/objects';
-export { addQuantities, canonicalQuantity, compareQuantities, formatQuantity, milliValue, parseQuantity, type Quantity, QuantityError, quantityOf, quantityToNumber, roundQuantityUp, subtractQuantities, wholeValue, zeroQuantity } from './src/quantity';
+export {
+  addQuantities,
+  canonicalQuantity,
+  compareQuantities,
+  formatQuantity,
+  milliValue,
+  parseQuantity,
+  type Quantity,
+  QuantityError,
+  quantityOf,
+  quantityToNumber,
+  roundQuantityUp,
+  subtractQuantities,
+  wholeValue,
+  zeroQuantity,
+} from './src/quantity';
 export { DecodeError } from './src/scalars';
-export { type FieldSchema, freeForm, type ListSchema, type ListType, type ScalarSchema, type Schema, type StructSchema } from './src/schema';
+export {
+  type FieldSchema,
+  freeForm,
+  type ListSchema,
+  type ListType,
+  type ScalarSchema,
+  type Schema,
+  type StructSchema,
+} from './src/schema';
 export { ApiError, type Status, type StatusReason, hasReason, ignoring } from './src/status';
 export { applyStrategicMergePatch } from './src/strategic-merge';
 export { nodesOf, strictErrorsOf } from './src/strict-errors';

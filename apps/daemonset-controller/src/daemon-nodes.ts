@@ -1,5 +1,5 @@
 import { type Node } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { appendTo, type DeepReadonly } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { type PodView, targetNode } from './daemon-pod';
 import { type Placement, type PlacementRule } from './placement';
@@ -23,9 +23,7 @@ export function daemonNodes(
   for (const pod of [...pods].sort(scheduledAndOldestFirst)) {
     const name = targetNode(pod);
     if (name === undefined || (isPodTerminal(pod) && pod.metadata?.deletionTimestamp !== undefined)) continue;
-    const present = byNode.get(name);
-    if (present === undefined) byNode.set(name, [pod]);
-    else present.push(pod);
+    appendTo(byNode, name, pod);
   }
   const found = nodes.map((node): DaemonNode => {
     const name = node.metadata?.name ?? '';

@@ -25,6 +25,7 @@ import {
 import {
   type Clock,
   type DeepReadonly,
+  getOrCreate,
   type KubernetesObject,
   type Stored,
   controllerOf,
@@ -225,9 +226,7 @@ export class DaemonSetReconciler implements Reconciler<DaemonSet> {
   }
 
   private placementOf(set: SetView): PlacementRule {
-    const rule = this.rules.get(set) ?? placementRule(set);
-    this.rules.set(set, rule);
-    return rule;
+    return getOrCreate(this.rules, set, () => placementRule(set));
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { hasReason, jsonEquals } from '#machinery';
+import { ignoring, jsonEquals } from '#machinery';
 import { type RevisionView } from '#controller/revisions';
 import { type PodView, hashLabel } from './daemon-pod';
 
@@ -26,12 +26,12 @@ export async function mergeRevisions(
     if (own === undefined || own === hash || !hashes.has(own)) continue;
     const { namespace = '', name = '', uid } = metadata ?? {};
     const patch = { metadata: { uid, labels: { [hashLabel]: hash } } };
-    await client.patch<Pod>(resources.pods, { namespace, name }, 'merge', patch).catch(ignoreAbsence);
+    await ignoring(client.patch<Pod>(resources.pods, { namespace, name }, 'merge', patch), 'NotFound');
   }
   for (const { metadata } of duplicates) {
     const { namespace = '', name = '', uid } = metadata ?? {};
     const options = { preconditions: { uid } };
-    await client.delete(resources.controllerRevisions, { namespace, name }, options).catch(ignoreAbsence);
+    await ignoring(client.delete(resources.controllerRevisions, { namespace, name }, options), 'NotFound');
   }
   return revisions.filter((revision) => !duplicates.includes(revision));
 }
@@ -39,8 +39,4 @@ export async function mergeRevisions(
 /** The value of `controller-revision-hash` in the labels of the revision's pods. */
 export function hashOf({ metadata }: RevisionView): string {
   return metadata?.labels?.[hashLabel] ?? metadata?.name ?? '';
-}
-
-function ignoreAbsence(error: unknown): void {
-  if (!hasReason(error, 'NotFound')) throw error;
 }

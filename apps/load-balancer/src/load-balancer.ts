@@ -1,5 +1,5 @@
 import { connect, createServer, type Socket, type AddressInfo } from 'node:net';
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, getOrCreate } from '#machinery';
 import { type Address } from '#process';
 import { Counter, Gauge, type Logger, type Registry, type RunningComponent } from '#telemetry';
 import { addressText, Backends, type BackendState } from './backends';
@@ -150,8 +150,7 @@ class LoadBalancer {
   /** Connects to a backend. Resolves to undefined if that fails; no data was sent then, so the next backend can be tried. */
   private connect(backend: Address, client: Socket): Promise<Socket | undefined> {
     const { clock } = this.dependencies;
-    const open = this.upstreams.get(backend) ?? new Set();
-    this.upstreams.set(backend, open);
+    const open = getOrCreate(this.upstreams, backend, () => new Set());
     return new Promise((resolve) => {
       const upstream = connect({ ...backend, allowHalfOpen: true, noDelay: true });
       const settle = (outcome: 'connected' | 'failed'): void => {

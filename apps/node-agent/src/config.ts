@@ -21,18 +21,12 @@ export interface NodeAgentConfig {
   readonly clusterDomain?: string;
   /** Default 110. */
   readonly maxPods?: number;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly taints?: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];
-  /** Default true. */
-  readonly allowPrivileged?: boolean;
   /** Sysctls that pods may set besides the safe ones. `*` at the end stands for any characters. Default: none. */
   readonly allowedUnsafeSysctls?: readonly string[];
   /** Where an agent in a container sees the root directory of the host, for `hostPath` volumes. Default: its own root. */
   readonly hostRoot?: string;
   /** Overrides measured capacity: `cpu`, `memory`, `ephemeral-storage`, `pods`, extended resources. */
   readonly capacity?: Readonly<Record<string, string>>;
-  /** Reserved for the system: subtracted from capacity to give allocatable. */
-  readonly reserved?: Readonly<Record<string, string>>;
   /** Server for logs, exec, port-forward and statistics. Absent: the agent has no server. */
   readonly server?: {
     /** 0: any free port. */
@@ -77,14 +71,6 @@ export interface NodeAgentConfig {
   readonly usesHostFilesystem?: boolean;
   /** Whether the agent can connect to pods, as network probes need. False for simulated pods. Default true. */
   readonly reachesPods?: boolean;
-  /** How old the content of a mounted ConfigMap or Secret may get. Default 15 s. */
-  readonly volumeRefreshMs?: number;
-  /** Default 10 s. */
-  readonly leaseRenewMs?: number;
-  /** Default 5 min. */
-  readonly statusReportMs?: number;
-  /** How long to wait for `beforeSigterm`. Default 10 s. */
-  readonly beforeSigtermMs?: number;
   /**
    * Thresholds for the removal of unused images, if the runtime manages its own images. Default: starts at 85 % disk
    * usage, stops at 80 %.
@@ -94,8 +80,6 @@ export interface NodeAgentConfig {
   readonly eviction?: EvictionPolicy;
   /** Space for rotated logs that the log service has not stored yet. Default 1 GiB. */
   readonly logBufferBytes?: number;
-  /** Parent cgroup of all pods, in the cgroup driver's notation. Default: the runtime's. */
-  readonly cgroupParent?: string;
 }
 
 export type NodeConfig = ReturnType<typeof withDefaults>;
@@ -107,8 +91,6 @@ export function withDefaults(config: NodeAgentConfig) {
     maxPods: config.maxPods ?? 110,
     usesHostFilesystem: config.usesHostFilesystem ?? true,
     reachesPods: config.reachesPods ?? true,
-    volumeRefreshMs: config.volumeRefreshMs ?? 15_000,
-    beforeSigtermMs: config.beforeSigtermMs ?? 10_000,
     imageGarbage: { ...defaultGarbagePolicy, ...config.imageGarbage },
     /** The node's files, in the layout of the kubelet's directory: `plugins`, `plugins_registry`, `pods/<uid>/volumes`. */
     directory: path.join(config.dataDir, 'nodes', config.nodeName),

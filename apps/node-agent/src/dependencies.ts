@@ -28,7 +28,7 @@ export interface NodeAgentDependencies extends NetworkHooks {
 export interface NetworkHooks {
   /**
    * Called before the first container of a pod gets its stop signal. Resolves when the service proxy no longer sends
-   * traffic to the pod. The agent waits at most `beforeSigtermMs`, and logs and ignores a rejection.
+   * traffic to the pod. The agent waits at most 10 s, and logs and ignores a rejection.
    */
   beforeSigterm?(pod: PodObject): Promise<void>;
   /** Called before the network of a pod is removed, after its containers have ended. The agent waits for it, and logs and ignores a rejection. */

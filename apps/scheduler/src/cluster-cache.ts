@@ -1,6 +1,6 @@
 import { type Node, type Pod } from '#api';
 import { deepEqualSemantic } from '#controller';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, getOrCreate } from '#machinery';
 import { type Snapshot } from './framework';
 import { NodeInfo } from './node-info';
 import { NodeMemos } from './node-memos';
@@ -119,13 +119,8 @@ export class ClusterCache {
   private place(pod: PodInfo, node: string, assumed: boolean): void {
     const current = this.placements.get(pod.uid);
     if (current !== undefined && current.node !== node) this.removePod(pod.uid);
-    let info = this.nodes.get(node);
-    if (info === undefined) {
-      info = new NodeInfo(node);
-      this.nodes.set(node, info);
-    }
-    const target = info;
-    this.change(target, () => target.add(pod));
+    const info = getOrCreate(this.nodes, node, () => new NodeInfo(node));
+    this.change(info, () => info.add(pod));
     this.placements.set(pod.uid, { node, assumed });
   }
 

@@ -4,6 +4,7 @@ import { type ControllerDependencies } from '#controller';
 import {
   controllerOf,
   type DeepReadonly,
+  getOrCreate,
   type KubernetesObject,
   type LabelMatcher,
   type Labels,
@@ -64,11 +65,6 @@ export class DefaultSelectors {
   }
 
   private compile(object: DeepReadonly<KubernetesObject>, make: () => LabelMatcher): LabelMatcher {
-    let matcher = this.compiled.get(object);
-    if (matcher === undefined) {
-      matcher = make();
-      this.compiled.set(object, matcher);
-    }
-    return matcher;
+    return getOrCreate(this.compiled, object, make);
   }
 }

@@ -20,7 +20,15 @@ import {
   type ReconcileResult,
   type Watches,
 } from '#controller';
-import { type Clock, type DeepReadonly, type Stored, formatKey, ignoring, isConditionTrue } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  getOrCreate,
+  type Stored,
+  formatKey,
+  ignoring,
+  isConditionTrue,
+} from '#machinery';
 import { isPodTerminal } from '#pods';
 import { attachmentName, claimNameOf, isAttachmentOf, uniqueVolumeName } from '#volumes';
 import { announceVolume, withdrawVolume } from './attached-volumes';
@@ -200,8 +208,7 @@ export class AttachmentReconciler implements Reconciler<PersistentVolume> {
     let waitMs = Infinity;
     const isReleased = (node: NodeView): boolean => {
       if (!isInUse(node, attachment)) return true;
-      const since = this.unneededSince.get(name) ?? this.clock.monotonic();
-      this.unneededSince.set(name, since);
+      const since = getOrCreate(this.unneededSince, name, () => this.clock.monotonic());
       const remaining = since + UNMOUNT_MS - this.clock.monotonic();
       // A healthy node can be slow. Only data of a dead one may be taken away.
       waitMs = remaining > 0 ? remaining : UNMOUNT_MS;

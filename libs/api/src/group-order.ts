@@ -1,3 +1,4 @@
+import { appendTo, getOrCreate } from '#machinery';
 import { type ResourceDefinition } from './resource';
 
 /**
@@ -60,11 +61,8 @@ export interface VersionResources {
 export function groupResources(resources: readonly ResourceDefinition[]): readonly GroupResources[] {
   const groups = new Map<string, Map<string, ResourceDefinition[]>>();
   for (const resource of resources) {
-    const versions = groups.get(resource.group) ?? new Map<string, ResourceDefinition[]>();
-    groups.set(resource.group, versions);
-    const list = versions.get(resource.version) ?? [];
-    versions.set(resource.version, list);
-    list.push(resource);
+    const versions = getOrCreate(groups, resource.group, () => new Map<string, ResourceDefinition[]>());
+    appendTo(versions, resource.version, resource);
   }
   return [...groups]
     .map(([group, versions]) => ({

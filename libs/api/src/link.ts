@@ -1,4 +1,4 @@
-import { type FieldSchema, type ScalarSchema, type Schema, type StructSchema } from '#machinery';
+import { type FieldSchema, getOrCreate, type ScalarSchema, type Schema, type StructSchema } from '#machinery';
 import { accessMarkers } from './markers/access';
 import { coreMarkers } from './markers/core';
 import { type FieldMarkers, noMarkers, parseMarkers } from './markers/markers';
@@ -87,13 +87,10 @@ function isPlainScalar(schema: Schema): boolean {
 const scalars = new Map<string, ScalarSchema>();
 
 function scalar(text: string): ScalarSchema {
-  let schema = scalars.get(text);
-  if (schema === undefined) {
+  return getOrCreate(scalars, text, () => {
     const [type, format] = text.split(':') as [ScalarSchema['type'], string | undefined];
-    schema = format === undefined ? { type } : { type, format };
-    scalars.set(text, schema);
-  }
-  return schema;
+    return format === undefined ? { type } : { type, format };
+  });
 }
 
 const quantity: Schema = { type: 'quantity' };

@@ -1,4 +1,4 @@
-import { type Clock, decodeJson, deepFreeze, encodeJson, errorMessage } from '#machinery';
+import { type Clock, decodeJson, deepFreeze, encodeJson, errorMessage, groupBy } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
 import { type Bus, BusError, type Message, type Payload, type RequestOptions } from './bus';
 import { withFaults } from './faults';
@@ -113,8 +113,7 @@ class InProcessBus implements Bus {
   private choose(subject: string): Server[] {
     const servers = this.isClosed ? [] : this.servers.find(subject);
     if (servers.length <= 1) return servers;
-    const byQueue = new Map<string, Server[]>();
-    for (const server of servers) byQueue.set(server.queue, [...(byQueue.get(server.queue) ?? []), server]);
+    const byQueue = groupBy(servers, ({ queue }) => queue);
     return [...byQueue.values()].map((members) => members[Math.floor(this.options.random() * members.length)]!);
   }
 }

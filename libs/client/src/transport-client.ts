@@ -1,12 +1,5 @@
 import { type Resource, formatGroupVersion } from '#api';
-import {
-  ApiError,
-  type DeepReadonly,
-  type KubernetesObject,
-  type ObjectKey,
-  controllerOf,
-  hasReason,
-} from '#machinery';
+import { ApiError, type DeepReadonly, type KubernetesObject, controllerOf, hasReason, objectKey } from '#machinery';
 import { type Fence } from './fence';
 import { expandGenerateName } from './generate-name';
 import {
@@ -109,7 +102,7 @@ export function createTransportClient(transport: Transport, options: TransportCl
     list: (resource, listOptions = {}) => list(read, resource, listOptions),
     create,
     update: (resource, object, { subresource, ...write } = {}) => {
-      const path = withQuery(objectPath(resource, keyOfObject(object), subresource), writeQuery(write));
+      const path = withQuery(objectPath(resource, objectKey(object), subresource), writeQuery(write));
       return send({ method: 'PUT', path, body: withKind(resource, object) }, { isIdempotent: false });
     },
     patch: (resource, key, type, patch, { subresource, force, ...write } = {}) => {
@@ -187,8 +180,4 @@ function deleteBody(options: DeleteOptions): object {
 
 function withKind(resource: Any, object: DeepReadonly<KubernetesObject>): object {
   return { apiVersion: formatGroupVersion(resource.group, resource.version), kind: resource.kind, ...object };
-}
-
-function keyOfObject(object: DeepReadonly<KubernetesObject>): ObjectKey {
-  return { namespace: object.metadata?.namespace ?? '', name: object.metadata?.name ?? '' };
 }

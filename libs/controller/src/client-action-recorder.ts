@@ -1,7 +1,7 @@
 import { type EventsEvent, resources } from '#api';
-import { formatMicroTime, type Timer } from '#machinery';
+import { formatMicroTime, objectKey, type Timer } from '#machinery';
 import { type ActionRecorder } from './action-recorder';
-import { eventKey, EventNames, referenceTo } from './event-reference';
+import { EventNames, referenceTo } from './event-reference';
 import { EventSeries, FINISH_MS, type SeriesStep } from './event-series';
 import { EventWriter, type EventWriterOptions } from './event-writer';
 
@@ -25,7 +25,7 @@ export function createActionRecorder(options: ActionRecorderOptions): ActionReco
     writer.add({
       reason: event.reason,
       create: () => client.create(resources.eventsEvents, event),
-      patch: isNew ? undefined : () => client.patch(resources.eventsEvents, eventKey(event), 'strategic', change),
+      patch: isNew ? undefined : () => client.patch(resources.eventsEvents, objectKey(event), 'strategic', change),
     });
   };
   const sweep = (): void => {

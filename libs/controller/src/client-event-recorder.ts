@@ -1,7 +1,8 @@
 import { resources } from '#api';
+import { objectKey } from '#machinery';
 import { EventCorrelator } from './event-correlator';
 import { type EventRecorder } from './event-recorder';
-import { eventKey, referenceTo } from './event-reference';
+import { referenceTo } from './event-reference';
 import { EventWriter, type EventWriterOptions } from './event-writer';
 
 /** An `EventRecorder` that writes through the client, one event at a time, in order. */
@@ -25,7 +26,7 @@ export function createEventRecorder(options: EventWriterOptions): EventRecorder 
       writer.add({
         reason,
         create: () => client.create(resources.events, event),
-        patch: isRepeat ? () => client.patch(resources.events, eventKey(event), 'strategic', change) : undefined,
+        patch: isRepeat ? () => client.patch(resources.events, objectKey(event), 'strategic', change) : undefined,
         onFailure: () => correlator.forget(key),
       });
     },

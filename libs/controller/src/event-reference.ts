@@ -1,5 +1,5 @@
 import { type ObjectReference } from '#api';
-import { type Clock, type DeepReadonly, type KubernetesObject, type ObjectKey } from '#machinery';
+import { type Clock, type DeepReadonly, type KubernetesObject } from '#machinery';
 
 export function referenceTo(object: DeepReadonly<KubernetesObject>): ObjectReference {
   const { name, namespace, uid, resourceVersion } = object.metadata ?? {};
@@ -19,8 +19,4 @@ export class EventNames {
       namespace: namespace === undefined || namespace === '' ? 'default' : namespace,
     };
   }
-}
-
-export function eventKey({ metadata }: DeepReadonly<KubernetesObject>): ObjectKey {
-  return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' };
 }

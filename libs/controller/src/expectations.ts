@@ -1,4 +1,4 @@
-import { type Clock } from '#machinery';
+import { type Clock, getOrCreate } from '#machinery';
 
 interface Expectation {
   revision: number;
@@ -60,11 +60,6 @@ export class Expectations {
   }
 
   private of(key: string): Expectation {
-    let expectation = this.byKey.get(key);
-    if (expectation === undefined) {
-      expectation = { revision: 0, deleting: new Set(), since: this.clock.monotonic() };
-      this.byKey.set(key, expectation);
-    }
-    return expectation;
+    return getOrCreate(this.byKey, key, () => ({ revision: 0, deleting: new Set(), since: this.clock.monotonic() }));
   }
 }

@@ -1,6 +1,6 @@
 import { type Lease, type LeaseSpec, resources } from '#api';
 import { type Fence, type ObjectClient } from '#client';
-import { type Clock, type DeepReadonly, type ObjectKey, delay, formatMicroTime, hasReason } from '#machinery';
+import { type Clock, type DeepReadonly, ignoring, type ObjectKey, delay, formatMicroTime } from '#machinery';
 import { type Logger } from '#telemetry';
 import { deepEqualSemantic } from './deep-equal';
 import { type LeaderElector } from './leader-elector';
@@ -109,10 +109,7 @@ class LeaseElection {
     const { client, clock, lease, identity, logger } = this.options;
     const now = formatMicroTime(clock.now());
     try {
-      const current = await client.get(resources.leases, lease).catch((error: unknown) => {
-        if (hasReason(error, 'NotFound')) return undefined;
-        throw error;
-      });
+      const current = await ignoring(client.get(resources.leases, lease), 'NotFound');
       if (current === undefined) {
         const spec = this.spec({ acquireTime: now, renewTime: now, leaseTransitions: 0 });
         this.observe(await client.create(resources.leases, { metadata: { ...lease }, spec }));

@@ -9,6 +9,7 @@ import {
   SelectorError,
 } from './label-requirement';
 import { parseRequirements } from './label-selector-parser';
+import { getOrCreate } from './maps';
 
 /** `metav1.LabelSelector`. */
 export interface LabelSelector {
@@ -66,8 +67,7 @@ const maximumPerKey = 100;
 function indexedMatcher(requirements: readonly LabelRequirement[]): LabelMatcher {
   const byKey = new Map<string, LabelRequirement[]>();
   for (const requirement of requirements) {
-    const ofKey = byKey.get(requirement.key) ?? [];
-    byKey.set(requirement.key, ofKey);
+    const ofKey = getOrCreate(byKey, requirement.key, () => []);
     if (ofKey.push(requirement) > maximumPerKey) {
       throw new SelectorError(`too many requirements for the label ${requirement.key}: limit is ${maximumPerKey}`);
     }

@@ -1,3 +1,5 @@
+import { getOrCreate } from './maps';
+
 /** Limits how many tasks run at the same time. The others wait and start in the order in which they arrived. */
 export class Semaphore {
   private readonly waiting: (() => void)[] = [];
@@ -24,8 +26,7 @@ export class KeyedMutex {
 
   /** Settles with the task's result. */
   async run<T>(key: string, work: () => Promise<T>): Promise<T> {
-    const entry = this.entries.get(key) ?? { semaphore: new Semaphore(1), users: 0 };
-    this.entries.set(key, entry);
+    const entry = getOrCreate(this.entries, key, () => ({ semaphore: new Semaphore(1), users: 0 }));
     entry.users++;
     try {
       return await entry.semaphore.run(work);

@@ -1,5 +1,5 @@
 import { type Endpoint, type EndpointSlice, type Service, type ServicePort } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { appendTo, type DeepReadonly } from '#machinery';
 import {
   candidates,
   decideCluster,
@@ -190,9 +190,7 @@ function groupByService(slices: readonly DeepReadonly<EndpointSlice>[]): Map<str
     const service = slice.metadata?.labels?.[serviceNameLabel];
     if (service === undefined) continue;
     const key = `${slice.metadata?.namespace}/${service}`;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [slice]);
-    else group.push(slice);
+    appendTo(groups, key, slice);
   }
   return groups;
 }

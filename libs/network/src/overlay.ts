@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Node } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, groupBy } from '#machinery';
 import { formatAddress, formatBlock, nthAddress, parseBlock } from './address-block';
 import { ipFamily } from './ip';
 import { blocksOverlap, formatIpv4Block, type Ipv4Block, isIpv4, parseIpv4Block } from './ipv4';
@@ -102,12 +102,7 @@ export function computeOverlay(nodes: readonly DeepReadonly<Node>[], options: Ov
     ...endpointOf(options.cluster, local),
   };
   /** By host address: several nodes may be on one host. */
-  const hosts = new Map<string, Member[]>();
-  for (const member of remote) {
-    const others = hosts.get(member.ip);
-    if (others === undefined) hosts.set(member.ip, [member]);
-    else others.push(member);
-  }
+  const hosts = groupBy(remote, (member) => member.ip);
   const endpoints = new Map([...hosts].map(([ip, own]) => [ip, endpointOf(options.cluster, own)]));
   return {
     device,

@@ -14,6 +14,7 @@ import {
   type KubernetesObject,
   type ObjectKey,
   errorMessage,
+  objectKey,
   parseKey,
 } from '#machinery';
 import { Registry, silentLogger } from '#telemetry';
@@ -108,7 +109,7 @@ export class FakeCluster {
   finish(): void {
     const pods = findKind('', 'v1', 'Pod')!;
     for (const pod of this.store.all(pods)) {
-      if (pod.metadata?.deletionTimestamp !== undefined) this.store.delete(pods, keyOfObject(pod), false);
+      if (pod.metadata?.deletionTimestamp !== undefined) this.store.delete(pods, objectKey(pod), false);
     }
   }
 
@@ -222,14 +223,14 @@ export class FakeCluster {
           const named = this.named(resource, object);
           if (options.dryRun === true) return named as never;
           const created = store.create(resource, named);
-          record('create', resource, text(keyOfObject(created)), object);
+          record('create', resource, text(objectKey(created)), object);
           return created as never;
         }),
       update: (resource, object, { subresource = '', dryRun } = {}) =>
         call('update', resource, () => {
           if (dryRun === true) return object;
           const updated = store.update(resource, object, subresource);
-          record('update', resource, text(keyOfObject(object)), object, subresource);
+          record('update', resource, text(objectKey(object)), object, subresource);
           return updated as never;
         }),
       patch: (resource, key, type, patch, { subresource = '' } = {}) =>
@@ -247,7 +248,7 @@ export class FakeCluster {
       delete: (resource, key, options = {}) => call('delete', resource, () => remove(resource, key, options)),
       deleteCollection: (resource, options) =>
         call('deletecollection', resource, () => {
-          for (const object of select(resource, options)) remove(resource, keyOfObject(object));
+          for (const object of select(resource, options)) remove(resource, objectKey(object));
         }),
       createSubresource: (resource, key, subresource, body) =>
         call('create', resource, () => {
@@ -297,10 +298,6 @@ function resourceOf(object: Stored): Any {
   if (resource === undefined)
     throw new Error(`no resource for ${object.apiVersion} ${object.kind} among ${allResources.length}`);
   return resource;
-}
-
-function keyOfObject(object: Stored): ObjectKey {
-  return { namespace: object.metadata?.namespace ?? '', name: object.metadata?.name ?? '' };
 }
 
 function text({ namespace, name }: ObjectKey): string {

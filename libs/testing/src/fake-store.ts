@@ -3,6 +3,7 @@ import {
   ApiError,
   type Clock,
   type DeepReadonly,
+  getOrCreate,
   type KubernetesObject,
   type ObjectKey,
   type StatusReason,
@@ -150,9 +151,7 @@ export class FakeStore {
 
   private table(resource: Any): Map<string, Stored> {
     const name = tableOf(resource);
-    let table = this.tables.get(name);
-    if (table === undefined) this.tables.set(name, (table = new Map<string, Stored>()));
-    return table;
+    return getOrCreate(this.tables, name, () => new Map<string, Stored>());
   }
 }
 

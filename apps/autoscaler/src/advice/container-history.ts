@@ -1,3 +1,4 @@
+import { getOrCreate } from '#machinery';
 import { DecayingHistogram } from './decaying-histogram';
 
 export interface ContainerSample {
@@ -58,8 +59,7 @@ export class ContainerHistory {
   }
 
   private addMemory(pod: string, bytes: number, time: number): void {
-    let peak = this.peaks.get(pod);
-    if (peak === undefined) this.peaks.set(pod, (peak = { end: time, bytes: 0, lastSample: time }));
+    const peak = getOrCreate(this.peaks, pod, () => ({ end: time, bytes: 0, lastSample: time }));
     peak.lastSample = Math.max(peak.lastSample, time);
     if (time >= peak.end) {
       peak.end += (Math.floor((time - peak.end) / dayMs) + 1) * dayMs;

@@ -1,5 +1,5 @@
 import { type Pod } from '#api';
-import { type DeepReadonly, parseQuantity, quantityToNumber } from '#machinery';
+import { type DeepReadonly, getOrCreate, parseQuantity, quantityToNumber } from '#machinery';
 import { type PodUsage } from '../usage/usage-store';
 import { ContainerHistory } from './container-history';
 import { type Workload, workloadOf } from '#pods';
@@ -72,8 +72,7 @@ export class UsageHistory {
 
   private add({ containers }: Entry, pod: PodView, usage: PodUsage): void {
     for (const { name, time, cpuNanocores, memoryBytes } of usage.containers) {
-      let history = containers.get(name);
-      if (history === undefined) containers.set(name, (history = new ContainerHistory()));
+      const history = getOrCreate(containers, name, () => new ContainerHistory());
       const requestedCores = requestOf(pod, name, 'cpu');
       history.add(pod.metadata?.uid ?? '', { time, cpuCores: cpuNanocores / 1e9, memoryBytes, requestedCores });
     }

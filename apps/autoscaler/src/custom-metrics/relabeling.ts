@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { RE2JS } from 're2js';
+import { getOrCreate } from '#machinery';
 import { type Series } from './prometheus-text';
 
 /** A rule of Prometheus' `metric_relabel_configs`, in the Prometheus operator's spelling. */
@@ -80,9 +81,7 @@ function applyRule(labels: Labels, rule: Relabeling): Labels | undefined {
 
 /** RE2, as in Prometheus: the time is linear, whatever the expression. */
 function patternOf(rule: Relabeling, regex: string): RE2JS {
-  const pattern = patterns.get(rule) ?? RE2JS.compile(`^(?s:${regex})$`);
-  patterns.set(rule, pattern);
-  return pattern;
+  return getOrCreate(patterns, rule, () => RE2JS.compile(`^(?s:${regex})$`));
 }
 
 /** Without a value, a label does not exist. */

@@ -1,6 +1,6 @@
 import { type V2HorizontalPodAutoscaler, type V2MetricStatus } from '#api';
 import { type EventRecorder } from '#controller';
-import { type Clock, type DeepReadonly, errorMessage, keyOf } from '#machinery';
+import { type Clock, type DeepReadonly, errorMessage, getOrCreate, keyOf } from '#machinery';
 import { type AutoscalerStatus } from './autoscaler-status';
 import { type Action } from './horizontal-metrics';
 import { type ReplicaProposals } from './replica-proposals';
@@ -75,8 +75,7 @@ export class Autoscaling {
   ): Promise<Decision> {
     const { minReplicas: min = 1, maxReplicas: max, behavior } = autoscaler.spec;
     const key = keyOf(autoscaler);
-    const history = this.histories.get(key) ?? new ScalingHistory(current, this.clock.monotonic());
-    this.histories.set(key, history);
+    const history = getOrCreate(this.histories, key, () => new ScalingHistory(current, this.clock.monotonic()));
     if (current === 0 && min !== 0) {
       const message = 'scaling is disabled since the replica count of the target is zero';
       status.set('ScalingActive', false, 'ScalingDisabled', message);

@@ -2,7 +2,7 @@ import { Injectable } from '@nestjs/common';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { InjectClock, InjectConfig } from '#controller';
-import { type Clock, serviceUnavailable } from '#machinery';
+import { type Clock, getOrCreate, serviceUnavailable } from '#machinery';
 import { processMetricsSubject, type ProcessReport } from '#bus/usage';
 import { type AutoscalerConfig } from '../config';
 
@@ -57,8 +57,7 @@ export class ProcessesService {
   }
 
   private nextMetrics(id: string): Promise<string> {
-    const waiting = this.waiting.get(id) ?? new Set();
-    this.waiting.set(id, waiting);
+    const waiting = getOrCreate(this.waiting, id, () => new Set());
     return new Promise((resolve, reject) => {
       const end = (): void => {
         timer.cancel();

@@ -1,4 +1,5 @@
 import { type ContainerUsage, type Usage, type UsageReport } from '#bus/usage';
+import { groupBy } from '#machinery';
 import { addContainerSample, addSample, rateOf, resolutionMs, type Samples, type UsageRate } from './usage-rate';
 
 /** A pod whose usage is asked for. */
@@ -88,12 +89,7 @@ function addPods(
   before: ReadonlyMap<string, PodEntry> | undefined,
   containers: readonly ContainerUsage[],
 ): ReadonlyMap<string, PodEntry> {
-  const pods = new Map<string, ContainerUsage[]>();
-  for (const usage of containers) {
-    const pod = pods.get(usage.podUid);
-    if (pod === undefined) pods.set(usage.podUid, [usage]);
-    else pod.push(usage);
-  }
+  const pods = groupBy(containers, (usage) => usage.podUid);
   const entries = new Map<string, PodEntry>();
   for (const [uid, all] of pods) {
     if (all.every(isComplete)) {

@@ -1,5 +1,6 @@
 import { type IncomingMessage } from 'node:http';
 import { Injectable } from '@nestjs/common';
+import { getOrCreate } from '#machinery';
 import { SessionCookie } from './cookie';
 import { OidcService } from './oidc.service';
 import { type Session } from './session';
@@ -22,12 +23,9 @@ export class SessionFinder {
     const secret = this.cookie.secretOf(request);
     const session = secret === undefined ? undefined : await this.store.find(secret);
     if (secret === undefined || session === undefined || !this.oidc.mustRenew(session.credentials)) return session;
-    let renewal = this.renewing.get(session.id);
-    if (renewal === undefined) {
-      renewal = this.renew(secret, session).finally(() => this.renewing.delete(session.id));
-      this.renewing.set(session.id, renewal);
-    }
-    return renewal;
+    return getOrCreate(this.renewing, session.id, () =>
+      this.renew(secret, session).finally(() => this.renewing.delete(session.id)),
+    );
   }
 
   /** Ends the session if the issuer does not renew its token. */

@@ -1,4 +1,4 @@
-import { type Clock } from '#machinery';
+import { type Clock, getOrCreate } from '#machinery';
 import { type DnsResponse, type Handler } from '../handler';
 import { type Upstream } from '../upstream';
 import { type Query } from '../wire/query';
@@ -61,8 +61,9 @@ export function forward(options: ForwardOptions): Handler {
     const isShared = exchanges.has(key);
     if ((!isShared && exchanges.size >= maxExchanges) || !waiting.enter(source)) return refused;
     try {
-      const pending = exchanges.get(key) ?? ask(query.message, transport).finally(() => exchanges.delete(key));
-      exchanges.set(key, pending);
+      const pending = getOrCreate(exchanges, key, () =>
+        ask(query.message, transport).finally(() => exchanges.delete(key)),
+      );
       const message = Buffer.from(await pending);
       message.writeUInt16BE(query.id, 0);
       query.question.copy(message, 12);

@@ -1,3 +1,4 @@
+import { appendTo } from '#machinery';
 import { mostSpecific } from '../proxy/certificates';
 import { type Certificate, type Listener, type RoutingTable, type VirtualHost } from '../table/routing-table';
 import { type Location, locationsOf, serversOf } from './locations';
@@ -99,9 +100,7 @@ function serversFor(listener: Listener, certificates: ReadonlyMap<string, number
       servers.push({ port, names: name === '*' ? [] : [name], isTls, certificate, locations });
       continue;
     }
-    const names = others.get(certificate);
-    if (names === undefined) others.set(certificate, [name]);
-    else names.push(name);
+    appendTo(others, certificate, name);
   }
   for (const [certificate, names] of others) servers.push({ port, names, isTls, certificate, locations: undecided });
   return servers;

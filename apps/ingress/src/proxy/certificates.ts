@@ -1,4 +1,5 @@
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
+import { getOrCreate } from '#machinery';
 import { type Certificate } from '../table/routing-table';
 
 /** The certificates of a port, by the name that clients ask for. */
@@ -18,16 +19,14 @@ export class Certificates {
     for (const { hosts, certificatePem, keyPem } of certificates) {
       const id = `${certificatePem}\n${keyPem}`;
       used.add(id);
-      let context = known.get(id);
-      if (context === undefined) {
-        context = createSecureContext({
+      const context = getOrCreate(known, id, () =>
+        createSecureContext({
           cert: certificatePem,
           key: keyPem,
           minVersion: 'TLSv1.2',
           ...trust,
-        });
-        known.set(id, context);
-      }
+        }),
+      );
       for (const host of hosts) if (!this.byHost.has(host)) this.byHost.set(host, context);
     }
     for (const id of known.keys()) if (!used.has(id)) known.delete(id);

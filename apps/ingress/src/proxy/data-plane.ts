@@ -1,4 +1,4 @@
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, groupBy } from '#machinery';
 import {
   type Certificate,
   type FailedPorts,
@@ -78,12 +78,7 @@ export class DataPlane {
 
   private async applyNow(table: RoutingTable): Promise<FailedPorts> {
     const failed = new Map<PortName, Error>();
-    const wanted = new Map<number, Listener[]>();
-    for (const listener of table.listeners) {
-      const others = wanted.get(listener.port);
-      if (others === undefined) wanted.set(listener.port, [listener]);
-      else others.push(listener);
-    }
+    const wanted = groupBy(table.listeners, (listener) => listener.port);
     this.proxy.apply(table);
     for (const [port, server] of this.ports) {
       if (wanted.has(port)) continue;

@@ -1,3 +1,4 @@
+import { appendTo } from '#machinery';
 import { asBytes } from '../table/field-values';
 import { type VirtualHost } from '../table/routing-table';
 import { CompiledRoute } from './compiled-route';
@@ -37,10 +38,10 @@ class HostRouter {
       // Decoded paths of requests have a character for each byte.
       const bytes = asBytes(value);
       if (type === 'expression') this.expressions.push(compiled);
-      else if (type === 'exact') add(this.exact, bytes, compiled);
+      else if (type === 'exact') appendTo(this.exact, bytes, compiled);
       else if (type === 'start') this.starts.push([bytes, compiled]);
       // `/shop/` and `/shop` are the same prefix.
-      else add(this.prefixes, bytes.replace(/\/+$/, ''), compiled);
+      else appendTo(this.prefixes, bytes.replace(/\/+$/, ''), compiled);
     }
     this.starts.sort(([a], [b]) => b.length - a.length);
   }
@@ -61,12 +62,6 @@ class HostRouter {
     }
     return start?.[1];
   }
-}
-
-function add(routes: Routes, key: string, compiled: CompiledRoute): void {
-  const others = routes.get(key);
-  if (others === undefined) routes.set(key, [compiled]);
-  else others.push(compiled);
 }
 
 function firstMatch(routes: readonly CompiledRoute[] | undefined, request: Request): CompiledRoute | undefined {

@@ -1,3 +1,4 @@
+import { getOrCreate } from '#machinery';
 import { expressionError, literal, literalStart } from '../table/expression';
 import { type Canary, type PathMatch, type Route, type VirtualHost } from '../table/routing-table';
 import { type HostSettings } from './annotations/settings';
@@ -42,8 +43,7 @@ export class HostRules {
 
   /** @returns the route that has the same host and path already */
   add(host: string, added: HostRoute): Route | undefined {
-    const routes = this.hosts.get(host) ?? new Map<string, HostRoute>();
-    this.hosts.set(host, routes);
+    const routes = getOrCreate(this.hosts, host, () => new Map<string, HostRoute>());
     const key = keyOfPath(added.route.path);
     const other = routes.get(key)?.route;
     if (other === undefined) routes.set(key, added);

@@ -1,5 +1,5 @@
 import { type Ingress } from '#api';
-import { type DeepReadonly, errorMessage, keyOf } from '#machinery';
+import { type DeepReadonly, errorMessage, getOrCreate, keyOf } from '#machinery';
 import { type Certificate, type Limits, type RoutingTable, type WeightedBackend } from '../table/routing-table';
 import { referencedObjects } from './annotations/context';
 import { AnnotationReader } from './annotations/reader';
@@ -230,8 +230,7 @@ class Compiler {
   }
 
   private report(key: string, problem: Problem): void {
-    const problems = this.problems.get(key) ?? [];
-    this.problems.set(key, problems);
+    const problems = getOrCreate(this.problems, key, () => []);
     const message = problem.message.slice(0, maximumMessageLength);
     // Why requests are refused matters more than any number of ignored annotations.
     const limit = problem.reason === 'IgnoredAnnotation' ? maximumProblems / 2 : maximumProblems;

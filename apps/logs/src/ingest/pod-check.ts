@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type LogSource } from '#bus/log-batches';
-import { hasReason } from '#machinery';
+import { ignoring } from '#machinery';
 
 /** More are forgotten, and checked again. */
 const maximumKnown = 50_000;
@@ -20,10 +20,7 @@ export class PodCheck {
   async allows(node: string, { id, namespace, pod, podUid }: LogSource): Promise<boolean> {
     const key = JSON.stringify([node, id, namespace, pod, podUid]);
     if (this.known.has(key)) return true;
-    const found = await this.client.get(resources.pods, { namespace, name: pod }).catch((error: unknown) => {
-      if (hasReason(error, 'NotFound')) return undefined;
-      throw error;
-    });
+    const found = await ignoring(this.client.get(resources.pods, { namespace, name: pod }), 'NotFound');
     if (found?.metadata?.uid === podUid && found.spec?.nodeName !== node) return false;
     if (this.known.size >= maximumKnown) this.known.clear();
     this.known.add(key);

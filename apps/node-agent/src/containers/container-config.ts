@@ -21,7 +21,6 @@ export interface SandboxInput {
   readonly hostname: string;
   readonly ip?: string;
   readonly ipv6?: string;
-  readonly cgroupParent?: string;
   /** The `handler` of the pod's RuntimeClass. */
   readonly runtimeHandler?: string;
 }
@@ -41,7 +40,7 @@ export function identityOf({ metadata }: PodObject, attempt: number): PodIdentit
 
 export function sandboxConfigOf(
   pod: PodObject,
-  { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }: SandboxInput,
+  { attempt, hostname, ip, ipv6, runtimeHandler }: SandboxInput,
 ): SandboxConfig {
   const { spec } = pod;
   const isHostNetwork = spec?.hostNetwork === true;
@@ -61,7 +60,6 @@ export function sandboxConfigOf(
     shareProcessNamespace: spec?.shareProcessNamespace === true,
     portMappings: isHostNetwork ? [] : hostPortsOf(pod).map(portMapping),
     sysctls: Object.fromEntries((spec?.securityContext?.sysctls ?? []).map(({ name, value }) => [name, value])),
-    ...(cgroupParent === undefined ? {} : { cgroupParent }),
     ...(runtimeHandler === undefined ? {} : { runtimeHandler }),
   };
 }

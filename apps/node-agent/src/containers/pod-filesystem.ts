@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreMissing } from '#process/host';
 import { type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type ContainerSpec, type PodObject, podText, uidOf, wantsRecursiveReadOnly } from '../pods/pod-containers';
@@ -96,10 +97,7 @@ export class PodFilesystem {
   /** What a container wrote to its termination log. Undefined if it wrote nothing. */
   async terminationMessage(uid: string, container: string, attempt: number): Promise<string | undefined> {
     const file = this.terminationLog(uid, container, attempt);
-    const handle = await fs.open(file, 'r').catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return undefined;
-      throw error;
-    });
+    const handle = await fs.open(file, 'r').catch(ignoreMissing);
     if (handle === undefined) return undefined;
     try {
       const { buffer, bytesRead } = await handle.read(Buffer.alloc(maxMessageBytes), 0, maxMessageBytes, 0);
@@ -172,8 +170,5 @@ async function writeShared(file: string, content: string): Promise<void> {
 }
 
 async function readIfThere(file: string): Promise<string> {
-  return fs.readFile(file, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return '';
-    throw error;
-  });
+  return (await fs.readFile(file, 'utf8').catch(ignoreMissing)) ?? '';
 }

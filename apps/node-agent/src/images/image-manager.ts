@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type ImageCredentials, type ImageStatus } from '#images';
-import { type Clock, errorMessage, formatDuration, goQuote } from '#machinery';
+import { type Clock, errorMessage, formatDuration, getOrCreate, goQuote } from '#machinery';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { ContainerError } from '../containers/errors';
 import { BackOff } from '../pods/back-off';
@@ -125,10 +125,8 @@ export class ImageManager {
 
   private pullOnce(image: string, credentials: ImageCredentials | undefined): Promise<string> {
     const key = `${image}\0${credentials?.serverAddress ?? ''}\0${credentials?.username ?? ''}\0${credentials?.password ?? ''}`;
-    const running = this.pulls.get(key);
-    if (running !== undefined) return running;
-    const pull = this.runtime.pullImage(image, credentials).finally(() => this.pulls.delete(key));
-    this.pulls.set(key, pull);
-    return pull;
+    return getOrCreate(this.pulls, key, () =>
+      this.runtime.pullImage(image, credentials).finally(() => this.pulls.delete(key)),
+    );
   }
 }

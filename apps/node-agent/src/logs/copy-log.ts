@@ -1,6 +1,7 @@
 import fs from 'node:fs/promises';
 import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
+import { ignoreMissing } from '#process/host';
 import { type ContainerRuntime, rotateLog } from '#runtime';
 import { CriEntries } from './cri-entries';
 
@@ -86,10 +87,7 @@ async function lastTimes(file: string): Promise<Readonly<Record<Stream, string>>
 }
 
 async function readTail(file: string): Promise<string> {
-  const handle = await fs.open(file).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const handle = await fs.open(file).catch(ignoreMissing);
   if (handle === undefined) return '';
   try {
     const { size } = await handle.stat();

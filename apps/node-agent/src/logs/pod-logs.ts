@@ -2,6 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Clock, type Timer } from '#machinery';
+import { ignoreMissing } from '#process/host';
 import { type ContainerRuntime, type ContainerStatus, type PodIdentity } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -188,10 +189,5 @@ async function linkFile(source: string, file: string): Promise<void> {
 }
 
 async function inodeOf(file: string): Promise<bigint | undefined> {
-  try {
-    return (await fs.stat(file, { bigint: true })).ino;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return (await fs.stat(file, { bigint: true }).catch(ignoreMissing))?.ino;
 }

@@ -1,3 +1,4 @@
+import { getOrCreate } from '#machinery';
 import { type DetailedContainerStats, type GroupStats, type InterfaceStats, type PodStats } from '#runtime';
 import { type HostInfo } from '../node/node-info';
 import { type Family, gaugeFamily, type Sample } from './exposition';
@@ -197,8 +198,7 @@ class Families {
     for (const { name, type, help, labels: own = [], values, isStatic } of metrics) {
       const found = values(stats);
       if (found === undefined) continue;
-      const family = this.byName.get(name) ?? { name, type, help, samples: [] };
-      this.byName.set(name, family);
+      const family = getOrCreate(this.byName, name, () => ({ name, type, help, samples: [] }));
       for (const [value, ...texts] of typeof found === 'number' ? [[found] as const] : found) {
         const more = Object.fromEntries(own.map((label, index) => [label, texts[index] ?? '']));
         family.samples.push({ labels: { ...labels, ...more }, value, ...(isStatic ? {} : { time }) });

@@ -1,3 +1,4 @@
+import { getOrCreate } from '#machinery';
 import { type ProbeResult } from '../probes/probe-state';
 import { type Family, type Sample } from './exposition';
 
@@ -26,8 +27,7 @@ export class ProbeMetrics {
   private readonly pods = new Map<string, Map<string, Counts>>();
 
   add(key: ProbeKey, outcome: ProbeResult['outcome'], seconds: number): void {
-    const pod = this.pods.get(key.podUid) ?? new Map<string, Counts>();
-    this.pods.set(key.podUid, pod);
+    const pod = getOrCreate(this.pods, key.podUid, () => new Map<string, Counts>());
     const name = `${key.type} ${key.container}`;
     const counts = pod.get(name) ?? {
       key,

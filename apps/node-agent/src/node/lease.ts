@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Lease, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, type DeepReadonly, formatMicroTime, hasReason } from '#machinery';
+import { type Clock, type DeepReadonly, formatMicroTime, hasReason, ignoring } from '#machinery';
 import { type NodeConfig } from '../config';
 import { CLIENT, CLOCK, CONFIG } from '../tokens';
 
@@ -48,10 +48,7 @@ export class NodeLease {
   }
 
   private find(): Promise<DeepReadonly<Lease> | undefined> {
-    return this.client.get(resources.leases, key(this.config.nodeName)).catch((error: unknown) => {
-      if (hasReason(error, 'NotFound')) return undefined;
-      throw error;
-    });
+    return ignoring(this.client.get(resources.leases, key(this.config.nodeName)), 'NotFound');
   }
 
   private fresh(nodeUid: string | undefined): Lease {

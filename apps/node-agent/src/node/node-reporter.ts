@@ -17,6 +17,8 @@ import { computeNodeStatus, type NodeHealth, nodeLabels, notReadyMessage, pressu
 import { isUsablePodCidr } from './pod-addresses';
 import { type PressureCondition } from './thresholds';
 
+const beatMs = 10_000;
+const reportMs = 300_000;
 const retryMs = 500;
 
 /**
@@ -92,8 +94,7 @@ export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
       .then(() => {
         if (this.isStopped) return;
         if (this.isStale) return void this.beat();
-        const period = this.config.leaseRenewMs ?? 10_000;
-        const delayMs = this.failures === 0 ? period : Math.min(period, retryMs * 2 ** Math.min(this.failures, 10));
+        const delayMs = this.failures === 0 ? beatMs : Math.min(beatMs, retryMs * 2 ** Math.min(this.failures, 10));
         this.timer = clock.setTimer(delayMs * (0.9 + random() / 5), () => void this.beat());
       });
     return this.beating;
@@ -128,7 +129,7 @@ export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
         labels,
         annotations: { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true', ...annotations },
       },
-      spec: config.taints === undefined ? {} : { taints: config.taints.map((taint) => ({ ...taint })) },
+      spec: {},
       status: this.compute(health, await this.images(health), undefined),
     };
     try {
@@ -148,7 +149,7 @@ export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
     const { config, clock, client } = this;
     this.announce(notReadyMessage(health, isUsablePodCidr(node.spec?.podCIDR)) === undefined);
     this.announcePressure(health.pressure ?? []);
-    const isDue = clock.monotonic() - this.reportedAt >= (config.statusReportMs ?? 300_000);
+    const isDue = clock.monotonic() - this.reportedAt >= reportMs;
     if (!isDue && this.confirmed?.node === node && jsonEquals(this.confirmed.health, health)) return;
     // A change of the image list alone is not worth a write.
     const known = node.status?.images;

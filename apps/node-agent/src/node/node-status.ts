@@ -65,7 +65,6 @@ export function nodeLabels(config: NodeAgentConfig): Record<string, string> {
     'kubernetes.io/arch': arch,
     'kubernetes.io/hostname': config.nodeName,
     'kubernetes.io/os': 'linux',
-    ...config.labels,
   };
 }
 
@@ -93,18 +92,16 @@ export function extendedResources(node: DeepReadonly<Node> | undefined): Record<
   return Object.fromEntries(Object.entries(node?.status?.capacity ?? {}).filter(([name]) => isExtended(name)));
 }
 
-/** Capacity minus reserved resources, minus a margin that keeps the node from running full. */
+/** Capacity minus a margin that keeps the node from running full. */
 export function nodeAllocatable(
   config: NodeAgentConfig,
   capacity: Readonly<Record<string, string>>,
 ): Record<string, string> {
   const allocatable = { ...capacity };
-  const reserve = (name: string, amount: string): void => {
-    const left = subtractQuantities(parseQuantity(allocatable[name] ?? '0'), parseQuantity(amount));
-    allocatable[name] = left.nanos > 0n ? formatQuantity(left) : '0';
-  };
-  for (const [name, amount] of Object.entries(config.reserved ?? {})) reserve(name, amount);
-  if (config.capacity?.memory === undefined) reserve('memory', String(evictionReserve));
+  if (config.capacity?.memory === undefined) {
+    const left = subtractQuantities(parseQuantity(allocatable.memory ?? '0'), parseQuantity(String(evictionReserve)));
+    allocatable.memory = left.nanos > 0n ? formatQuantity(left) : '0';
+  }
   if (config.capacity?.['ephemeral-storage'] === undefined) {
     const { nanos } = parseQuantity(allocatable['ephemeral-storage'] ?? '0');
     allocatable['ephemeral-storage'] = String((nanos * 9n) / 10n / 1_000_000_000n);

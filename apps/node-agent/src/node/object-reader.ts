@@ -2,8 +2,10 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type ConfigMap, type Resource, resources, type Secret } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
-import { type NodeConfig } from '../config';
-import { CLIENT, CLOCK, CONFIG } from '../tokens';
+import { CLIENT, CLOCK } from '../tokens';
+
+/** How old the content of a mounted ConfigMap or Secret may get. */
+export const volumeRefreshMs = 15_000;
 
 interface Entry {
   readonly readAt: number;
@@ -18,15 +20,11 @@ interface Entry {
 @Injectable()
 export class ObjectReader {
   private readonly entries = new Map<string, Entry>();
-  private readonly maxAgeMs: number;
 
   constructor(
-    @Inject(CONFIG) config: Pick<NodeConfig, 'volumeRefreshMs'>,
     @Inject(CLIENT) private readonly client: ObjectClient,
     @Inject(CLOCK) private readonly clock: Clock,
-  ) {
-    this.maxAgeMs = config.volumeRefreshMs / 2;
-  }
+  ) {}
 
   /**
    * Undefined if it does not exist.
@@ -49,7 +47,7 @@ export class ObjectReader {
     const key = `${resource.plural}/${namespace}/${name}`;
     const now = this.clock.monotonic();
     const known = this.entries.get(key);
-    if (known !== undefined && !fresh && now - known.readAt < this.maxAgeMs) {
+    if (known !== undefined && !fresh && now - known.readAt < volumeRefreshMs / 2) {
       return known.value as Promise<DeepReadonly<T> | undefined>;
     }
     const value = this.client.get(resource, { namespace, name }).catch((error: unknown) => {
@@ -64,7 +62,7 @@ export class ObjectReader {
 
   private prune(now: number): void {
     for (const [key, { readAt }] of this.entries) {
-      if (now - readAt < this.maxAgeMs) return;
+      if (now - readAt < volumeRefreshMs / 2) return;
       this.entries.delete(key);
     }
   }

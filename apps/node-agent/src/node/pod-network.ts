@@ -1,19 +1,19 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Clock } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type NodeConfig } from '../config';
 import { type NetworkHooks } from '../dependencies';
 import { type PodObject, podText } from '../pods/pod-containers';
 import { addressesOf } from '../pods/pod-status';
 import { waitAtMost } from '../timing';
-import { CLOCK, CONFIG, LOGGER, NETWORK_HOOKS } from '../tokens';
+import { CLOCK, LOGGER, NETWORK_HOOKS } from '../tokens';
 import { LocalNode } from './local-node';
+
+const drainTimeoutMs = 10_000;
 
 /** Tells the service proxy and the network policies of the host when a pod gets and loses its network. */
 @Injectable()
 export class PodNetwork {
   constructor(
-    @Inject(CONFIG) private readonly config: NodeConfig,
     @Inject(NETWORK_HOOKS) private readonly hooks: NetworkHooks,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -30,7 +30,7 @@ export class PodNetwork {
     const drained = this.hooks.beforeSigterm?.(pod).catch((error: unknown) => {
       this.logger.warn({ err: error, pod: podText(pod) }, 'the service proxy did not stop sending traffic to the pod');
     });
-    if (drained !== undefined) await waitAtMost(this.clock, this.config.beforeSigtermMs, drained);
+    if (drained !== undefined) await waitAtMost(this.clock, drainTimeoutMs, drained);
   }
 
   /** Makes the host forget connections to the pod, which has the address `ip` of its own. Await it before the pod loses its network. Never rejects. */

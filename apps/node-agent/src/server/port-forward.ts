@@ -1,7 +1,7 @@
 import { type Duplex } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import { createWebSocketStream } from 'ws';
-import { errorMessage } from '#machinery';
+import { errorMessage, getOrCreate } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { spdyServer, type SpdyStream } from '#streaming';
 import { type Logger } from '#telemetry';
@@ -43,8 +43,7 @@ export class PortForwarder {
         const { streamtype, port = '', requestid = '' } = stream.headers;
         stream.on('error', (error) => this.logger.debug({ err: error }, 'port-forward stream ended'));
         stream.respond(200, {});
-        const pair = pairs.get(requestid) ?? {};
-        pairs.set(requestid, pair);
+        const pair = getOrCreate(pairs, requestid, () => ({}));
         if (streamtype === 'error') pair.error = stream;
         else pair.data = stream;
         if (pair.data === undefined || pair.error === undefined) return;

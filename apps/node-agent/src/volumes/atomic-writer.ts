@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreCodes, ignoreMissing } from '#process/host';
 import { giveTo } from './fs-group';
 
 export interface PayloadFile {
@@ -98,12 +99,7 @@ async function isSame(root: string, payload: Payload): Promise<boolean> {
 
 async function listFiles(root: string, prefix = ''): Promise<string[]> {
   const found: string[] = [];
-  const entries = await fs
-    .readdir(path.join(root, prefix), { withFileTypes: true })
-    .catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    });
+  const entries = (await fs.readdir(path.join(root, prefix), { withFileTypes: true }).catch(ignoreMissing)) ?? [];
   for (const entry of entries) {
     const name = path.join(prefix, entry.name);
     if (entry.isDirectory()) found.push(...(await listFiles(root, name)));
@@ -113,11 +109,5 @@ async function listFiles(root: string, prefix = ''): Promise<string[]> {
 }
 
 async function readLink(link: string): Promise<string | undefined> {
-  try {
-    return await fs.readlink(link);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'EINVAL') return undefined;
-    throw error;
-  }
+  return fs.readlink(link).catch(ignoreCodes('ENOENT', 'EINVAL'));
 }

@@ -3,6 +3,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type HostPathVolumeSource } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { ignoreCodes, ignoreMissing } from '#process/host';
 import { type MountedVolume, type VolumePlugin, type VolumeServices } from './volume';
 
 export const hostPath = ({ hostRoot }: VolumeServices): VolumePlugin => ({
@@ -33,10 +34,7 @@ export async function checkHostPath(
   const created = type === 'DirectoryOrCreate' || type === 'FileOrCreate';
   const kind = created ? type.replace('OrCreate', '') : type;
   const visible = await visiblePath(hostPath, hostRoot);
-  const stat = await fs.stat(visible).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const stat = await fs.stat(visible).catch(ignoreMissing);
   const check = typeChecks[kind];
   if (stat !== undefined) {
     if (check !== undefined && !stat[check.is]()) {
@@ -81,8 +79,5 @@ async function resolveBelow(root: string, target: string): Promise<string> {
 
 /** Undefined if the file is not a symbolic link, or does not exist. */
 function linkAt(file: string): Promise<string | undefined> {
-  return fs.readlink(file).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'EINVAL' || error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  return fs.readlink(file).catch(ignoreCodes('EINVAL', 'ENOENT'));
 }

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { type ImageStatus } from '#images';
 import { type DeepReadonly } from '#machinery';
 import { type ImageVolumeSource } from '#api';
+import { ignoreMissing } from '#process/host';
 import { type ContainerRuntime } from '#runtime';
 import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
 import { type MountedVolume } from './volume';
@@ -43,9 +44,6 @@ export async function setUpImageVolumes(request: ImageVolumeRequest): Promise<Re
 /** Unmounts the image volumes that a pod has on this host, so that their images may be removed. */
 export async function tearDownImageVolumes(runtime: ImageMounter, podDirectory: string): Promise<void> {
   const parent = path.join(podDirectory, 'volumes', folder);
-  const entries = await fs.readdir(parent).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
+  const entries = (await fs.readdir(parent).catch(ignoreMissing)) ?? [];
   for (const name of entries) await runtime.unmountImage(path.join(parent, name));
 }

@@ -46,7 +46,7 @@ describe('volumes of the class local-path', () => {
     const volumes = new VolumeManager(path.join(nodeDirectory, 'pods'), {
       client,
       clock,
-      objects: new ObjectReader({ volumeRefreshMs: 2000 }, client, clock),
+      objects: new ObjectReader(client, clock),
       allocatable: () => ({}),
       podLogs: root,
       runtime: new ScriptedRuntime(clock),

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
-import { removeDirectory } from '#process/host';
+import { ignoreMissing, removeDirectory } from '#process/host';
 
 const run = promisify(execFile);
 
@@ -24,11 +24,8 @@ export async function mount(
 /** Mount points at or below a directory, deepest first, without links in their paths. */
 export async function mountsBelow(directory: string): Promise<string[]> {
   const root = await withoutLinks(directory);
-  const table = await fs.readFile('/proc/self/mountinfo', 'utf8').catch((error: NodeJS.ErrnoException) => {
-    // Not Linux, so nothing was mounted.
-    if (error.code === 'ENOENT') return '';
-    throw error;
-  });
+  // Not Linux, so nothing was mounted.
+  const table = (await fs.readFile('/proc/self/mountinfo', 'utf8').catch(ignoreMissing)) ?? '';
   const unescape = (text: string): string =>
     text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
   return table
@@ -50,10 +47,7 @@ export async function isMountPoint(directory: string): Promise<boolean> {
 /** The path as in the kernel's table of mounts. Does not touch the directory itself, whose file system may hang. */
 async function withoutLinks(directory: string): Promise<string> {
   const absolute = path.resolve(directory);
-  const parent = await fs.realpath(path.dirname(absolute)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return path.dirname(absolute);
-    throw error;
-  });
+  const parent = (await fs.realpath(path.dirname(absolute)).catch(ignoreMissing)) ?? path.dirname(absolute);
   return path.join(parent, path.basename(absolute));
 }
 

@@ -19,7 +19,7 @@ describe('volumes of claims', () => {
     volumes = new VolumeManager(path.join(root, 'pods'), {
       client,
       clock,
-      objects: new ObjectReader({ volumeRefreshMs: 2000 }, client, clock),
+      objects: new ObjectReader(client, clock),
       allocatable: () => ({}),
       runtime: new ScriptedRuntime(clock),
       podLogs: root,

@@ -1,6 +1,7 @@
 import { constants, type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreMissing } from '#process/host';
 import { isMountPoint, mount, unmount } from './mounts';
 
 /** O_PATH of open(2), which Node does not export. The value is the same on x64 and arm64. */
@@ -62,10 +63,7 @@ async function resolveInside(root: string, wanted: string): Promise<string> {
   const missing: string[] = [];
   let existing = wanted;
   for (;;) {
-    const found = await fs.realpath(existing).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return undefined;
-      throw error;
-    });
+    const found = await fs.realpath(existing).catch(ignoreMissing);
     if (found !== undefined) {
       assertInside(root, found);
       const whole = path.join(found, ...missing);
@@ -131,8 +129,5 @@ async function isLink(file: string): Promise<boolean> {
 
 /** Does not follow links. Undefined if the file does not exist. */
 async function statOf(file: string): Promise<Stats | undefined> {
-  return fs.lstat(file).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  return fs.lstat(file).catch(ignoreMissing);
 }

@@ -19,7 +19,7 @@ describe('VolumeManager', () => {
     volumes = new VolumeManager(root, {
       client,
       clock,
-      objects: new ObjectReader({ volumeRefreshMs: 2000 }, client, clock),
+      objects: new ObjectReader(client, clock),
       allocatable: () => ({}),
       podLogs: root,
       runtime: new ScriptedRuntime(clock),

@@ -1,6 +1,7 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { KeyedMutex } from '#machinery';
+import { getOrCreate, KeyedMutex } from '#machinery';
+import { ignoreMissing } from '#process/host';
 import { type PodAddresses } from '../containers/downward';
 import { type PodObject, uidOf } from '../pods/pod-containers';
 import { contentVolumes } from './content-volumes';
@@ -80,8 +81,7 @@ export class VolumeManager {
       for (const volume of pod.spec?.volumes ?? []) {
         const plugin = this.plugins.find((candidate) => candidate.handles(volume));
         if (plugin === undefined) continue;
-        const count = counts.get(nameOf(plugin)) ?? { wanted: 0, mounted: 0 };
-        counts.set(nameOf(plugin), count);
+        const count = getOrCreate(counts, nameOf(plugin), () => ({ wanted: 0, mounted: 0 }));
         count.wanted++;
         if (mounted.has(volume.name)) count.mounted++;
       }
@@ -112,10 +112,7 @@ export class VolumeManager {
 
   /** UIDs of pods with a directory on this host. */
   async podsOnDisk(): Promise<readonly string[]> {
-    return fs.readdir(this.podsDirectory).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    });
+    return (await fs.readdir(this.podsDirectory).catch(ignoreMissing)) ?? [];
   }
 
   private async setUpAll(
@@ -125,8 +122,7 @@ export class VolumeManager {
   ): Promise<ReadonlyMap<string, MountedVolume>> {
     const podDirectory = this.podDirectory(uidOf(pod));
     await fs.mkdir(podDirectory, { recursive: true, mode: 0o750 });
-    const mounted = this.mounted.get(uidOf(pod)) ?? new Map<string, MountedVolume>();
-    this.mounted.set(uidOf(pod), mounted);
+    const mounted = getOrCreate(this.mounted, uidOf(pod), () => new Map<string, MountedVolume>());
     for (const volume of pod.spec?.volumes ?? []) {
       // Mounted when a container that uses it starts: see image-volumes.ts.
       if (volume.image !== undefined) continue;

@@ -29,7 +29,7 @@ const isRoot = process.getuid?.() === 0;
     const volumes = new VolumeManager(root, {
       client,
       clock,
-      objects: new ObjectReader({ volumeRefreshMs: 2000 }, client, clock),
+      objects: new ObjectReader(client, clock),
       allocatable: () => ({}),
       podLogs: root,
       memory: new MemoryBacking(silentLogger()),

@@ -1,4 +1,5 @@
 import { type CoreEndpointPort, type EndpointAddress, type EndpointSubset } from '#api';
+import { getOrCreate } from '#machinery';
 
 /** One address with one port. Headless Services without ports have none. */
 export interface AddressOnPort {
@@ -17,7 +18,10 @@ export const MAX_ADDRESSES = 1000;
 export function repackSubsets(all: readonly AddressOnPort[]): EndpointSubset[] {
   const byPort = new Map<string, { port?: CoreEndpointPort; addresses: Map<string, AddressOnPort> }>();
   for (const one of all) {
-    const entry = getOrAdd(byPort, JSON.stringify(one.port ?? null), () => ({ port: one.port, addresses: new Map() }));
+    const entry = getOrCreate(byPort, JSON.stringify(one.port ?? null), () => ({
+      port: one.port,
+      addresses: new Map(),
+    }));
     const id = `${one.address.ip} ${one.address.targetRef?.uid ?? ''}`;
     // A duplicate address is ready if one of them is.
     if (!entry.addresses.has(id) || one.isReady) entry.addresses.set(id, one);
@@ -25,7 +29,7 @@ export function repackSubsets(all: readonly AddressOnPort[]): EndpointSubset[] {
   const subsets = new Map<string, { ports: CoreEndpointPort[]; addresses: AddressOnPort[] }>();
   for (const { port, addresses } of byPort.values()) {
     const id = [...addresses].map(([address, { isReady }]) => `${address} ${isReady}`).sort();
-    const subset = getOrAdd(subsets, id.join(), () => ({ ports: [], addresses: [...addresses.values()] }));
+    const subset = getOrCreate(subsets, id.join(), () => ({ ports: [], addresses: [...addresses.values()] }));
     if (port !== undefined) subset.ports.push(port);
   }
   return [...subsets.values()].map(toSubset).sort((a, b) => compare(sortKey(a), sortKey(b)));
@@ -84,12 +88,4 @@ function portKey({ name = '', protocol = 'TCP', port }: CoreEndpointPort): strin
 
 function compare(a = '', b = ''): number {
   return a < b ? -1 : a > b ? 1 : 0;
-}
-
-function getOrAdd<V>(map: Map<string, V>, key: string, make: () => V): V {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = make();
-  map.set(key, made);
-  return made;
 }

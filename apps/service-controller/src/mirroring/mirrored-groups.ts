@@ -1,5 +1,5 @@
 import { type CoreEndpointPort, type Endpoint, type EndpointAddress, type Endpoints } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, getOrCreate } from '#machinery';
 import { canonicalIp, ipFamily } from '#network';
 import { type AddressType, type EndpointGroup } from '../slices/plan-slices';
 
@@ -24,8 +24,7 @@ export function mirroredGroups({ subsets }: DeepReadonly<Endpoints>): EndpointGr
       const addressType = ipFamily(address.ip);
       if (addressType === undefined) continue;
       const key = `${addressType} ${JSON.stringify(ports)}`;
-      let group = groups.get(key);
-      if (group === undefined) groups.set(key, (group = { addressType, ports, endpoints: [] }));
+      const group = getOrCreate(groups, key, () => ({ addressType, ports, endpoints: [] }));
       group.endpoints.push(mirrored(address, ready));
     }
   }

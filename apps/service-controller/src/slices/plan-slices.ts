@@ -1,6 +1,6 @@
 import { type DiscoveryEndpointPort, type Endpoint, type EndpointSlice } from '#api';
 import { deepEqualSemantic } from '#controller';
-import { type DeepReadonly } from '#machinery';
+import { appendTo, type DeepReadonly } from '#machinery';
 
 export type AddressType = 'IPv4' | 'IPv6';
 
@@ -49,7 +49,7 @@ interface Draft {
  */
 export function planSlices(input: SlicePlanInput): SlicePlan {
   const existing = new Map<string, DeepReadonly<EndpointSlice>[]>();
-  for (const slice of input.existing) push(existing, groupKey(slice.addressType, slice.ports ?? []), slice);
+  for (const slice of input.existing) appendTo(existing, groupKey(slice.addressType, slice.ports ?? []), slice);
 
   const create: SliceContent[] = [];
   const update: { slice: DeepReadonly<EndpointSlice>; content: SliceContent }[] = [];
@@ -158,10 +158,4 @@ function groupKey(addressType: string, ports: readonly DeepReadonly<DiscoveryEnd
 /** Identity of an endpoint. Its other fields may change. */
 function endpointKey({ addresses, hostname, targetRef }: DeepReadonly<Endpoint>): string {
   return `${addresses.join()} ${hostname ?? ''} ${targetRef?.namespace ?? ''}/${targetRef?.name ?? ''}`;
-}
-
-function push<K, V>(map: Map<K, V[]>, key: K, value: V): void {
-  const list = map.get(key);
-  if (list === undefined) map.set(key, [value]);
-  else list.push(value);
 }

@@ -1,5 +1,5 @@
 import { type DiscoveryEndpointPort, type Endpoint, type Node, type Pod, type Service } from '#api';
-import { type DeepReadonly } from '#machinery';
+import { appendTo, type DeepReadonly, getOrCreate } from '#machinery';
 import { isPodReady } from '#pods';
 import { canonicalIp, ipFamily } from '#network';
 import { endpointHostname, hasEndpoint, isHeadless, podIps, targetPort } from '../service-pods';
@@ -29,14 +29,11 @@ export function podEndpoints(
     }
     const ports = portsOf(service, pod);
     const key = JSON.stringify(ports);
-    let group = groups.get(key);
-    if (group === undefined) groups.set(key, (group = { ports, endpoints: new Map() }));
+    const group = getOrCreate(groups, key, () => ({ ports, endpoints: new Map() }));
     for (const addressType of addressTypes(service)) {
       const addresses = podIps(pod).flatMap((ip) => (ipFamily(ip) === addressType ? [canonicalIp(ip) ?? ip] : []));
       if (addresses.length === 0) continue;
-      const endpoints = group.endpoints.get(addressType) ?? [];
-      group.endpoints.set(addressType, endpoints);
-      endpoints.push(endpointOf(service, pod, node, addresses));
+      appendTo(group.endpoints, addressType, endpointOf(service, pod, node, addresses));
     }
   }
   return {

@@ -1,3 +1,4 @@
+import { groupBy } from '#machinery';
 import { groupResources } from '../group-order';
 import { type ResourceDefinition, formatGroupVersion } from '../resource';
 import { metaPackage } from '../schemas';
@@ -13,12 +14,7 @@ export interface PathItem {
 
 /** Groups operations by path, and moves their common parameters to the path. Sorted by path. */
 export function pathItems(operations: readonly Operation[]): PathItem[] {
-  const byPath = new Map<string, Operation[]>();
-  for (const operation of operations) {
-    const list = byPath.get(operation.path) ?? [];
-    byPath.set(operation.path, list);
-    list.push(operation);
-  }
+  const byPath = groupBy(operations, (operation) => operation.path);
   return [...byPath]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([path, list]) => {

@@ -1,5 +1,5 @@
 import { type Namespace, type NetworkPolicy, type Pod } from '#api';
-import { type DeepReadonly, type LabelMatcher, type Labels } from '#machinery';
+import { type DeepReadonly, getOrCreate, type LabelMatcher, type Labels } from '#machinery';
 import {
   addressOfFamily,
   inFamily,
@@ -143,8 +143,7 @@ export class CompiledPolicies {
     const applied = directions
       .filter((direction) => types.includes(direction === 'ingress' ? 'Ingress' : 'Egress'))
       .map((direction) => ({ direction, chain: `${direction}-${nftIdentifier(`${namespace}/${name}`)}`, policy }));
-    const inNamespace = this.policies.get(namespace) ?? new SelectorIndex();
-    this.policies.set(namespace, inNamespace);
+    const inNamespace = getOrCreate(this.policies, namespace, () => new SelectorIndex());
     inNamespace.add(selectorOf(spec.podSelector ?? {}), applied);
   }
 

@@ -1,4 +1,4 @@
-import { isObject, jsonEquals } from '#machinery';
+import { getOrCreate, isObject, jsonEquals } from '#machinery';
 import { structs } from './go-structs';
 
 /**
@@ -41,15 +41,12 @@ const zeros = { '=': '', '#': 0, '!': false } as const;
 const parsed = new Map<string, readonly GoField[]>();
 
 function fieldsOf(struct: string): readonly GoField[] {
-  let fields = parsed.get(struct);
-  if (fields === undefined) {
-    fields = (structs[struct] ?? '')
+  return getOrCreate(parsed, struct, () =>
+    (structs[struct] ?? '')
       .split(' ')
       .filter((word) => word !== '')
-      .flatMap(parseField);
-    parsed.set(struct, fields);
-  }
-  return fields;
+      .flatMap(parseField),
+  );
 }
 
 function parseField(word: string): readonly GoField[] {

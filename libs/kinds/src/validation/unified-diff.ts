@@ -1,4 +1,4 @@
-import { encodeJson } from '#machinery';
+import { appendTo, encodeJson } from '#machinery';
 
 /**
  * Formats the difference of two values like Go's `diff.Diff`: a unified diff of their indented JSON with three lines of
@@ -87,9 +87,7 @@ function matchingBlocks(a: readonly string[], b: readonly string[]): Block[] {
 function placesOf(b: readonly string[]): Map<string, number[]> {
   const places = new Map<string, number[]>();
   b.forEach((line, index) => {
-    const known = places.get(line);
-    if (known === undefined) places.set(line, [index]);
-    else known.push(index);
+    appendTo(places, line, index);
   });
   if (b.length >= 200) {
     const popular = Math.floor(b.length / 100) + 1;

@@ -1,6 +1,6 @@
 import { type EndpointSlice, type Lease, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, formatMicroTime, hasReason, type KubernetesObject } from '#machinery';
+import { type Clock, delay, formatMicroTime, hasReason, ignoring, type KubernetesObject } from '#machinery';
 import { type Logger, type RunningComponent } from '#telemetry';
 
 /** One replica of a component. */
@@ -152,11 +152,7 @@ class Announcer {
   private async remove(name: string): Promise<void> {
     const owned: Resource<KubernetesObject>[] = [resources.endpointSlices, resources.leases];
     for (const resource of owned) {
-      try {
-        await this.dependencies.client.delete(resource, { namespace: NAMESPACE, name });
-      } catch (error) {
-        if (!hasReason(error, 'NotFound')) throw error;
-      }
+      await ignoring(this.dependencies.client.delete(resource, { namespace: NAMESPACE, name }), 'NotFound');
     }
   }
 }

@@ -1,4 +1,4 @@
-import { compareText } from '#machinery';
+import { compareText, getOrCreate } from '#machinery';
 import { type Key, type KeyRange } from '../key-value-store';
 import { type AuthChange, type Author, type Permission } from './auth-change';
 import { authErrors } from './auth-errors';
@@ -218,12 +218,11 @@ export class AuthState {
   }
 
   private permissions(user: string): Permissions {
-    let permissions = this.permissionsOf.get(user);
-    if (permissions === undefined) {
-      permissions = new Permissions(this.user(user)?.roles.flatMap((role) => this.granted(role)) ?? []);
-      this.permissionsOf.set(user, permissions);
-    }
-    return permissions;
+    return getOrCreate(
+      this.permissionsOf,
+      user,
+      () => new Permissions(this.user(user)?.roles.flatMap((role) => this.granted(role)) ?? []),
+    );
   }
 }
 

@@ -10,7 +10,7 @@ import {
   type RemoteVersion,
   type ResourceDefinition,
 } from '#api';
-import { genericServerResponse } from '#machinery';
+import { genericServerResponse, getOrCreate } from '#machinery';
 import { aggregatedDiscoveryEncoding } from '../../core/request/accept';
 import { type ApiResult, type RawResult } from '../../core/request/api-result';
 import { protobufMediaType } from '../../core/request/media-types';
@@ -41,12 +41,10 @@ export function discoveryRoute(table: ResourceTable, remote: RemoteVersions, ser
         described = versions;
         listed = table.definitions;
         const key = `${prefix} ${encoding}`;
-        let response = aggregated.get(key);
-        if (response === undefined) {
+        const response = getOrCreate(aggregated, key, () => {
           const body = aggregatedDiscoveryDocument(table.definitions, prefix as 'api' | 'apis', versions);
-          response = aggregatedResponse(body, encoding);
-          aggregated.set(key, response);
-        }
+          return aggregatedResponse(body, encoding);
+        });
         return request.method === 'GET' ? response : refuseMethod();
       }
       document =

@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { backoffMs, type Clock, errorMessage, type Timer } from '#machinery';
+import { appendTo, backoffMs, type Clock, errorMessage, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
 import { type Logger } from '#telemetry';
 import { CLOCK, LOGGER, STORE } from '../tokens';
@@ -192,9 +192,7 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
       const cache = this.cache(prefix);
       const event = type === 'put' ? this.put(cache, kv) : cache.remove(kv.key, kv.modRevision);
       if (event === undefined) continue;
-      const events = changed.get(cache);
-      if (events === undefined) changed.set(cache, [event]);
-      else events.push(event);
+      appendTo(changed, cache, event);
     }
     // Updates all caches before it notifies subscribers, so that they see the whole transaction.
     this.reached = Math.max(this.reached, batch.revision);

@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type ResourceDefinition, allResources, schemaFor } from '#api';
 import { type ResourceStrategy, strategyFor } from '#kinds';
-import { type StructSchema } from '#machinery';
+import { getOrCreate, type StructSchema } from '#machinery';
 import { CacheFeed } from '../cache/cache-feed';
 import { resourceKeyPrefix } from '../cache/keys';
 import { podAddressesView } from './pod-addresses-view';
@@ -101,8 +101,7 @@ export class ResourceTable {
     return descriptions.map(({ definition, strategy, schema }) => {
       const stored = strategy.conversion?.storage ?? definition;
       const cache = this.feed.cache(resourceKeyPrefix(stored.group, stored.plural));
-      const family = siblings.get(cache.prefix) ?? [];
-      siblings.set(cache.prefix, family);
+      const family = getOrCreate(siblings, cache.prefix, () => []);
       const resource = new ServedResource(definition, strategy, schema, cache, family);
       family.push(resource);
       return resource;

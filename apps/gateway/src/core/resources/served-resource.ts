@@ -2,6 +2,7 @@ import { type ResourceDefinition, formatGroupVersion } from '#api';
 import { type FieldSelectorGetter, type RemoteConversion, type ResourceStrategy } from '#kinds';
 import {
   type DeepReadonly,
+  getOrCreate,
   type GroupKind,
   type GroupResource,
   type KubernetesObject,
@@ -125,14 +126,11 @@ export class ServedResource {
   serve(stored: VersionedObject): VersionedObject {
     const { conversion } = this.strategy;
     if (conversion === undefined || this.isCurrent(stored.object)) return stored;
-    let served = this.converted.get(stored);
-    if (served === undefined) {
+    return getOrCreate(this.converted, stored, () => {
       if (this.isForeign(stored.object)) throw new TypeError(`${stored.key} was not prepared for ${this.apiVersion}`);
       const object = conversion.fromStorage(stored.object);
-      served = jsonEquals(object, stored.object) ? stored : versioned(stored.key, object, stored.revision);
-      this.converted.set(stored, served);
-    }
-    return served;
+      return jsonEquals(object, stored.object) ? stored : versioned(stored.key, object, stored.revision);
+    });
   }
 
   /** `prepare` and `serve`. Asynchronous only if a webhook converts the object. */

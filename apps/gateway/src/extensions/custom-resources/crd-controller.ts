@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, customResources, resources, storedVersion } from '#api';
 import { cleanupFinalizer } from '#kinds';
-import { type DeepReadonly, hasFinalizer, hasReason, withoutFinalizer } from '#machinery';
+import { type DeepReadonly, hasFinalizer, ignoring, withoutFinalizer } from '#machinery';
 import { ResourceController } from '../../core/resources/resource-controller';
 import { acceptNames, hasItsNames, withVerdict } from './crd-status';
 
@@ -57,9 +57,7 @@ export class CrdController extends ResourceController<CustomResourceDefinition> 
         await Promise.all(
           objects.slice(index, index + deletions).map(async ({ object }) => {
             const { name = '', namespace = '' } = object.metadata ?? {};
-            await client.delete(resource, { name, namespace }).catch((error: unknown) => {
-              if (!hasReason(error, 'NotFound')) throw error;
-            });
+            await ignoring(client.delete(resource, { name, namespace }), 'NotFound');
           }),
         );
       }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type CustomDefinitions, openApiDefinitionName, type OpenApiObject, schemaFor } from '#api';
 import { isSchema, type ResourceStrategy, type Schema } from '#kinds';
-import { encodeJson } from '#machinery';
+import { encodeJson, getOrCreate } from '#machinery';
 import { type ServedResource } from '../../core/resources/served-resource';
 
 type Dialect = 'v2' | 'v3';
@@ -46,12 +46,7 @@ export function schemaDigests(resources: readonly ServedResource[]): CustomDefin
 
 function digestOf({ openApiSchema: schema }: ResourceStrategy): string {
   if (schema === undefined) return '';
-  let digest = digests.get(schema);
-  if (digest === undefined) {
-    digest = createHash('sha256').update(encodeJson(schema)).digest('base64');
-    digests.set(schema, digest);
-  }
-  return digest;
+  return getOrCreate(digests, schema, () => createHash('sha256').update(encodeJson(schema)).digest('base64'));
 }
 
 function rootObject(schema: Schema | undefined, dialect: Dialect): OpenApiObject {

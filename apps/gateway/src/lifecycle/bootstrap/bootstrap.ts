@@ -21,7 +21,7 @@ import {
   joinRoles,
   resources,
 } from '#api';
-import { type DeepReadonly, type KubernetesObject, decodeValue, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring, type KubernetesObject, decodeValue, hasReason } from '#machinery';
 import { type Logger } from '#telemetry';
 import { covers } from '../../auth/authz/rules';
 import { systemContext } from '../../core/request/write-context';
@@ -92,11 +92,7 @@ export class Bootstrap {
   async remove(definition: ResourceDefinition, namespace: string, name: string): Promise<void> {
     const resource = this.table.require(definition);
     if (resource.cache.get(resource.key(namespace, name)) === undefined) return;
-    try {
-      await this.writer.delete(resource, name, {}, systemContext(namespace, name));
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    await ignoring(this.writer.delete(resource, name, {}, systemContext(namespace, name)), 'NotFound');
   }
 
   private async ensure<T extends KubernetesObject>(

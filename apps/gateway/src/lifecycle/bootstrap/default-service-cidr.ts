@@ -1,6 +1,6 @@
 import { resources, type ServiceCIDR } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring } from '#machinery';
 import { serviceCidrFinalizer } from '../../storage/allocation/service-cidr-controller';
 import { defaultServiceCidr as name } from '../../storage/allocation/service-ranges';
 import { type ResourceTable } from '../../core/resources/resource-table';
@@ -19,18 +19,10 @@ export async function ensureDefaultServiceCidr(
   const before = existing?.spec?.cidrs ?? [];
   if (before.length === 1 && cidrs.length === 2 && before[0] === cidrs[0]) {
     // A conflict means that another gateway was faster, or that the next attempt succeeds.
-    await client.update(resources.serviceCIDRs, { ...existing, spec: { cidrs } }).catch(ignoreConflict);
+    await ignoring(client.update(resources.serviceCIDRs, { ...existing, spec: { cidrs } }), 'Conflict');
   }
   if (existing !== undefined) return;
-  try {
-    const metadata = { name, finalizers: [serviceCidrFinalizer] };
-    await client.create(resources.serviceCIDRs, { metadata, spec: { cidrs } });
-  } catch (error) {
-    // Another gateway may just have created it.
-    if (!hasReason(error, 'AlreadyExists')) throw error;
-  }
-}
-
-function ignoreConflict(error: unknown): void {
-  if (!hasReason(error, 'Conflict')) throw error;
+  const metadata = { name, finalizers: [serviceCidrFinalizer] };
+  // Another gateway may just have created it.
+  await ignoring(client.create(resources.serviceCIDRs, { metadata, spec: { cidrs } }), 'AlreadyExists');
 }

@@ -1,6 +1,6 @@
 import { type IPAddress, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring } from '#machinery';
 import { ipAddressOf, isAllocated } from '../../storage/allocation/ip-addresses';
 import { addressesOf } from '../../storage/allocation/service-allocator';
 import { type ResourceTable } from '../../core/resources/resource-table';
@@ -22,9 +22,7 @@ export async function repairServiceAddresses(client: ObjectClient, table: Resour
     for (const address of addressesOf(spec)) {
       used.add(address);
       if (ipAddresses.cache.get(ipAddresses.key('', address)) !== undefined) continue;
-      await client
-        .create(resources.ipAddresses, ipAddressOf(address, { namespace, name }))
-        .catch(ignore('AlreadyExists'));
+      await ignoring(client.create(resources.ipAddresses, ipAddressOf(address, { namespace, name })), 'AlreadyExists');
     }
   }
   for (const { object } of [...ipAddresses.cache.range(ipAddresses.cache.prefix)]) {
@@ -32,12 +30,6 @@ export async function repairServiceAddresses(client: ObjectClient, table: Resour
     if (used.has(name) || !isAllocated(object as IPAddress) || now - Date.parse(creationTimestamp) < ORPHAN_MS)
       continue;
     const options = { preconditions: { uid } };
-    await client.delete(resources.ipAddresses, { namespace: '', name }, options).catch(ignore('NotFound', 'Conflict'));
+    await ignoring(client.delete(resources.ipAddresses, { namespace: '', name }, options), 'NotFound', 'Conflict');
   }
-}
-
-function ignore(...reasons: Parameters<typeof hasReason>[1][]): (error: unknown) => void {
-  return (error) => {
-    if (!hasReason(error, ...reasons)) throw error;
-  };
 }

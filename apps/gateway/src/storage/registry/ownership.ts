@@ -3,6 +3,7 @@ import {
   type FieldSet,
   fieldSetOf,
   formatTime,
+  getOrCreate,
   type KubernetesObject,
   type WriteContext as OwnershipContext,
   runSteps,
@@ -83,11 +84,8 @@ export function recordCreation(
 }
 
 function resetSetOf(resource: ServedResource, subresource: string): FieldSet {
-  let sets = resetSets.get(resource);
-  if (sets === undefined) resetSets.set(resource, (sets = new Map<string, FieldSet>()));
-  let set = sets.get(subresource);
-  if (set === undefined) sets.set(subresource, (set = fieldSetOf(...resetFieldsOf(resource, subresource))));
-  return set;
+  const sets = getOrCreate(resetSets, resource, () => new Map<string, FieldSet>());
+  return getOrCreate(sets, subresource, () => fieldSetOf(...resetFieldsOf(resource, subresource)));
 }
 
 /** Fields that requests to the resource or a subresource cannot own, as dotted paths. */

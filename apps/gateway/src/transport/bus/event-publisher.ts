@@ -16,7 +16,7 @@ import {
   isEventMessage,
 } from '#bus';
 import { type LeaderElector, Supervisor } from '#controller';
-import { type Clock, delay } from '#machinery';
+import { appendTo, type Clock, delay } from '#machinery';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
@@ -247,9 +247,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     for (const sized of events) {
       const node = nodeOf(sized);
       if (node === '') continue;
-      const list = byNode.get(node);
-      if (list === undefined) byNode.set(node, [sized]);
-      else list.push(sized);
+      appendTo(byNode, node, sized);
     }
     for (const [node, list] of byNode) {
       const stream = this.nodeStream(node, (list[0]?.event.revision ?? 1) - 1);

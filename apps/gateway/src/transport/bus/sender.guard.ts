@@ -1,7 +1,7 @@
 import { type CanActivate, type ExecutionContext, Inject, Injectable } from '@nestjs/common';
 import { unbase32 } from '#bus';
 import { type UserInfo } from '#kinds';
-import { tooManyRequests } from '#machinery';
+import { getOrCreate, tooManyRequests } from '#machinery';
 import { authenticated } from '../../auth/authn/authenticator';
 import { type BusRequestContext, type BusRequestOptions, OPTIONS } from './request-context';
 import { Senders } from './senders';
@@ -35,12 +35,9 @@ export class SenderGuard implements CanActivate {
   }
 
   private userOf(token: string): UserInfo {
-    let user = this.users.get(token);
-    if (user === undefined) {
+    return getOrCreate(this.users, token, () => {
       const name = unbase32(token);
-      user = authenticated({ name, groups: this.options.groupsOf(name) });
-      this.users.set(token, user);
-    }
-    return user;
+      return authenticated({ name, groups: this.options.groupsOf(name) });
+    });
   }
 }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type Clock } from '#machinery';
+import { type Clock, getOrCreate } from '#machinery';
 import { asBytes } from '../../table/field-values';
 import { type CookieAffinity, type Endpoint, type WeightedBackend } from '../../table/routing-table';
 import { cookieOf } from '../exchange';
@@ -77,9 +77,7 @@ function mix(value: number): number {
 }
 
 function idOf(endpoint: Endpoint): string {
-  const id = endpointIds.get(endpoint) ?? digest(endpointAuthority(endpoint));
-  endpointIds.set(endpoint, id);
-  return id;
+  return getOrCreate(endpointIds, endpoint, () => digest(endpointAuthority(endpoint)));
 }
 
 function digest(text: string): string {

@@ -1,4 +1,4 @@
-import { type DeepReadonly, keyOf } from '#machinery';
+import { appendTo, type DeepReadonly, keyOf } from '#machinery';
 import { type BackendIdentity, type BackendTls } from '../../table/routing-table';
 import { backendTls } from '../backend-tls';
 import { type ClusterObjects } from '../cluster-objects';
@@ -43,9 +43,7 @@ export class BackendTlsPolicies {
     });
     for (const state of this.states) {
       for (const service of new Set(targetsOf(state.policy).map((key) => key.slice(0, key.indexOf(' '))))) {
-        const others = this.byService.get(service);
-        if (others === undefined) this.byService.set(service, [state]);
-        else others.push(state);
+        appendTo(this.byService, service, state);
       }
     }
   }

@@ -1,4 +1,4 @@
-import { type DeepReadonly, keyOf } from '#machinery';
+import { type DeepReadonly, groupBy, keyOf } from '#machinery';
 import {
   type Backend,
   type Changes,
@@ -315,12 +315,7 @@ class Compiler {
 const encryptable: ReadonlySet<string> = new Set(['GRPCRoute', 'HTTPRoute', 'TLSRoute']);
 
 function portRules(states: readonly ListenerState[]): ReadonlyMap<string, PortRules> {
-  const places = new Map<string, ListenerState[]>();
-  for (const state of states) {
-    const others = places.get(placeOf(state));
-    if (others === undefined) places.set(placeOf(state), [state]);
-    else others.push(state);
-  }
+  const places = groupBy(states, placeOf);
   return new Map([...places].map(([place, members]) => [place, new PortRules(members)]));
 }
 

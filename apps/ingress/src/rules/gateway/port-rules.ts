@@ -1,3 +1,4 @@
+import { getOrCreate } from '#machinery';
 import {
   type Certificate,
   type ClientAuthentication,
@@ -94,9 +95,7 @@ export class PortRules {
   private routesOf(state: ListenerState, host: string): Route[] {
     const streams = terminatesTls(state.listener) ? this.streams.ended : this.streams.passed;
     const hosts = isStream(state) ? streams : this.hosts;
-    const routes = hosts.get(host) ?? [];
-    hosts.set(host, routes);
-    return routes;
+    return getOrCreate(hosts, host, () => []);
   }
 }
 

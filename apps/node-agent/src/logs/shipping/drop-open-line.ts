@@ -1,4 +1,5 @@
 import fs from 'node:fs/promises';
+import { ignoreMissing } from '#process/host';
 import { lengthOfCompleteLines } from './complete-lines';
 
 /** More than the longest line that is sent as one. */
@@ -10,10 +11,7 @@ const newline = 0x0a;
  * miss the rest of the line.
  */
 export async function dropOpenLine(file: string): Promise<void> {
-  const handle = await fs.open(file, 'r+').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  const handle = await fs.open(file, 'r+').catch(ignoreMissing);
   if (handle === undefined) return;
   try {
     const { size } = await handle.stat();

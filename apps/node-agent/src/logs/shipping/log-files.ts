@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreMissing } from '#process/host';
 import { rotatedLogs } from '#runtime';
 
 /** A file of the log. Its name is the position at which it begins. */
@@ -137,13 +138,9 @@ async function inodeOf(file: string): Promise<bigint | undefined> {
   try {
     return (await fs.stat(file, { bigint: true })).ino;
   } catch (error) {
-    ignoreMissing(error);
+    ignoreMissing(error as NodeJS.ErrnoException);
     return undefined;
   }
-}
-
-function ignoreMissing(error: unknown): void {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
 }
 
 async function readAt(file: string, offset: number, length: number): Promise<Buffer> {

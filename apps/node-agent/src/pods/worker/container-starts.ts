@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
-import { type Clock, formatDuration } from '#machinery';
+import { type Clock, formatDuration, getOrCreate } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { runtimeHandlerOf, sandboxConfigOf } from '../../containers/container-config';
@@ -87,7 +87,6 @@ export class ContainerStarts {
     volumes: ReadonlyMap<string, MountedVolume>,
   ): Promise<void> {
     const { clock, restarts } = this;
-    const { clusterDomain, cgroupParent } = this.config;
     const { errors, retries } = this.failuresOf(worker);
     const sandbox = activeSandbox(view);
     const pod = worker.allocated;
@@ -96,7 +95,7 @@ export class ContainerStarts {
     const latest = latestOf(view, name);
     if (latest?.state === 'exited' && !isRestartedWithOthers(view, latest))
       restarts.next(restartKey(pod, name), latest.finishedAt ?? latest.createdAt, clock.now());
-    const { hostname } = hostnameOf(worker.current, clusterDomain);
+    const { hostname } = hostnameOf(worker.current, this.config.clusterDomain);
     let startedId: string | undefined;
     try {
       await this.starter.start({
@@ -109,7 +108,6 @@ export class ContainerStarts {
           attempt: sandbox.pod.attempt,
           hostname,
           ip: sandbox.ip,
-          cgroupParent,
           runtimeHandler: runtimeHandlerOf(pod, sandbox),
         }),
         ip: worker.ip,
@@ -159,9 +157,7 @@ export class ContainerStarts {
   }
 
   private failuresOf(worker: PodWorker): StartFailures {
-    const failures = this.failures.get(worker) ?? new StartFailures();
-    this.failures.set(worker, failures);
-    return failures;
+    return getOrCreate(this.failures, worker, () => new StartFailures());
   }
 
   /** Removes old containers of this name, except the last one: its log and its state can still be read. */

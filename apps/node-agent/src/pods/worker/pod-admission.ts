@@ -6,7 +6,7 @@ import { NodePressure } from '../../node/node-pressure';
 import { extendedResources, nodeLabels } from '../../node/node-status';
 import { CONFIG } from '../../tokens';
 import { BackOff } from '../back-off';
-import { containersOf, type PodObject, uidOf } from '../pod-containers';
+import { type PodObject, uidOf } from '../pod-containers';
 import { type Verdict } from '../pod-status';
 import { admitPod } from './admission';
 import { sysctlCheck } from './sysctls';
@@ -36,12 +36,6 @@ export class PodAdmission {
   check(pod: PodObject): Verdict | undefined {
     const { config, node } = this;
     if (node.isShuttingDown) return shutdownRejection;
-    const isPrivileged = containersOf(pod).some(
-      ({ spec, kind }) => kind !== 'ephemeral' && spec.securityContext?.privileged === true,
-    );
-    if (isPrivileged && config.allowPrivileged === false) {
-      return { reason: 'Forbidden', message: 'privileged containers are disallowed on this node' };
-    }
     const room = {
       allocatable: { ...extendedResources(node.object), ...node.allocatable },
       maxPods: config.maxPods,

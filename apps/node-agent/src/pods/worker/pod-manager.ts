@@ -1,13 +1,14 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { resources } from '#api';
 import { type InformerFactory } from '#controller';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, groupBy, type Timer } from '#machinery';
 import { type ContainerRuntime, type ContainerStatus, type RuntimeEvent, type SandboxStatus } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
 import { mountsPodLogs, PodLogs } from '../../logs/pod-logs';
 import { KubeletMetrics } from '../../metrics/kubelet-metrics';
 import { NodePods } from '../../node/node-pods';
+import { volumeRefreshMs } from '../../node/object-reader';
 import { PodAddressPool } from '../../node/pod-addresses';
 import { PeriodicTask } from '../../timing';
 import { CLOCK, CONFIG, INFORMERS, LOGGER, RUNTIME } from '../../tokens';
@@ -57,7 +58,7 @@ export class PodManager implements OnApplicationBootstrap, OnModuleDestroy {
   ) {
     this.workers = pods.byUid;
     this.relists = new PeriodicTask(clock, relistMs, () => this.relist());
-    this.refreshes = new PeriodicTask(clock, config.volumeRefreshMs, () => this.refreshVolumes());
+    this.refreshes = new PeriodicTask(clock, volumeRefreshMs, () => this.refreshVolumes());
   }
 
   /** Starts when the runtime has listed its sandboxes, so that their addresses are not allocated again. Retries until then. */
@@ -159,12 +160,7 @@ export class PodManager implements OnApplicationBootstrap, OnModuleDestroy {
       const interval = this.relistedAt === undefined ? undefined : (startedAt - this.relistedAt) / 1000;
       this.metrics.relist((this.clock.monotonic() - startedAt) / 1000, interval);
       this.relistedAt = startedAt;
-      const byPod = new Map<string, ContainerStatus[]>();
-      for (const container of containers) {
-        const list = byPod.get(container.pod.uid);
-        if (list === undefined) byPod.set(container.pod.uid, [container]);
-        else list.push(container);
-      }
+      const byPod = groupBy(containers, (container) => container.pod.uid);
       for (const [uid, worker] of this.workers)
         if (fingerprintOf(byPod.get(uid) ?? []) !== worker.fingerprint) worker.wake();
       await this.removeOrphans(sandboxes, containers);

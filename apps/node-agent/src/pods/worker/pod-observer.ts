@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
-import { type Clock } from '#machinery';
+import { type Clock, getOrCreate } from '#machinery';
 import { mayRestartAllContainers } from '#pods';
 import { type ContainerRuntime, type ContainerStatus, type SandboxStatus } from '#runtime';
 import { ContainerStopper } from '../../containers/container-stopper';
@@ -108,8 +108,7 @@ export class PodObserver {
 
   private async withMessage(worker: PodWorker, container: ContainerStatus): Promise<ContainerStatus> {
     if (container.state !== 'exited' || this.filesystem === undefined) return container;
-    const messages = this.messages.get(worker) ?? new Map<string, string | undefined>();
-    this.messages.set(worker, messages);
+    const messages = getOrCreate(this.messages, worker, () => new Map<string, string | undefined>());
     if (!messages.has(container.id)) messages.set(container.id, await this.readMessage(worker.current, container));
     const message = messages.get(container.id);
     return message === undefined ? container : { ...container, message };

@@ -39,7 +39,6 @@ export class SandboxCreator {
   /** @returns false if the pod has to wait */
   async create(worker: PodWorker, attempt: number): Promise<boolean> {
     const { addresses, runtime, recorder, filesystem, node } = this;
-    const { clusterDomain, cgroupParent } = this.config;
     const pod = worker.current;
     const isHostNetwork = pod.spec?.hostNetwork === true;
     if (!isHostNetwork && !addresses.isReady) {
@@ -52,7 +51,7 @@ export class SandboxCreator {
     if (worker.waitsFor !== undefined) return false;
     if (attempt > 0)
       recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
-    const { hostname } = hostnameOf(pod, clusterDomain);
+    const { hostname } = hostnameOf(pod, this.config.clusterDomain);
     try {
       const runtimeHandler = await this.runtimeHandlerOf(pod);
       if (filesystem !== undefined) await this.checkSupport(pod);
@@ -67,9 +66,7 @@ export class SandboxCreator {
         await runtime.podCgroups?.create(worker.uid, podCgroupResources(allocated));
         await warnIfLimitsAreNotShared(runtime, recorder, allocated);
       }
-      await runtime.runSandbox(
-        sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, cgroupParent, runtimeHandler }),
-      );
+      await runtime.runSandbox(sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, runtimeHandler }));
     } catch (error) {
       recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${errorMessage(error)}`);
       throw error;

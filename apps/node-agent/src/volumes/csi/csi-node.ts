@@ -1,6 +1,6 @@
 import { type CSINode, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring } from '#machinery';
 
 /** What a driver says about a node. */
 export interface DriverInfo {
@@ -68,12 +68,7 @@ async function updateCsiNode(
   uid: string,
   change: (drivers: Drivers) => Drivers,
 ): Promise<void> {
-  let existing: DeepReadonly<CSINode> | undefined;
-  try {
-    existing = await client.get(resources.csiNodes, { namespace: '', name });
-  } catch (error) {
-    if (!hasReason(error, 'NotFound')) throw error;
-  }
+  const existing = await ignoring(client.get(resources.csiNodes, { namespace: '', name }), 'NotFound');
   const node: DeepReadonly<CSINode> = existing ?? {
     apiVersion: 'storage.k8s.io/v1',
     kind: 'CSINode',

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CSIDriver, type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, type DeepReadonly, hasReason, KeyedMutex, Semaphore } from '#machinery';
+import { type Clock, type DeepReadonly, ignoring, KeyedMutex, Semaphore } from '#machinery';
 import { type SocketClient, type VolumeCapability } from '#protocols/csi';
 import { attachmentName, uniqueVolumeName } from '#volumes';
 import { type NodeConfig } from '../../config';
@@ -234,12 +234,7 @@ export class CsiVolumes {
 
   /** Undefined if the administrator has not described the driver, whose defaults apply then. */
   private async findDriver({ driver: name, isInline }: CsiVolume): Promise<DriverObject> {
-    let found: DriverObject;
-    try {
-      found = await this.client.get(resources.csiDrivers, { namespace: '', name });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    const found = await ignoring(this.client.get(resources.csiDrivers, { namespace: '', name }), 'NotFound');
     const supported = found?.spec.volumeLifecycleModes ?? ['Persistent'];
     const mode = isInline ? 'Ephemeral' : 'Persistent';
     if (supported.includes(mode)) return found;

@@ -55,7 +55,7 @@ describe('CSI', () => {
     const { client, clock } = cluster;
     driver = new CsiDriver({ name, registry: path.join(root, 'plugins_registry') });
     await driver.start();
-    const objects = new ObjectReader({ volumeRefreshMs: 2000 }, client, clock);
+    const objects = new ObjectReader(client, clock);
     const config = testConfig({ directory: root, kubeletDirectory: `${root}-link` });
     drivers = new CsiDrivers(config, client, clock, silentLogger());
     await drivers.start();

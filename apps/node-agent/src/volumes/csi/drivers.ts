@@ -5,6 +5,7 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy }
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, errorMessage, Semaphore, type Timer } from '#machinery';
+import { ignoreMissing } from '#process/host';
 import { type SocketClient } from '#protocols/csi';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
@@ -210,11 +211,8 @@ async function findSockets(directory: string): Promise<ReadonlyMap<string, strin
   for (const entry of await fs.readdir(directory, { withFileTypes: true })) {
     if (!entry.isSocket()) continue;
     const socket = path.join(directory, entry.name);
-    const stat = await fs.stat(socket).catch((error: NodeJS.ErrnoException) => {
-      // The driver has just removed it.
-      if (error.code === 'ENOENT') return undefined;
-      throw error;
-    });
+    // The driver has just removed it.
+    const stat = await fs.stat(socket).catch(ignoreMissing);
     if (stat !== undefined) sockets.set(socket, `${stat.ino} ${stat.ctimeMs}`);
   }
   return sockets;

@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreMissing } from '#process/host';
 
 /** What is needed to unmount a volume after a restart of the agent. */
 export interface VolumeData {
@@ -24,7 +25,7 @@ export function volumeDirectory(podDirectory: string, name: string): string {
 export async function publishedVolumes(podDirectory: string): Promise<ReadonlyMap<string, VolumeData>> {
   const found = new Map<string, VolumeData>();
   for (const directory of await list(path.join(podDirectory, folder))) {
-    const text = await unlessMissing(fs.readFile(path.join(directory, file), 'utf8'));
+    const text = await fs.readFile(path.join(directory, file), 'utf8').catch(ignoreMissing);
     if (text !== undefined) found.set(directory, JSON.parse(text) as VolumeData);
   }
   return found;
@@ -50,20 +51,13 @@ export async function removeData(directory: string): Promise<void> {
 
 /** Removes what a driver may have left: an empty directory or a file. Never removes data, because it is not recursive. */
 export async function removeMountPoint(target: string): Promise<void> {
-  const stat = await unlessMissing(fs.lstat(target));
+  const stat = await fs.lstat(target).catch(ignoreMissing);
   if (stat !== undefined) await (stat.isDirectory() ? fs.rmdir(target) : fs.unlink(target));
 }
 
 /** Paths of the entries of a directory; empty if it does not exist. */
 async function list(directory: string): Promise<string[]> {
-  return ((await unlessMissing(fs.readdir(directory))) ?? []).map((name) => path.join(directory, name));
-}
-
-function unlessMissing<T>(result: Promise<T>): Promise<T | undefined> {
-  return result.catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  return ((await fs.readdir(directory).catch(ignoreMissing)) ?? []).map((name) => path.join(directory, name));
 }
 
 /**
