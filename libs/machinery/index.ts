@@ -15,7 +15,16 @@ export {
   strictText,
   unregistered,
 } from './src/body';
-export { type Clock, type Timer, delay, formatMicroTime, formatTime, systemClock } from './src/clock';
+export {
+  type Clock,
+  type Timer,
+  delay,
+  formatMicroTime,
+  formatTime,
+  systemClock,
+  unlessAborted,
+  waitAtMost,
+} from './src/clock';
 export { type CronSchedule, CronScheduleError, parseCronSchedule } from './src/cron-schedule';
 export { findCondition, isConditionTrue, withCondition, withoutCondition, withTransitionTime } from './src/conditions';
 export { durationMs, formatDuration, parseDuration } from './src/duration';

@@ -149,8 +149,6 @@ export interface GatewayConfig {
     readonly issuer: string;
     /** Signs tokens. */
     readonly keyPem: string;
-    /** Earlier keys whose tokens are still accepted. */
-    readonly verificationKeyPems?: readonly string[];
     readonly audiences: readonly string[];
   };
   /** Features that are on although upstream has them off by default. */

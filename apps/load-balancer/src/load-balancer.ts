@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { connect, createServer, type Socket, type AddressInfo } from 'node:net';
 import { type Clock, delay, getOrCreate } from '#machinery';
 import { type Address } from '#process';
@@ -82,12 +83,7 @@ class LoadBalancer {
   async listen(): Promise<Address> {
     const { server, config } = this;
     server.maxConnections = MAX_CLIENTS;
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject).listen(config.listen.port, config.listen.host, () => {
-        server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(server.listen(config.listen.port, config.listen.host), 'listening');
     // For instance, no file descriptors are left. The server keeps listening.
     server.on('error', (error) => this.dependencies.logger.error({ err: error }, 'cannot accept a connection'));
     this.checking = Promise.all(config.backends.map((backend) => this.watch(backend)));

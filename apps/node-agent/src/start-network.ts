@@ -12,12 +12,9 @@ import { nthAddress } from '#network';
 import { podAddresses } from '#pods';
 import { type ComponentContext, SettingsError } from '#process';
 import { nodeAddress, RelayedPorts } from '#runtime';
-import { type NodeAgentDependencies } from './dependencies';
+import { type NetworkHooks } from './dependencies';
 import { type NodeHost } from './node-host';
 import { type AgentSettings } from './settings';
-
-/** What the agents call before pods get and lose their network. */
-export type NetworkHooks = Pick<NodeAgentDependencies, 'beforeNetworkRemoval' | 'beforeSandbox' | 'beforeSigterm'>;
 
 interface LocalNodes {
   readonly host: NodeHost;

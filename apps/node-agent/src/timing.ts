@@ -28,10 +28,3 @@ export class PeriodicTask {
     await this.running;
   }
 }
-
-/** Settles like `work`, or resolves to undefined after `ms`. The work goes on. */
-export function waitAtMost<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
-  let timer: Timer;
-  const limit = new Promise<undefined>((resolve) => (timer = clock.setTimer(ms, () => resolve(undefined))));
-  return Promise.race([work, limit]).finally(() => timer.cancel());
-}

@@ -2,7 +2,7 @@ import { type DynamicModule, type INestApplicationContext, type Type } from '@ne
 import { type AbstractHttpAdapter, DiscoveryService, NestFactory } from '@nestjs/core';
 import type { CustomTransportStrategy, MicroserviceOptions } from '@nestjs/microservices';
 import { type Resource } from '#api';
-import { type Clock, type KubernetesObject, asError } from '#machinery';
+import { type KubernetesObject, asError, unlessAborted, waitAtMost } from '#machinery';
 import { type RunningComponent } from '#telemetry';
 import { type ControllerDependencies } from './dependencies';
 import { type Informer, type InformerFactory } from './informer';
@@ -72,7 +72,7 @@ export async function startController(options: ControllerOptions): Promise<Runni
   const stop = async (): Promise<void> => {
     for (const { loop } of parts) loop.binding.watches.close();
     const ended = Promise.allSettled([dependencies.elector.stop(), leading]);
-    if (!(await atMost(dependencies.clock, stopTimeoutMs, ended))) {
+    if ((await waitAtMost(dependencies.clock, stopTimeoutMs, ended)) === undefined) {
       dependencies.logger.warn({ controller: name }, 'stopped although a reconcile call has not returned');
     }
     for (const { loop } of parts) loop.close();
@@ -178,27 +178,9 @@ class TrackedInformers implements InformerFactory {
   }
 }
 
-function untilAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const onAbort = (): void => resolve();
-    if (signal.aborted) return resolve();
-    signal.addEventListener('abort', onAbort, { once: true });
-    promise
-      .then(resolve, (error: unknown) => {
-        if (signal.aborted) resolve();
-        else reject(asError(error));
-      })
-      .finally(() => signal.removeEventListener('abort', onAbort));
-  });
-}
-
-/** @returns false if the promise takes longer than `ms` */
-function atMost(clock: Clock, ms: number, promise: Promise<unknown>): Promise<boolean> {
-  return new Promise((resolve) => {
-    const timer = clock.setTimer(ms, () => resolve(false));
-    void promise.then(() => {
-      timer.cancel();
-      resolve(true);
-    });
+/** Waits for the promise, or until the signal aborts. */
+async function untilAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
+  await unlessAborted(signal, () => promise).catch((error: unknown) => {
+    if (!signal.aborted) throw asError(error);
   });
 }

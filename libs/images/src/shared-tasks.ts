@@ -1,3 +1,5 @@
+import { unlessAborted } from '#machinery';
+
 /** One of the callers that share a task. */
 export interface Caller<P> {
   readonly signal?: AbortSignal;
@@ -52,16 +54,9 @@ export class SharedTasks<T, P> {
   private async wait(task: Task<T, P>, caller: Caller<P>): Promise<T> {
     task.callers.add(caller);
     const { signal } = caller;
-    let onAbort: (() => void) | undefined;
     try {
-      if (signal === undefined) return await task.result;
-      const aborted = new Promise<never>((_, reject) => {
-        onAbort = () => reject(signal.reason instanceof Error ? signal.reason : new Error('aborted'));
-        signal.addEventListener('abort', onAbort, { once: true });
-      });
-      return await Promise.race([task.result, aborted]);
+      return await (signal === undefined ? task.result : unlessAborted(signal, () => task.result));
     } finally {
-      if (onAbort !== undefined) signal?.removeEventListener('abort', onAbort);
       task.callers.delete(caller);
       if (task.callers.size === 0) task.abort.abort(signal?.reason);
     }

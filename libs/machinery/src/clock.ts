@@ -51,6 +51,26 @@ export function delay(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
+/** Settles like `work`, or resolves to undefined after `ms`. The work goes on. */
+export function waitAtMost<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
+  let timer: Timer;
+  const limit = new Promise<undefined>((resolve) => (timer = clock.setTimer(ms, () => resolve(undefined))));
+  return Promise.race([work, limit]).finally(() => timer.cancel());
+}
+
+/** Settles like `work`, but rejects with the reason of `signal` as soon as that is aborted. Does not start `work` if it already is. */
+export async function unlessAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  signal.throwIfAborted();
+  let onAbort!: () => void;
+  const aborted = new Promise<never>((_, reject) => (onAbort = () => reject(toError(signal.reason))));
+  signal.addEventListener('abort', onAbort, { once: true });
+  try {
+    return await Promise.race([work(), aborted]);
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
+}
+
 function toError(reason: unknown): Error {
   return reason instanceof Error ? reason : new Error('aborted');
 }

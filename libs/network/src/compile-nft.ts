@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { getOrCreate } from '#machinery';
 import { inFamily } from './nft-family';
 import { type NftChain, type NftSet, type NftTable } from './nft-table';
 import { type Backend, type Decision, type RuleSet, type ServicePortRule } from './service-rules';
@@ -114,13 +115,11 @@ export function compileParts(
   cache: WeakMap<ServicePortRule, ServicePart>,
 ): ServicePart[] {
   return rules.map((rule) => {
-    let part = cache.get(rule);
-    if (part === undefined) {
-      part = new ServicePart(family);
+    return getOrCreate(cache, rule, () => {
+      const part = new ServicePart(family);
       addService(part, rule, clusterCidr);
-      cache.set(rule, part);
-    }
-    return part;
+      return part;
+    });
   });
 }
 

@@ -14,8 +14,6 @@ export interface SignedRequest extends CertificateRequest {
 }
 
 export interface PkiOptions<Name extends string> {
-  /** Common name of the CA. */
-  readonly caName?: string;
   /** The certificates to create, by file name. */
   readonly certificates: Readonly<Record<Name, SignedRequest>>;
   readonly clock?: Clock;
@@ -49,7 +47,7 @@ export async function ensurePki<Name extends string>(directory: string, options:
   const names = Object.keys(options.certificates) as Name[];
   const others = new Set(names.flatMap((name) => options.certificates[name].ca ?? []));
   const [ca, serviceAccountKeyPem, ...otherPairs] = await Promise.all([
-    ensureCa(directory, 'ca', options.caName ?? 'kubernetes', now),
+    ensureCa(directory, 'ca', 'kubernetes', now),
     ensureSigningKey(path.join(directory, 'service-account.key')),
     ...[...others].map(async (name) => [name, await ensureCa(directory, name, name, now)] as const),
   ]);

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import { isIP, type Socket } from 'node:net';
@@ -53,13 +54,7 @@ export class PeerServer {
   /** Rejects if the port is in use. */
   async listen(): Promise<void> {
     const { listen, logger } = this.options;
-    await new Promise<void>((resolve, reject) => {
-      this.server.once('error', reject);
-      this.server.listen(listen.port, listen.host, () => {
-        this.server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(this.server.listen(listen.port, listen.host), 'listening');
     const host = isIP(listen.host) === 6 ? `[${listen.host}]` : listen.host;
     logger.info({ address: `${host}:${listen.port}` }, 'listening for peers');
   }

@@ -61,12 +61,8 @@ export class CopiesService {
 
   /** Installs the Multi-Cluster Services API on a member that does not have it. */
   private async provideServiceApi(client: ObjectClient, resource: Resource<KubernetesObject>): Promise<void> {
-    try {
-      await client.list(resource, { limit: 1 });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-      await installCrds(client, this.dependencies.clock, serviceCrds);
-    }
+    const list = await ignoring(client.list(resource, { limit: 1 }), 'NotFound');
+    if (list === undefined) await installCrds(client, this.dependencies.clock, serviceCrds);
   }
 
   /** Deletes a copy, if there is one. Objects that somebody else has created stay. */

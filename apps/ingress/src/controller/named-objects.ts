@@ -1,6 +1,6 @@
 import { type Resource } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, hasReason, isDns1123Subdomain, type KubernetesObject, parseKey } from '#machinery';
+import { type DeepReadonly, ignoring, isDns1123Subdomain, type KubernetesObject, parseKey } from '#machinery';
 
 /**
  * The objects of a kind that rules refer to, such as Secrets. Each is read by name, so that this process never gets any other one. Reads them
@@ -41,13 +41,8 @@ export class NamedObjects<T extends KubernetesObject> {
     const { namespace, name } = parseKey(key);
     // The Gateway API allows any text as a name. With a slash the request would be for a subresource, and be forbidden.
     if (isDns1123Subdomain(name).length > 0) return void this.objects.set(key, undefined);
-    try {
-      const found = await this.client.get(this.resource, { namespace, name });
-      const isSame = known !== undefined && known.metadata?.resourceVersion === found.metadata?.resourceVersion;
-      this.objects.set(key, isSame ? known : found);
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-      this.objects.set(key, undefined);
-    }
+    const found = await ignoring(this.client.get(this.resource, { namespace, name }), 'NotFound');
+    const isSame = found && known && known.metadata?.resourceVersion === found.metadata?.resourceVersion;
+    this.objects.set(key, isSame ? known : found);
   }
 }

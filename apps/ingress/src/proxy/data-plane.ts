@@ -1,4 +1,4 @@
-import { type Clock, delay, groupBy } from '#machinery';
+import { type Clock, groupBy, waitAtMost } from '#machinery';
 import {
   type Certificate,
   type FailedPorts,
@@ -108,10 +108,8 @@ export class DataPlane {
   }
 
   private async drain(servers: readonly PortServer[]): Promise<void> {
-    const timeout = new AbortController();
     const drained = Promise.all(servers.map((server) => server.drain()));
-    await Promise.race([drained, delay(this.clock, this.config.drainMs, timeout.signal).catch(() => undefined)]);
-    timeout.abort();
+    await waitAtMost(this.clock, this.config.drainMs, drained);
     for (const server of servers) server.stop();
     await drained;
   }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { type Deadlines } from './deadlines';
 import { type Exchange, type Fields, type Origin, type Request } from './exchange';
@@ -39,12 +40,7 @@ export class HandoverSocket implements ConnectionOwner {
 
   /** @param path in a directory that protects it, since everybody can write to the socket */
   async listen(path: string): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      this.server.once('error', reject).listen({ path, writableAll: true }, () => {
-        this.server.off('error', reject);
-        resolve();
-      });
-    });
+    await once(this.server.listen({ path, writableAll: true }), 'listening');
   }
 
   handle(exchange: Exchange): void {

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Secret } from '#api';
 import { type EventRecorder } from '#controller';
 import { type ImageCredentials, type ImageStatus } from '#images';
-import { type DeepReadonly, errorMessage, goQuote } from '#machinery';
+import { type DeepReadonly, errorMessage, goQuote, unlessAborted } from '#machinery';
 import { type ContainerRuntime, RuntimeError, type SandboxConfig } from '#runtime';
 import { ImageManager, type ImageRequest } from '../images/image-manager';
 import { credentialsFor } from '../images/pull-secrets';
@@ -63,8 +63,8 @@ export class ContainerStarter {
       event('Warning', 'Failed', `Error: ${failure.message}`);
       throw failure;
     };
-    const imageVolumes = await raced(signal, () => this.imageVolumesOf(request));
-    const image = await raced(signal, () => this.imageOf(request));
+    const imageVolumes = await unlessAborted(signal, () => this.imageVolumesOf(request));
+    const image = await unlessAborted(signal, () => this.imageOf(request));
     signal.throwIfAborted();
     const create = async (): Promise<string> => {
       const volumes = new Map([...request.volumes, ...imageVolumes]);
@@ -78,9 +78,11 @@ export class ContainerStarter {
     await this.runtime.startContainer(id, signal).catch((error: unknown) => fail(error, 'RunContainerError'));
     event('Normal', 'Started', 'Container started');
     request.onStarted(id);
-    await raced(signal, () => this.hooks.postStart({ pod, container, id, ip }, signal)).catch((error: unknown) => {
-      throw signal.aborted ? error : new ContainerError('PostStartHookError', errorMessage(error));
-    });
+    await unlessAborted(signal, () => this.hooks.postStart({ pod, container, id, ip }, signal)).catch(
+      (error: unknown) => {
+        throw signal.aborted ? error : new ContainerError('PostStartHookError', errorMessage(error));
+      },
+    );
   }
 
   private async imageVolumesOf(request: StartRequest): Promise<ReadonlyMap<string, MountedVolume>> {
@@ -165,22 +167,4 @@ function asContainerError(error: unknown, reason: string): Error {
   if (error instanceof ContainerError) return error;
   if (error instanceof RuntimeError && error.code === 'unavailable') return error;
   return new ContainerError(reason, errorMessage(error));
-}
-
-/**
- * Resolves or rejects like `work`, but rejects with the reason of `signal` as soon as that is aborted. Does not start
- * `work` if it already is.
- */
-async function raced<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  signal.throwIfAborted();
-  let onAbort: (() => void) | undefined;
-  const aborted = new Promise<never>((_, reject) => {
-    onAbort = () => reject(signal.reason instanceof Error ? signal.reason : new Error('aborted'));
-    signal.addEventListener('abort', onAbort, { once: true });
-  });
-  try {
-    return await Promise.race([work(), aborted]);
-  } finally {
-    if (onAbort !== undefined) signal.removeEventListener('abort', onAbort);
-  }
 }

@@ -1,7 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { Inject, Injectable } from '@nestjs/common';
-import { type Clock, Semaphore } from '#machinery';
-import { waitAtMost } from '../timing';
+import { type Clock, Semaphore, waitAtMost } from '#machinery';
 import { CLOCK } from '../tokens';
 
 export interface FileSystemUsage {

@@ -1,10 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type Clock } from '#machinery';
+import { type Clock, waitAtMost } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type NetworkHooks } from '../dependencies';
 import { type PodObject, podText } from '../pods/pod-containers';
 import { addressesOf } from '../pods/pod-status';
-import { waitAtMost } from '../timing';
 import { CLOCK, LOGGER, NETWORK_HOOKS } from '../tokens';
 import { LocalNode } from './local-node';
 

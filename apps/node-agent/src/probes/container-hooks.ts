@@ -1,11 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, waitAtMost } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
 import { type ContainerSpec, fieldPathOf, type PodObject } from '../pods/pod-containers';
-import { waitAtMost } from '../timing';
 import { CLOCK, CONFIG, LOGGER, RECORDER, RUNTIME } from '../tokens';
 import { runHook } from './prober';
 

@@ -16,7 +16,7 @@ import {
   type Watches,
   writeStatus,
 } from '#controller';
-import { type Clock, type DeepReadonly, findCondition, formatTime, hasReason, keyOf } from '#machinery';
+import { type Clock, type DeepReadonly, findCondition, formatTime, ignoring, keyOf } from '#machinery';
 import { announcerOf, conditionsWithAnnouncer, ingressService, isIngressSlice } from '#network';
 import { type ServiceControllerConfig } from '../config';
 import { assignPoolAddresses } from './assign-pool-addresses';
@@ -104,13 +104,7 @@ export class LoadBalancerReconciler implements KeyReconciler {
     const { conditions: _former, ...status } = service.status ?? {};
     const conditions = conditionsWithAnnouncer(service, announcer, formatTime(this.clock.now()));
     const next = { ...status, ...(conditions.length === 0 ? {} : { conditions }), loadBalancer };
-    try {
-      await writeStatus(this.client, resources.services, service, next);
-      return true;
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-      return false;
-    }
+    return (await ignoring(writeStatus(this.client, resources.services, service, next), 'NotFound')) !== undefined;
   }
 }
 

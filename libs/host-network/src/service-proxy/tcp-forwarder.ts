@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import net from 'node:net';
 import { type Backend } from '#network';
 import { type Logger } from '#telemetry';
@@ -31,16 +32,11 @@ export class TcpForwarder {
   /** Resolves when it listens; rejects if the port is in use. */
   static async listen(address: string, port: number, target: ForwarderTarget, logger: Logger): Promise<TcpForwarder> {
     const forwarder = new TcpForwarder(target, logger);
-    await new Promise<void>((resolve, reject) => {
-      forwarder.server.once('error', reject);
-      forwarder.server.listen({ host: address, port, exclusive: true, ipv6Only: true }, () => {
-        forwarder.server.off('error', reject);
-        forwarder.server.on('error', (error) =>
-          logger.warn({ err: error, port }, 'a listener of the userspace forwarder has failed'),
-        );
-        resolve();
-      });
-    });
+    const { server } = forwarder;
+    await once(server.listen({ host: address, port, exclusive: true, ipv6Only: true }), 'listening');
+    server.on('error', (error) =>
+      logger.warn({ err: error, port }, 'a listener of the userspace forwarder has failed'),
+    );
     return forwarder;
   }
 

@@ -187,13 +187,8 @@ class LogFile {
 
   /** Undefined if the file does not exist. */
   static async open(name: string): Promise<LogFile | undefined> {
-    try {
-      const handle = await open(name);
-      return new LogFile(handle, (await handle.stat({ bigint: true })).ino);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
-    }
+    const handle = await open(name).catch(ignoreMissing);
+    return handle && new LogFile(handle, (await handle.stat({ bigint: true })).ino);
   }
 
   async read(): Promise<Buffer> {

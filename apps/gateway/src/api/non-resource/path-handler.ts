@@ -1,7 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
-import { verificationKeys } from '../../auth/authn/token-authenticator';
 import { AUTHORIZER, type Authorizer } from '../../auth/authz/attributes';
 import { type GatewayConfig } from '../../config';
 import { GatewayStatus } from '../../core/gateway-status';
@@ -41,7 +40,7 @@ export class PathHandler {
     const { serviceAccounts, tls, shared, bus, groupsOf = () => [] } = config;
     const keys = {
       issuer: serviceAccounts.issuer,
-      keyPems: verificationKeys(config),
+      keyPems: [config.serviceAccounts.keyPem],
       certificatePem: tls.certificatePem,
     };
     const checks = healthChecks({

@@ -7,7 +7,7 @@ import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { CONFIG } from '../../core/tokens';
-import { type TokenAuthenticator, verificationKeys } from './token-authenticator';
+import { type TokenAuthenticator } from './token-authenticator';
 
 /** Label with the date since which an unused token is invalid (KEP-2799). */
 const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since';
@@ -25,7 +25,7 @@ export class SecretTokenAuthenticator implements TokenAuthenticator {
     private readonly table: ResourceTable,
     @Inject(CONFIG) config: GatewayConfig,
   ) {
-    this.read = createLegacyTokenReader(verificationKeys(config));
+    this.read = createLegacyTokenReader([config.serviceAccounts.keyPem]);
   }
 
   async authenticate(token: string): Promise<UserInfo | undefined> {

@@ -6,7 +6,7 @@ import { createTokenVerifier, type TokenClaims, TokenError, type TokenVerifier }
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLOCK, CONFIG } from '../../core/tokens';
-import { type TokenAuthenticator, verificationKeys } from './token-authenticator';
+import { type TokenAuthenticator } from './token-authenticator';
 
 /**
  * Authenticates tokens issued by TokenRequest. A token is valid as long as the objects that it is bound to exist
@@ -22,7 +22,7 @@ export class ServiceAccountTokenAuthenticator implements TokenAuthenticator {
     @Inject(CLOCK) private readonly clock: Clock,
   ) {
     const { issuer } = config.serviceAccounts;
-    this.verifier = createTokenVerifier({ issuer, keyPems: verificationKeys(config), clock });
+    this.verifier = createTokenVerifier({ issuer, keyPems: [config.serviceAccounts.keyPem], clock });
   }
 
   async authenticate(token: string): Promise<UserInfo | undefined> {

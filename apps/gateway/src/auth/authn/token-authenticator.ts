@@ -1,5 +1,4 @@
 import { type UserInfo } from '#kinds';
-import { type GatewayConfig } from '../../config';
 
 /** Authenticates tokens of one type. */
 export interface TokenAuthenticator {
@@ -8,9 +7,4 @@ export interface TokenAuthenticator {
    * @throws Unauthorized if the token is invalid or has expired
    */
   authenticate(token: string): Promise<UserInfo | undefined>;
-}
-
-/** The keys whose ServiceAccount tokens are accepted. */
-export function verificationKeys({ serviceAccounts }: GatewayConfig): readonly string[] {
-  return [serviceAccounts.keyPem, ...(serviceAccounts.verificationKeyPems ?? [])];
 }

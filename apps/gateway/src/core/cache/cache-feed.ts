@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { appendTo, backoffMs, type Clock, errorMessage, type Timer } from '#machinery';
+import { appendTo, backoffMs, type Clock, errorMessage, getOrCreate, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
 import { type Logger } from '#telemetry';
 import { CLOCK, LOGGER, STORE } from '../tokens';
@@ -78,15 +78,15 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
 
   /** The cache of a resource; `prefix` is `/registry/<group|core>/<resource>/`. */
   cache(prefix: string): ResourceCache {
-    let cache = this.caches.get(prefix);
-    if (cache === undefined) {
-      cache = new ResourceCache(prefix, this.reached, limits, (err) => {
-        this.logger.error({ err, prefix }, 'a subscriber to the watch cache failed');
-        this.failing.add(this.cache(prefix));
-      });
-      this.caches.set(prefix, cache);
-    }
-    return cache;
+    return getOrCreate(
+      this.caches,
+      prefix,
+      () =>
+        new ResourceCache(prefix, this.reached, limits, (err) => {
+          this.logger.error({ err, prefix }, 'a subscriber to the watch cache failed');
+          this.failing.add(this.cache(prefix));
+        }),
+    );
   }
 
   onRevision(listener: RevisionListener): () => void {

@@ -4,7 +4,7 @@ import { NestFactory } from '@nestjs/core';
 import { Ctx, MessagePattern, type MicroserviceOptions, Payload } from '@nestjs/microservices';
 import { type Bus, type EventMessage, type Payload as Message } from '#bus';
 import { BusServer } from '#bus/nest';
-import { badRequest, type Clock, decodeJson, encodeJson, type Timer } from '#machinery';
+import { badRequest, type Clock, decodeJson, encodeJson, waitAtMost } from '#machinery';
 import { statusOf } from '../../api/api-server';
 import { anonymous } from '../../auth/authn/authenticator';
 import { type CacheFeed } from '../../core/cache/cache-feed';
@@ -103,11 +103,9 @@ export async function serveBus(bus: Bus, options: BusRequestOptions): Promise<Ru
   return {
     async drain(clock, graceMs) {
       await service.close();
-      let timer: Timer | undefined;
-      const late = new Promise<void>((resolve) => (timer = clock.setTimer(graceMs, resolve)));
       // After the flush, all requests that the broker had accepted before have arrived here.
       const responded = bus.flush().then(() => senders.idle());
-      await Promise.race([responded, late]).finally(() => timer?.cancel());
+      await waitAtMost(clock, graceMs, responded);
     },
   };
 }

@@ -1,5 +1,4 @@
-import { type Clock } from '#machinery';
-import { waitAtMost } from '../../timing';
+import { type Clock, waitAtMost } from '#machinery';
 import { isCriticalPod } from '../pod-containers';
 import { type Verdict } from '../pod-status';
 import { type PodWorker } from './pod-worker';
