@@ -1,5 +1,5 @@
 import { type status } from '@grpc/grpc-js';
-import { type Clock } from '#machinery';
+import { type Clock, getOrCreate } from '#machinery';
 import { type KeyValueStore, type LocalStore } from '#store';
 import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
 import { codeName } from './status';
@@ -71,9 +71,7 @@ export function createStoreServerMetrics(
     ) as [Counter.Internal, Counter.Internal, Counter.Internal, Histogram.Internal<(typeof labelNames)[number]>];
     const codes = new Map<status, Counter.Internal>();
     const ended = (code: status): Counter.Internal => {
-      const known = codes.get(code) ?? handled.labels({ ...labels, grpc_code: codeName(code) });
-      codes.set(code, known);
-      return known;
+      return getOrCreate(codes, code, () => handled.labels({ ...labels, grpc_code: codeName(code) }));
     };
     return (startedAt) => {
       startedCalls.inc();
@@ -95,8 +93,7 @@ export function createStoreServerMetrics(
   };
   return {
     call(path, type) {
-      const known = methods.get(path) ?? method(path, type);
-      methods.set(path, known);
+      const known = getOrCreate(methods, path, () => method(path, type));
       return known(clock.monotonic());
     },
     watchStreams: gauge('etcd_debugging_mvcc_watch_stream_total', 'Open watch streams.'),

@@ -1,6 +1,14 @@
 import { type Lease, type LeaseSpec, resources } from '#api';
 import { type Fence, type ObjectClient } from '#client';
-import { type Clock, type DeepReadonly, ignoring, type ObjectKey, delay, formatMicroTime } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  ignoring,
+  type ObjectKey,
+  delay,
+  formatMicroTime,
+  waitAtMost,
+} from '#machinery';
 import { type Logger } from '#telemetry';
 import { deepEqualSemantic } from './deep-equal';
 import { type LeaderElector } from './leader-elector';
@@ -179,13 +187,7 @@ class LeaseElection {
   }
 
   /** The promise's result, or false if it takes longer than `ms`. */
-  private within(ms: number, promise: Promise<boolean>): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = this.options.clock.setTimer(ms, () => resolve(false));
-      void promise.then((result) => {
-        timer.cancel();
-        resolve(result);
-      });
-    });
+  private async within(ms: number, promise: Promise<boolean>): Promise<boolean> {
+    return (await waitAtMost(this.options.clock, ms, promise)) ?? false;
   }
 }

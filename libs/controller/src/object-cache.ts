@@ -1,4 +1,4 @@
-import { type DeepReadonly, type KubernetesObject, type Stored, keyOf } from '#machinery';
+import { type DeepReadonly, isSameList, type KubernetesObject, type Stored, keyOf } from '#machinery';
 import { type InformerHandler, type Lister, type Selection } from './informer';
 
 export type CacheChange<T> =
@@ -180,10 +180,6 @@ function tell<T>(handler: InformerHandler<T>, old: Stored<T> | undefined, object
 function isSameVersion(a: DeepReadonly<KubernetesObject>, b: DeepReadonly<KubernetesObject>): boolean {
   const version = a.metadata?.resourceVersion;
   return version !== undefined && version === b.metadata?.resourceVersion && a.metadata?.uid === b.metadata.uid;
-}
-
-function isSameList(a: readonly string[], b: readonly string[]): boolean {
-  return a.length === b.length && a.every((value, position) => value === b[position]);
 }
 
 function bucketOf<V>(buckets: Map<string, Map<string, V>>, value: string): Map<string, V> {

@@ -1,5 +1,5 @@
 import { type Endpoint, type EndpointSlice, type Service, type ServicePort } from '#api';
-import { appendTo, type DeepReadonly } from '#machinery';
+import { appendTo, type DeepReadonly, isSameList } from '#machinery';
 import {
   candidates,
   decideCluster,
@@ -75,7 +75,7 @@ export function computeServiceRules(
     let known = cache.get(service);
     const hasWithdrawn =
       isWithdrawn !== undefined && slices.some(({ endpoints }) => endpoints?.some(isWithdrawn) === true);
-    if (known?.place !== place || hasWithdrawn || !areSame(known.slices, slices)) {
+    if (known?.place !== place || hasWithdrawn || !isSameList(known.slices, slices)) {
       known = {
         slices,
         place,
@@ -178,10 +178,6 @@ function withoutClaimed(rule: ServicePortRule, claims: Set<string>): ServicePort
         : { firewall: { ...firewall, addresses: firewall.addresses.filter((ip) => free.includes(ip)) } }),
     },
   ];
-}
-
-function areSame<T>(a: readonly T[], b: readonly T[]): boolean {
-  return a.length === b.length && a.every((one, i) => one === b[i]);
 }
 
 function groupByService(slices: readonly DeepReadonly<EndpointSlice>[]): Map<string, DeepReadonly<EndpointSlice>[]> {

@@ -1,4 +1,4 @@
-import { type JsonValue } from '#machinery';
+import { isObject, type JsonValue } from '#machinery';
 
 type Json = JsonValue | undefined;
 
@@ -15,8 +15,8 @@ const mergeKeys: Readonly<Record<string, string>> = {
 
 /** RFC 7396. */
 export function mergePatch(target: Json, patch: Json): Json {
-  if (!isMap(patch)) return patch;
-  const result = isMap(target) ? { ...target } : {};
+  if (!isObject(patch)) return patch;
+  const result = isObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
     else if (value !== undefined) result[key] = mergePatch(result[key], value) ?? null;
@@ -27,8 +27,8 @@ export function mergePatch(target: Json, patch: Json): Json {
 /** The parts of strategic merge that controllers use: the lists above, `$patch` with `delete` and `replace`, and `finalizers` as a set. */
 export function strategicPatch(target: Json, patch: Json, field = ''): Json {
   if (Array.isArray(patch)) return mergeList(Array.isArray(target) ? target : [], patch, field);
-  if (!isMap(patch)) return patch;
-  const result = isMap(target) ? { ...target } : {};
+  if (!isObject(patch)) return patch;
+  const result = isObject(target) ? { ...target } : {};
   const removed = patch['$deleteFromPrimitiveList/finalizers'];
   if (Array.isArray(removed) && Array.isArray(result.finalizers)) {
     result.finalizers = result.finalizers.filter((item) => !removed.includes(item));
@@ -45,12 +45,12 @@ function mergeList(target: JsonValue[], patch: JsonValue[], field: string): Json
   if (field === 'finalizers') return [...new Set([...target, ...patch])];
   const mergeKey = mergeKeys[field];
   if (mergeKey === undefined) return patch;
-  const rest = patch.filter((item) => !isMap(item) || item.$patch !== 'replace');
+  const rest = patch.filter((item) => !isObject(item) || item.$patch !== 'replace');
   if (rest.length < patch.length) return rest;
   let result = [...target];
   for (const item of patch) {
-    if (!isMap(item)) continue;
-    const isSame = (other: JsonValue): boolean => isMap(other) && other[mergeKey] === item[mergeKey];
+    if (!isObject(item)) continue;
+    const isSame = (other: JsonValue): boolean => isObject(other) && other[mergeKey] === item[mergeKey];
     if (item.$patch === 'delete') result = result.filter((other) => !isSame(other));
     else if (result.some(isSame)) {
       result = result.map((other) => (isSame(other) ? (strategicPatch(other, item) ?? null) : other));
@@ -74,14 +74,14 @@ export function jsonPatch(target: JsonValue, operations: readonly Operation[]): 
     const last = steps.pop()!;
     let parent: Json = root;
     for (const step of steps)
-      parent = Array.isArray(parent) ? parent[Number(step)] : isMap(parent) ? parent[step] : undefined;
+      parent = Array.isArray(parent) ? parent[Number(step)] : isObject(parent) ? parent[step] : undefined;
     if (Array.isArray(parent)) {
       const index = last === '-' ? parent.length : Number(last);
       if (op === 'add') parent.splice(index, 0, value ?? null);
       else if (op === 'remove') parent.splice(index, 1);
       else if (op === 'replace') parent[index] = value ?? null;
       else check(op, path, parent[index], value);
-    } else if (isMap(parent)) {
+    } else if (isObject(parent)) {
       if (op === 'add' || op === 'replace') parent[last] = value ?? null;
       else if (op === 'remove') delete parent[last];
       else check(op, path, parent[last], value);
@@ -93,8 +93,4 @@ export function jsonPatch(target: JsonValue, operations: readonly Operation[]): 
 function check(op: string, path: string, actual: Json, expected: Json): void {
   if (op !== 'test') throw new Error(`unknown operation ${op}`);
   if (JSON.stringify(actual) !== JSON.stringify(expected)) throw new Error(`testing value ${path} failed`);
-}
-
-function isMap(value: Json): value is { [key: string]: JsonValue } {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,4 +1,4 @@
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type DeepReadonly, isSameList, type KubernetesObject } from '#machinery';
 import { type AnyKindMetrics, type Family } from './family';
 import { type GzipPiece, gzipPiece } from './gzip-piece';
 
@@ -40,7 +40,8 @@ export class KindText {
     for (const members of inGroups(objects)) {
       const [first] = members;
       const known = this.groups.get(first);
-      if (known !== undefined && isSame(known.objects, members)) {
+      // By identity, since informers replace an object when it changes.
+      if (known !== undefined && isSameList(known.objects, members)) {
         groups.set(first, known);
         continue;
       }
@@ -85,11 +86,6 @@ function* inGroups(objects: Objects): Generator<readonly [Objects[number], ...Ob
     yield [objects[start]!, ...objects.slice(start + 1, index + 1)];
     start = index + 1;
   }
-}
-
-/** Compares by identity, since informers replace an object when it changes. */
-function isSame(a: Objects, b: Objects): boolean {
-  return a.length === b.length && a.every((object, index) => object === b[index]);
 }
 
 /** The lines of an object in one family. @param identity the labels that identify the object */

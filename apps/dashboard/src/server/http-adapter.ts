@@ -1,7 +1,7 @@
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { type FastifyInstance } from 'fastify';
 import { type KeyPair } from '#pki';
-import { rejectMalformedRequest, bufferPausedConnections } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections, schemaController } from '#streaming';
 import { securityHeaders } from './security-headers';
 
 /** Upstream's API server accepts objects of 3 MiB. */
@@ -16,7 +16,7 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair): FastifyA
     bodyLimit: MAX_BODY_BYTES,
     routerOptions: { maxParamLength: MAX_PARAMETER_LENGTH },
     clientErrorHandler: rejectMalformedRequest,
-    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
+    schemaController,
   } as never);
   const server = adapter.getInstance<FastifyInstance>();
   bufferPausedConnections(server.server);
@@ -27,9 +27,4 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair): FastifyA
     done();
   });
   return adapter;
-}
-
-/** Replaces Fastify's two schema compilers, which are slow to load and not needed. */
-function noSchemas(): never {
-  throw new Error('this server has no routes with schemas');
 }

@@ -3,7 +3,7 @@ import { type Node, type NodeStatus, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
 import { type ImageStatus } from '#images';
-import { type Clock, type DeepReadonly, errorMessage, hasReason, jsonEquals, type Timer } from '#machinery';
+import { type Clock, type DeepReadonly, errorMessage, hasReason, ignoring, jsonEquals, type Timer } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { localPath } from '#volumes';
@@ -132,11 +132,8 @@ export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
       spec: {},
       status: this.compute(health, await this.images(health), undefined),
     };
-    try {
-      return await client.create(resources.nodes, node);
-    } catch (error) {
-      if (!hasReason(error, 'AlreadyExists')) throw error;
-    }
+    const created = await ignoring(client.create(resources.nodes, node), 'AlreadyExists');
+    if (created !== undefined) return created;
     const key = { namespace: '', name: config.nodeName };
     const known = await client.get(resources.nodes, key);
     const has = (present: Readonly<Record<string, string>> = {}, wanted: Readonly<Record<string, string>>): boolean =>

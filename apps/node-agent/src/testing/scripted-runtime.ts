@@ -1,5 +1,5 @@
 import { type ImageCollection, type ImageStatus } from '#images';
-import { type Clock } from '#machinery';
+import { type Clock, delay } from '#machinery';
 import {
   type ContainerConfig,
   type ContainerResources,
@@ -182,9 +182,7 @@ export class ScriptedRuntime implements ContainerRuntime {
     this.call(`stop ${container?.name} ${timeoutSeconds}s${signal === undefined ? '' : ` ${signal}`}`);
     if (container?.state !== 'running') return;
     if (this.stubborn.has(container.name)) {
-      await new Promise<void>((resolve) => {
-        this.clock.setTimer(timeoutSeconds * 1000, resolve);
-      });
+      await delay(this.clock, timeoutSeconds * 1000);
     }
     if (container.state === 'running') this.end(container, this.stubborn.has(container.name) ? 137 : 0);
   }

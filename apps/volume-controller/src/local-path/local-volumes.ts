@@ -9,7 +9,7 @@ import {
   InjectRecorder,
   removeFinalizer,
 } from '#controller';
-import { type DeepReadonly, errorMessage, hasReason } from '#machinery';
+import { type DeepReadonly, errorMessage, ignoring } from '#machinery';
 import { isReachableFrom, localPath, type RemovalState, volumeAnnotations } from '#volumes';
 import { type ClaimView, type VolumeView } from '../volume-binder';
 import { localVolume, removalFinalizer } from './local-volume';
@@ -38,12 +38,8 @@ export class LocalVolumes {
       this.recorder.event(claim, 'Warning', 'ProvisioningFailed', text);
       return this.reschedule(claim);
     }
-    try {
-      await this.client.create(resources.persistentVolumes, volume);
-    } catch (error) {
-      if (hasReason(error, 'AlreadyExists')) return;
-      throw error;
-    }
+    if ((await ignoring(this.client.create(resources.persistentVolumes, volume), 'AlreadyExists')) === undefined)
+      return;
     const text = `Successfully provisioned volume ${volume.metadata?.name}`;
     this.recorder.event(claim, 'Normal', 'ProvisioningSucceeded', text);
   }
@@ -98,12 +94,9 @@ export class LocalVolumes {
     if (deletionTimestamp === undefined) {
       await this.client.delete(resources.persistentVolumes, { namespace: '', name }, { preconditions: { uid } });
     }
-    try {
-      const current = await this.client.get(resources.persistentVolumes, { namespace: '', name });
-      if (current.metadata?.uid === uid) await this.removeFinalizer(current);
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-    }
+    const current = await ignoring(this.client.get(resources.persistentVolumes, { namespace: '', name }), 'NotFound');
+    if (current !== undefined && current.metadata?.uid === uid)
+      await ignoring(this.removeFinalizer(current), 'NotFound');
   }
 
   private async annotate(node: DeepReadonly<Node>, name: string, state: RemovalState | null): Promise<void> {

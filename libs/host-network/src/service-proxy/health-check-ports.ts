@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import http from 'node:http';
 import { type HealthCheck } from '#network';
 import { type Logger } from '#telemetry';
@@ -44,9 +45,7 @@ export class HealthCheckPorts {
     const server = http.createServer((_, response) => respond(response, one.check));
     const one: Open = { server, check };
     try {
-      await new Promise<void>((resolve, reject) => {
-        server.once('error', reject).listen({ host: '0.0.0.0', port: check.port, exclusive: true }, resolve);
-      });
+      await once(server.listen({ host: '0.0.0.0', port: check.port, exclusive: true }), 'listening');
     } catch (error) {
       this.logger.warn({ err: error, port: check.port }, 'a health check port cannot be opened');
       return false;

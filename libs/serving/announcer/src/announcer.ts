@@ -1,6 +1,6 @@
 import { type EndpointSlice, type Lease, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, formatMicroTime, hasReason, ignoring, type KubernetesObject } from '#machinery';
+import { type Clock, delay, formatMicroTime, ignoring, type KubernetesObject } from '#machinery';
 import { type Logger, type RunningComponent } from '#telemetry';
 
 /** One replica of a component. */
@@ -123,12 +123,8 @@ class Announcer {
       leaseDurationSeconds: EXPIRY_MS / 1000,
       renewTime: formatMicroTime(clock.now()),
     };
-    try {
-      await client.patch<Lease>(resources.leases, key, 'merge', { spec });
-    } catch (error) {
-      if (!hasReason(error, 'NotFound')) throw error;
-      await client.create<Lease>(resources.leases, { metadata: key, spec });
-    }
+    const renewed = await ignoring(client.patch<Lease>(resources.leases, key, 'merge', { spec }), 'NotFound');
+    if (renewed === undefined) await client.create<Lease>(resources.leases, { metadata: key, spec });
   }
 
   private async removeExpired(): Promise<void> {

@@ -1,7 +1,7 @@
 import { FastifyAdapter } from '@nestjs/platform-fastify';
 import { type FastifyInstance } from 'fastify';
 import { type KeyPair } from '#pki';
-import { rejectMalformedRequest, bufferPausedConnections } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections, schemaController } from '#streaming';
 
 /** Longer than the gateway keeps idle connections, so that it closes first. */
 const keepAliveMs = 120_000;
@@ -27,13 +27,8 @@ export function createHttpAdapter({ certificatePem, keyPem }: KeyPair, clientCaP
     keepAliveTimeout: keepAliveMs,
     routerOptions: { maxParamLength: maximumParameterLength, ignoreTrailingSlash: true },
     clientErrorHandler: rejectMalformedRequest,
-    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
+    schemaController,
   } as never);
   bufferPausedConnections(adapter.getInstance<FastifyInstance>().server);
   return adapter;
-}
-
-/** Replaces Fastify's two schema compilers, which are slow to load and not needed. */
-function noSchemas(): never {
-  throw new Error('this server has no routes with schemas');
 }

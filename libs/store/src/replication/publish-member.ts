@@ -1,4 +1,4 @@
-import { type Clock } from '#machinery';
+import { type Clock, delay } from '#machinery';
 import { type Logger } from '#telemetry';
 import { StoreError } from '../key-value-store';
 import { type StateMachine } from '../state-machine';
@@ -38,21 +38,9 @@ export function publishMember(options: PublishOptions, signal: AbortSignal): voi
         if (!(err instanceof StoreError) || err.code === 'closed') return;
         logger?.debug({ err }, 'failed to publish this member, retrying');
       }
-      await pause(clock, RETRY_MS * (1 + random()), signal);
+      // Rejects only if the signal aborts, which ends the loop.
+      await delay(clock, RETRY_MS * (1 + random()), signal).catch(() => undefined);
     }
   };
   void run();
-}
-
-function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = (): void => {
-      timer.cancel();
-      signal.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = clock.setTimer(ms, done);
-    signal.addEventListener('abort', done);
-    if (signal.aborted) done();
-  });
 }

@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, customResources, resources, storedVersion } from '#api';
 import { cleanupFinalizer } from '#kinds';
-import { type DeepReadonly, hasFinalizer, ignoring, withoutFinalizer } from '#machinery';
+import { type DeepReadonly, hasFinalizer, ignoring, objectKey, withoutFinalizer } from '#machinery';
 import { ResourceController } from '../../core/resources/resource-controller';
 import { acceptNames, hasItsNames, withVerdict } from './crd-status';
 
@@ -55,10 +55,9 @@ export class CrdController extends ResourceController<CustomResourceDefinition> 
       );
       for (let index = 0; index < objects.length; index += deletions) {
         await Promise.all(
-          objects.slice(index, index + deletions).map(async ({ object }) => {
-            const { name = '', namespace = '' } = object.metadata ?? {};
-            await ignoring(client.delete(resource, { name, namespace }), 'NotFound');
-          }),
+          objects
+            .slice(index, index + deletions)
+            .map(({ object }) => ignoring(client.delete(resource, objectKey(object)), 'NotFound')),
         );
       }
       return false;

@@ -3,7 +3,7 @@ import { createServer, type Server, type ServerOptions } from 'node:https';
 import { type Socket } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
-import { rejectMalformedRequest, bufferPausedConnections, rememberDeletion } from '#streaming';
+import { rejectMalformedRequest, bufferPausedConnections, rememberDeletion, schemaController } from '#streaming';
 import { type GatewayConfig } from '../../config';
 
 /** Longer than the idle timeout of Go clients (90 s), so that the client closes first. */
@@ -42,13 +42,8 @@ export function createAdapter(config: GatewayConfig, onRequest: RequestListener)
     serverFactory: () => createServer(options, (request, response) => void onRequest(request, response)),
     forceCloseConnections: false,
     clientErrorHandler: rejectMalformedRequest,
-    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
+    schemaController,
   } as never);
-}
-
-/** Replaces Fastify's two schema compilers, which are slow to load and not needed. */
-function noSchemas(): never {
-  throw new Error('this server has no routes with schemas');
 }
 
 /** Manages the listening socket and its connections. */
