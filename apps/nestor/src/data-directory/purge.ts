@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { connectToDocker, type Leftover, purgeNative, RuntimeError } from '#runtime';
 import { createLogger } from '#telemetry';
-import { removeNetworkPolicies, removeOverlay, removeServiceRules } from '#host-network';
+import { hostNetworkError, removeNetworkPolicies, removeOverlay, removeServiceRules } from '#host-network';
 import { readIdentity } from '../cluster/cluster-state';
 import { type DataDirectory } from './data-directory';
 import { type DirectoryContents, inspectDirectory } from './directory-contents';
 import { unmountTree } from './mounts';
 import { networkPlan } from '../cluster/network-plan';
-import { namespaceFolder, ownNamespace } from '../rootless/rootless';
+import { isUnprivileged, namespaceFolder, ownNamespace } from '../rootless/rootless';
 import { UserError } from '../user-error';
 
 const identityFile = 'cluster.json';
@@ -132,6 +132,8 @@ export async function removeFromHost(
       await purgeNative({ directory, cluster, clock: systemClock });
     }
   }
+  // A user who may not change the packet filter has created no rules.
+  if (isUnprivileged() && (await hostNetworkError()) !== undefined) return leftovers;
   progress('removing packet filter rules');
   const network = { cluster, clusterCidr, ipv6ClusterCidr, logger: createLogger('purge', { level: 'warn' }) };
   await removeServiceRules(network);
