@@ -43,6 +43,16 @@ export const component = electedComponent({
     },
     NODE_CIDR_MASK_SIZE: { kind: 'integer', default: '24', help: "prefix length of each node's address range" },
     NODE_CIDR_MASK_SIZE_IPV6: { kind: 'integer', default: '64', help: "prefix length of each node's IPv6 range" },
+    CLUSTER_SIGNING_DURATION: {
+      kind: 'duration',
+      default: '8760h',
+      help: 'maximum lifetime of the certificates that it signs',
+    },
+    APPROVE_SERVING_CERTIFICATES: {
+      kind: 'bool',
+      default: 'true',
+      help: "whether a node's requests for a serving certificate with its own name and addresses are approved",
+    },
     NODE_MONITOR_GRACE_PERIOD: {
       kind: 'duration',
       default: '50s',
@@ -57,6 +67,8 @@ export const component = electedComponent({
       clientAs: dependencies.clientAs,
       clusterCidrs: settings.CLUSTER_CIDR,
       nodeCidrMaskSizes: [settings.NODE_CIDR_MASK_SIZE, settings.NODE_CIDR_MASK_SIZE_IPV6],
+      signingDurationMs: settings.CLUSTER_SIGNING_DURATION,
+      approvesServingCertificates: settings.APPROVE_SERVING_CERTIFICATES,
       gracePeriodMs: settings.NODE_MONITOR_GRACE_PERIOD,
       ...(canSign ? { signingCa: { keyPem, certificatePem } } : {}),
     };
