@@ -35,6 +35,7 @@ export const gatewayOf = (
     });
     return { ...gateway, stopMs: values.SHUTDOWN_DELAY };
   },
+  check: async (values) => void (await import('./index.js')).featuresOf(values),
   async start(process) {
     const { connectGateway, storeReporters } = await import('./index.js');
     const connections = await connectGateway(process);

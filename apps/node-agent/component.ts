@@ -11,6 +11,7 @@ export const component: Component<typeof settings, NodesDependencies, RunningNod
     const { createNodeAgent, runAgents } = await import('./index.js');
     return runAgents(values, dependencies, context, createNodeAgent);
   },
+  check: async (values) => void (await import('./index.js')).nodeConfigOf(values),
   async start(process) {
     const { inspectHost, joinCluster, nodeNamesOf } = await import('./index.js');
     const { settings: values } = process;

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { type ObjectClient } from '#client';
 import { type LeaderElector, leaseElector } from '#controller';
@@ -13,6 +14,7 @@ import {
   type ProcessContext,
   processUser,
   type Settings,
+  SettingsError,
 } from '#process';
 import { connectStore, type ConnectStoreOptions } from '#store';
 import { type BusIdentity } from '#bus';
@@ -82,17 +84,12 @@ export function gatewayConfig(
     serviceCidrs: settings.SERVICE_CIDR,
     nodePortRange: settings.NODE_PORT_RANGE,
     eventTtlMs: settings.EVENT_TTL,
-    featureGates: parseFeatureGates(settings.FEATURE_GATES ?? []),
-    enabledPlugins: parseEnabledPlugins(settings.ENABLE_ADMISSION_PLUGINS ?? []),
-    admission: admissionConfig(settings),
     serviceAccounts: { issuer, keyPem: settings.SERVICE_ACCOUNT_KEY_FILE, audiences: [issuer] },
+    ...featuresOf(settings),
     groupsOf,
     roles: declaredRoles(components),
-    ...issuersConfig(settings),
-    audit: auditConfig(settings),
     workers: settings.GATEWAY_WORKERS,
     requestSeats: settings.MAX_REQUESTS_INFLIGHT + settings.MAX_MUTATING_REQUESTS_INFLIGHT,
-    encryption: encryptionConfig(settings),
     ...(accountSeed === undefined
       ? {}
       : { bus: { accountSeed, actsAs, servers: settings.NATS_ADVERTISE_URL ?? settings.NATS_URL } }),
@@ -101,6 +98,23 @@ export function gatewayConfig(
     ...(proxyClient === undefined || proxyCa === undefined
       ? {}
       : { frontProxy: { caPem: proxyCa, keyPair: () => proxyClient } }),
+  };
+}
+
+/** The part of the configuration that does not depend on other processes. @throws SettingsError */
+export function featuresOf(settings: Settings<typeof table>): Partial<GatewayConfig> {
+  for (const name of ['AUTHENTICATION_CONFIG', 'AUDIT_WEBHOOK_CONFIG_FILE', 'ENCRYPTION_PROVIDER_CONFIG'] as const) {
+    const path = settings[name];
+    if (path !== undefined && !existsSync(path))
+      throw new SettingsError([`${name} is ${path}, but there is no such file.`]);
+  }
+  return {
+    featureGates: parseFeatureGates(settings.FEATURE_GATES ?? []),
+    enabledPlugins: parseEnabledPlugins(settings.ENABLE_ADMISSION_PLUGINS ?? []),
+    admission: admissionConfig(settings),
+    ...issuersConfig(settings),
+    audit: auditConfig(settings),
+    encryption: encryptionConfig(settings),
   };
 }
 

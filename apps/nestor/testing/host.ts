@@ -82,11 +82,13 @@ function configOf(given: object): ClusterConfig {
   const workers = 'components.gateway.GATEWAY_WORKERS';
   const fixed = { runtime: 'fake', port: 0, [workers]: values.get(workers)?.text ?? 0 };
   const config = new ClusterConfig(values).with(fixed, 'nestor/testing');
-  const absent = [...values.values()].filter(({ key }) => ['logs', 'dashboard'].includes(key.component ?? ''));
-  const problems = [
-    ...ineffectiveValues(config),
-    ...absent.map((value) => `${labelOf(value)} has no effect in a test cluster`),
-  ];
+  const absent = [...values.values()].filter(({ key }) =>
+    ['logs', 'dashboard', 'ingress', 'federation'].includes(key.component ?? ''),
+  );
+  const problems =
+    absent.length > 0
+      ? absent.map((value) => `${labelOf(value)} has no effect in a test cluster`)
+      : ineffectiveValues(config);
   if (problems.length > 0) throw new SettingsError(problems);
   return config;
 }

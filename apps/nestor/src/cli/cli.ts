@@ -153,6 +153,7 @@ function program(): Command {
 
 /** The flags that override `cluster.yaml`. They have no defaults here, so that absent ones change nothing. */
 function addClusterOptions(command: Command): Command {
+  const joined = (text: string, earlier?: string): string => (earlier === undefined ? text : `${earlier},${text}`);
   command
     .option('--config <file>', "a cluster.yaml that replaces the cluster's; - for standard input")
     .option('--port <port>', 'port of the API server (default: 6443)', integer(0, 65535))
@@ -165,10 +166,11 @@ function addClusterOptions(command: Command): Command {
     )
     .option('--bus <url>', 'NATS server for messages between components (loopback only); default: in process')
     .option('--scheduler-config <file>', 'profiles of the scheduler, a KubeSchedulerConfiguration')
-    .option('--feature-gates <gates>', 'features of Kubernetes that are off by default: HPAScaleToZero=true')
+    .option('--feature-gates <gates>', 'features of Kubernetes that are off by default: HPAScaleToZero=true', joined)
     .option(
       '--enable-admission-plugins <names>',
       'admission plugins that are off by default: ExtendedResourceToleration',
+      joined,
     )
     .option('--ha', 'create the cluster with three store members, each in a separate process');
   const switches = {

@@ -87,13 +87,14 @@ async function ensureIdentity(
   const known = await readIdentity(directory);
   if (known !== undefined) return known;
   const podPrefix = podPrefixFor(nodes);
-  const { clusterCidr, serviceCidr } = network;
+  const { clusterCidr, serviceCidr, clusterDns } = network;
   const identity = {
     name: randomBytes(4).toString('hex'),
     plan: freePlanIndex(undefined, podPrefix),
     podPrefix,
     clusterCidr,
     serviceCidr,
+    clusterDns,
   };
   checkedPlan(identity, network);
   await writeFileAtomically(directory.clusterFile, `${JSON.stringify(identity)}\n`);

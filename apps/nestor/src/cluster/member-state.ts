@@ -45,7 +45,7 @@ export async function stateInStoreMembers(
 ): Promise<ClusterState> {
   if (!(await hasStoreMembers(directory)) && (await exists(directory.store))) {
     throw new UserError(
-      `the cluster in ${directory.root} was created without --ha, which cannot be changed; create another one with --ha and --data-dir`,
+      `the cluster in ${directory.root} was created without --ha, which cannot be changed; create another one with --ha and --data-dir, or delete it with nestor down --purge`,
     );
   }
   return {

@@ -54,7 +54,9 @@ describe('network plans', () => {
     [{ serviceCidr: ['10.244.4.0/24'] }, {}, 'overlap'],
     [{ clusterCidr: ['10.1.0.0/26'] }, {}, 'at least a /24'],
     [{}, { serviceCidr: ['10.96.0.0/16', 'fd00:1::/112'] }, 'needs dualStack'],
-    [{}, { clusterDns: '10.1.0.10' }, 'clusterDns must be in 10.96.0.0/16'],
+    [{ clusterDns: '10.1.0.10' }, {}, 'clusterDns must be in 10.96.0.0/16'],
+    [{}, { clusterDns: '10.96.0.53' }, 'clusterDns cannot be changed from 10.96.0.10'],
+    [{}, { clusterDomain: 'My_Domain.' }, 'clusterDomain must be a DNS name'],
   ])('refuse the ranges %j with the options %j', (ranges, options, problem) => {
     expect(() => checkedPlan({ plan: 0, ...ranges }, options)).toThrow(problem);
   });

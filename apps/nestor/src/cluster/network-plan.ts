@@ -49,13 +49,13 @@ export interface AddressRanges {
   /** Ranges that the user chose: IPv4, and perhaps IPv6. */
   readonly clusterCidr?: readonly string[];
   readonly serviceCidr?: readonly string[];
+  readonly clusterDns?: string;
 }
 
 /** The keys of `cluster.yaml` for the network. */
-export interface NetworkOptions extends Pick<AddressRanges, 'clusterCidr' | 'serviceCidr'> {
+export interface NetworkOptions extends Pick<AddressRanges, 'clusterCidr' | 'serviceCidr' | 'clusterDns'> {
   readonly dualStack?: boolean;
   readonly clusterDomain?: string;
-  readonly clusterDns?: string;
 }
 
 export function networkPlan(ranges: AddressRanges, options: NetworkOptions = {}): NetworkPlan {
@@ -70,7 +70,7 @@ export function networkPlan(ranges: AddressRanges, options: NetworkOptions = {})
     gateway: nthAddress(clusterCidr, 1),
     serviceCidr,
     apiService: nthAddress(serviceCidr, 1),
-    dnsService: options.clusterDns ?? nthAddress(serviceCidr, 10),
+    dnsService: ranges.clusterDns ?? nthAddress(serviceCidr, 10),
     ...(options.dualStack
       ? { ipv6: { clusterCidr: pods6, gateway: nthAddress(pods6, 1), serviceCidr: services6 } }
       : {}),
@@ -99,6 +99,12 @@ export function checkedPlan(ranges: AddressRanges, options: NetworkOptions): Net
   }
   if (problems.length === 0 && (!isInCidr(plan.dnsService, plan.serviceCidr) || plan.dnsService === plan.apiService)) {
     problems.push(`clusterDns must be in ${plan.serviceCidr}, and not its first address.`);
+  }
+  if ((options.clusterDns ?? plan.dnsService) !== plan.dnsService) {
+    problems.push(`clusterDns cannot be changed from ${plan.dnsService}, which pods have in resolv.conf.`);
+  }
+  if (!/^[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*$/.test(plan.clusterDomain)) {
+    problems.push('clusterDomain must be a DNS name in lower case, such as cluster.local.');
   }
   if (problems.length > 0) throw new SettingsError(problems);
   return plan;

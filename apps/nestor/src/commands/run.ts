@@ -50,10 +50,12 @@ function identityOf({ name, keys }: Declaration, pki: string, env: NodeJS.Proces
     throw new UserError(`${folder} does not exist; nestor pki init --directory ${pki} creates the identity of ${name}`);
   }
   const files = { TLS_CA_FILE: 'ca.crt', TLS_CERT_FILE: 'tls.crt', TLS_KEY_FILE: 'tls.key', ...keys };
-  return {
+  const settings = {
     ...Object.fromEntries(Object.entries(files).map(([setting, file]) => [setting, join(folder, file)])),
     // All components have certificates of one CA, but only gateways may read Secrets from the store.
     CLIENT_ALLOWED_NAMES: processUser('gateway'),
     PEER_ALLOWED_NAMES: processUser('store'),
   };
+  const hasPeers = env['STORE_INITIAL_CLUSTER'] !== undefined;
+  return Object.fromEntries(Object.entries(settings).filter(([setting]) => hasPeers || !setting.startsWith('PEER_')));
 }

@@ -38,7 +38,7 @@ export const clusterOptions = {
     kind: 'ip',
     optional: true,
     absent: 'the tenth of serviceCidr',
-    help: 'cluster IP of the Service kube-dns',
+    help: 'cluster IP of the Service kube-dns; only for a new cluster',
   },
   bus: {
     kind: 'string',

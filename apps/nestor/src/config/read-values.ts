@@ -45,6 +45,8 @@ export function readValues(data: unknown, { directory, sourceOf }: Origin): Valu
 export function valueOf(key: Key, text: string, source: string, directory: string): Value {
   const isPath = ['file', 'path'].includes(key.setting.kind) && text !== '-';
   if (!isPath) return { key, text, source };
+  if (/\$(\{|HOME\b)/.test(text))
+    throw new SettingsError([`${source}: ${key.path} has a variable, which is not expanded; write the path itself.`]);
   return { key, source, text: text.startsWith('~/') ? join(homedir(), text.slice(2)) : resolve(directory, text) };
 }
 

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DataDirectory, dataDirectory } from '../data-directory/data-directory';
@@ -34,12 +34,12 @@ test('flags override variables, and variables the file', async () => {
 });
 
 test('remembers flags and variables only when they are saved', async () => {
-  const first = await resolve({ runtime: 'fake', ingress: true }, { ENCRYPTION_PROVIDER_CONFIG: 'keys.yaml' });
+  const first = await resolve({ runtime: 'fake', ingress: true }, { ENCRYPTION_PROVIDER_CONFIG: 'package.json' });
   expect(existsSync(directory.configFile)).toBe(false);
   await first.save();
   const { config, changes } = await resolve();
   expect(config.options).toMatchObject({ runtime: 'fake', ingress: true });
-  expect(config.settingsOf('gateway')).toEqual({ ENCRYPTION_PROVIDER_CONFIG: join(process.cwd(), 'keys.yaml') });
+  expect(config.settingsOf('gateway')).toEqual({ ENCRYPTION_PROVIDER_CONFIG: join(process.cwd(), 'package.json') });
   expect(changes).toEqual([]);
   expect((await resolve({ ingress: false })).changes).toEqual(['ingress: true → false (--ingress)']);
 });
@@ -61,16 +61,14 @@ test('changes only the named value where an alias shares it', async () => {
 });
 
 test('--config replaces the settings, except those on which stored data depend', async () => {
-  await (await resolve({ runtime: 'fake', nodes: 3 }, { ENCRYPTION_PROVIDER_CONFIG: '/keys.yaml' })).save();
-  const replaced = await resolve({ config: file('components:\n  gateway:\n    AUDIT_LOG_PATH: audit.log\n') });
+  await (await resolve({ runtime: 'fake', nodes: 3 }, { ENCRYPTION_PROVIDER_CONFIG: __filename })).save();
+  const replaced = await resolve({ config: file('components:\n  node-agent:\n    HOST_ROOT: host\n') });
   expect(replaced.changes).toEqual(['nodes: 3 → 1 (default)', expect.stringContaining('given.yaml:3')]);
   await replaced.save();
   const { config } = await resolve();
   expect(config.options).toMatchObject({ runtime: 'fake', nodes: 1 });
-  expect(config.settingsOf('gateway')).toEqual({
-    AUDIT_LOG_PATH: join(root, 'audit.log'),
-    ENCRYPTION_PROVIDER_CONFIG: '/keys.yaml',
-  });
+  expect(config.settingsOf('gateway')).toEqual({ ENCRYPTION_PROVIDER_CONFIG: __filename });
+  expect(config.settingsOf('node-agent')).toEqual({ HOST_ROOT: join(root, 'host') });
 });
 
 const plain = 'nodes: 2\ningress: true\n';
@@ -108,6 +106,14 @@ test.each([
   ['components:\n\tgateway: {}', ':2: invalid YAML: Tabs are not allowed'],
   ['nodes: 1\n---\nnodes: 2', ':2: the file must have only one YAML document'],
   ['- nodes', ':1: the content must be a map'],
+  ['clusterCidr: 10.5.0.0/16\nserviceCidr: 10.5.0.0/20', /overlap.*\n +see .*:1: clusterCidr/],
+  ['components:\n  gateway:\n    FEATURE_GATES: [Foo=true]', /unrecognized feature gate: Foo.*\n +see .*:3: /],
+  ['components:\n  gateway:\n    ENCRYPTION_PROVIDER_CONFIG: none.yaml', /no such file.*\n +see .*:3: /],
+  ['components:\n  node-agent:\n    IMAGE_GC_HIGH_THRESHOLD: 50', /less than it.*\n +see .*:3: /],
+  [
+    'components:\n  gateway:\n    AUDIT_LOG_PATH: ${HOME}/a.log',
+    ':3: components.gateway.AUDIT_LOG_PATH has a variable',
+  ],
   ['nodes: *many', 'invalid YAML'],
 ])('refuses %j', async (text, problem) => {
   await expect(resolve({ config: file(text) })).rejects.toThrow(problem);
@@ -122,17 +128,44 @@ test('leaves variables alone that other programs set for themselves, and says so
   ]);
 });
 
+test('lists what was edited by hand since the last start', async () => {
+  await (await resolve({ nodes: 2 }, { EVENT_TTL: '5m' })).save();
+  writeFileSync(directory.configFile, 'nodes: 3\n');
+  expect((await resolve()).changes).toEqual([
+    `nodes: 2 → 3 (${directory.configFile}:1)`,
+    'components.gateway.EVENT_TTL: 5m → 1h (default)',
+  ]);
+});
+
+test('does not write a read-only file', async () => {
+  writeFileSync(directory.configFile, plain);
+  chmodSync(directory.configFile, 0o444);
+  await expect((await resolve({ nodes: 3 })).save()).rejects.toThrow('it is read-only');
+  expect(stored()).toBe(plain);
+});
+
+test("does not save the DATABASE_URL of the user's shell while nothing needs it", async () => {
+  const resolved = await resolve({}, { DATABASE_URL: 'postgres://db/app' });
+  await resolved.save();
+  expect(resolved.config.settingsOf('dashboard')).toEqual({ DATABASE_URL: 'postgres://db/app' });
+  expect(stored()).not.toContain('DATABASE_URL');
+});
+
 test('shows no passwords', async () => {
-  const { changes } = await resolve({}, { DATABASE_URL: 'postgres://ann:s3@cret@db/x?password=s3cret' });
+  const { changes } = await resolve({ logs: true }, { DATABASE_URL: 'postgres://ann:s3@cret@db/x?password=s3cret' });
   expect(changes).toContain('components.logs.DATABASE_URL: not set → postgres://***@db/x?password=*** (DATABASE_URL)');
 });
 
 test('a purge deletes the file only if Nestor has created it', async () => {
   await (await resolve({ nodes: 2 })).save();
-  expect((await inspectDirectory(directory.root)).own).toEqual(['cluster.yaml']);
+  expect((await inspectDirectory(directory.root)).own).toEqual(['cluster.yaml', 'nestor.last']);
   writeFileSync(directory.configFile, plain);
   await (await resolve({ nodes: 3 })).save();
-  expect(await inspectDirectory(directory.root)).toEqual({ isDataDirectory: true, own: [], foreign: ['cluster.yaml'] });
+  expect(await inspectDirectory(directory.root)).toEqual({
+    isDataDirectory: true,
+    own: ['nestor.last'],
+    foreign: ['cluster.yaml'],
+  });
 });
 
 test.each([

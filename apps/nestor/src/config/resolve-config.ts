@@ -1,13 +1,16 @@
-import { createReadStream } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { createReadStream, existsSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
+import { SettingsError } from '#process';
 import { components } from '../../../components';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { configHeader } from '../data-directory/directory-contents';
 import { UserError } from '../user-error';
+import { checkConfig } from './check-config';
 import { changesOf, ClusterConfig, textsOf } from './cluster-config';
 import { ConfigFile, decodeText } from './config-file';
-import { type Key, keys, type Value } from './keys';
+import { type Key, keys, type Value, type Values } from './keys';
 import { valueOf } from './read-values';
 
 /** The flags of `nestor up` that the user gave, by commander's names for them: `dualStack`. */
@@ -15,9 +18,9 @@ export type ConfigFlags = Readonly<Record<string, unknown>> & { readonly config?
 
 export interface ResolvedConfig {
   readonly config: ClusterConfig;
-  /** How it differs from the stored one, a line each. */
+  /** How it differs from that of the last start, a line each. */
   readonly changes: readonly string[];
-  /** Notes on variables that are set and not read. */
+  /** Notes on variables that are not read, and on settings that an earlier version has not saved. */
   readonly notes: readonly string[];
   /** Writes `cluster.yaml`, if it differs. */
   save(): Promise<void>;
@@ -28,9 +31,12 @@ const textVariable = 'NESTOR_CONFIG_TEXT';
 /** A variable may have 128 KiB. */
 const maximumBytes = 100_000;
 
+const olderVersionNote =
+  'the version that created this cluster did not save its flags and variables. If it had any, such as ENCRYPTION_PROVIDER_CONFIG, start it once more with them';
+
 /** Stored data depend on these, so they stay if the file of `--config` does not mention them. */
 const kept =
-  /^(runtime|ha|federation|dualStack|clusterCidr|serviceCidr|components\.gateway\.ENCRYPTION_PROVIDER_CONFIG)$/;
+  /^(runtime|ha|federation|dualStack|clusterCidr|serviceCidr|clusterDns|components\.gateway\.ENCRYPTION_PROVIDER_CONFIG)$/;
 /** CI systems and applications set variables of these names for themselves. */
 const commonNames = /^(RUNTIME|NODES|NODE_NAME|NODE_IP|LOG_LEVEL|PUBLIC_URL|HTTPS?_PORT)$/;
 
@@ -45,7 +51,7 @@ export async function resolveConfig(
 ): Promise<ResolvedConfig> {
   const storedText = await readStored(directory.configFile);
   const given = flags.config === undefined ? undefined : await readGiven(flags.config, env);
-  const stored = new ConfigFile(storedText ?? '', directory.configFile);
+  const stored = parseStored(storedText ?? '', directory.configFile);
   const values = new Map([...stored.values].filter(([path]) => given === undefined || kept.test(path)));
   for (const [path, value] of given?.values ?? []) values.set(path, value);
   const wiring = new Set(
@@ -62,20 +68,58 @@ export async function resolveConfig(
     if (flagged?.text === '') values.delete(path);
     else if (flagged !== undefined) values.set(path, flagged);
   }
+  const config = new ClusterConfig(values);
+  await checkConfig(config, directory);
+  const saved = withoutUnusedDatabase(config, stored.values);
+  const lastText = await readStored(directory.lastSettingsFile);
+  const isOlder = storedText === undefined && lastText === undefined && existsSync(directory.kubeconfig);
   return {
-    config: new ClusterConfig(values),
-    changes: changesOf(textsOf(stored.values), values),
-    notes: [...notes].map(([name, advice]) => `nestor up does not read the variable ${name}: ${advice}`),
+    config,
+    changes: changesOf(
+      lastText === undefined ? textsOf(stored.values) : (JSON.parse(lastText) as Record<string, string>),
+      saved,
+    ),
+    notes: [
+      ...[...notes].map(([name, advice]) => `nestor up does not read the variable ${name}: ${advice}`),
+      ...(isOlder ? [olderVersionNote] : []),
+    ],
     save: async () => {
       const isReplaced = given !== undefined && given.text !== storedText;
       const base = isReplaced ? new ConfigFile(given.text, directory.configFile) : stored;
-      const body = base.withValues(values);
+      const body = base.withValues(saved);
       // A file that the user put here stays the user's.
       const isOwn = storedText === undefined || storedText.includes(configHeader);
       const text = isOwn && !body.includes(configHeader) ? `${configHeader}\n${body}` : body;
-      if (text !== storedText) await writeFileAtomically(directory.configFile, text);
+      if (text !== storedText) {
+        if (storedText !== undefined && ((await stat(directory.configFile)).mode & 0o200) === 0)
+          throw new Error('it is read-only');
+        await writeFileAtomically(directory.configFile, text);
+      }
+      const last = `${JSON.stringify(textsOf(saved))}\n`;
+      if (last !== lastText) await writeFileAtomically(directory.lastSettingsFile, last);
     },
   };
+}
+
+/** The variable DATABASE_URL is often that of the user's application. It is saved only if a component that needs it starts with the cluster. */
+function withoutUnusedDatabase({ values, options }: ClusterConfig, stored: Values): Values {
+  if (options.logs || options.dashboard) return values;
+  const saved = new Map(values);
+  for (const [path, { source }] of values) {
+    if (source !== 'DATABASE_URL') continue;
+    if (stored.has(path)) saved.set(path, stored.get(path)!);
+    else saved.delete(path);
+  }
+  return saved;
+}
+
+function parseStored(text: string, path: string): ConfigFile {
+  try {
+    return new ConfigFile(text, path);
+  } catch (error) {
+    if (!(error instanceof SettingsError)) throw error;
+    throw new SettingsError([...error.problems, `Correct ${path} first; --config also reads it.`]);
+  }
 }
 
 function flagValue(key: Key, flags: ConfigFlags): Value | undefined {
@@ -108,14 +152,15 @@ async function readGiven(path: string, env: NodeJS.ProcessEnv): Promise<ConfigFi
         if ((size += chunk.length) > maximumBytes) break;
       }
     } catch (error) {
-      throw new UserError(`cannot read ${path}, the file of --config (${(error as NodeJS.ErrnoException).code})`, {
+      throw new UserError(`cannot read ${path}, the file of --config: ${errorMessage(error)}`, {
         cause: error,
       });
     }
     if (size > maximumBytes) throw new UserError(`${path}, the file of --config, has more than ${maximumBytes} bytes`);
     text = decodeText(Buffer.concat(chunks));
   }
-  const file = new ConfigFile(text, path === '-' ? 'stdin' : path);
+  // The paths in a pipe are relative to the working directory.
+  const file = new ConfigFile(text, /^(-|\/dev\/stdin|\/(dev|proc\/self)\/fd\/\d+)$/.test(path) ? 'stdin' : path);
   env[textVariable] = text;
   return file;
 }

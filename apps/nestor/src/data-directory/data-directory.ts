@@ -17,6 +17,8 @@ export interface DataDirectory {
   /** The cluster's name and address ranges, which never change. */
   readonly clusterFile: string;
   readonly configFile: string;
+  /** The settings of the last start, so that `up` can list edits of `configFile`. */
+  readonly lastSettingsFile: string;
   readonly pki: string;
   readonly store: string;
   /** Names and ports of the store members of a cluster with `--ha`. */
@@ -47,6 +49,7 @@ export function dataDirectory(path: string): DataDirectory {
     reserveFile: join(root, 'nestor.reserve'),
     clusterFile: join(root, 'cluster.json'),
     configFile: join(root, 'cluster.yaml'),
+    lastSettingsFile: join(root, 'nestor.last'),
     pki: join(root, 'pki'),
     store: join(root, 'store'),
     membersFile: join(root, 'store-members.json'),

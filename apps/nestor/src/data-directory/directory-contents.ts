@@ -30,7 +30,7 @@ const folders: ReadonlyMap<string, { readonly sign: RegExp; readonly depth?: num
 ]);
 /** The files that Nestor creates, with their rotated and temporary copies. */
 const files =
-  /^(nestor\.(lock|pid|sock|out|reserve|log(\.\d)?)|kubeconfig|(cluster|store-members)\.json|cluster\.yaml)(\.\d+\.(tmp|draft))?$/;
+  /^(nestor\.(lock|pid|sock|out|last|reserve|log(\.\d)?)|kubeconfig|(cluster|store-members)\.json|cluster\.yaml)(\.\d+\.(tmp|draft))?$/;
 /** Created only after `cluster.json`. Without that file they belong to somebody else, such as kubeadm or `nestor pki init`. */
 const afterIdentity: ReadonlySet<string> = new Set(['kubeconfig', 'pki', 'postgres', 'store']);
 /** Not Nestor's, but no sign that the directory has another purpose. Users put their seccomp profiles here. */

@@ -1,14 +1,14 @@
 import { errorMessage, systemClock } from '#machinery';
-import { hostAddresses, SettingsError } from '#process';
+import { hostAddresses } from '#process';
 import { Relay } from '#runtime';
 import { type LocalStore, type SnapshotDownload } from '#store';
 import { type Logger } from '#telemetry';
 import { nextAddress } from './address-change';
 import { type RunningCluster, startCluster } from '../cluster/cluster';
 import { type ClusterState, stateOnDisk } from '../cluster/cluster-state';
-import { type ClusterConfig, labelOf, textsOf } from '../config/cluster-config';
+import { withSources } from '../config/check-config';
+import { type ClusterConfig, textsOf } from '../config/cluster-config';
 import { ineffectiveValues } from '../config/ineffective-values';
-import { type Value } from '../config/keys';
 import { type ResolvedConfig } from '../config/resolve-config';
 import { type ClusterReport } from '../data-directory/control-socket';
 import { type DataDirectory } from '../data-directory/data-directory';
@@ -229,17 +229,4 @@ export class ClusterRun {
       onFailure: ({ message }) => (this.storeFailure = message),
     });
   }
-}
-
-/** Adds to a component's complaint where the values come from that it names or quotes. */
-function withSources(error: unknown, { values }: ClusterConfig): unknown {
-  if (!(error instanceof SettingsError)) return error;
-  const isMeant = (problem: string, { key, text }: Value): boolean =>
-    problem.includes(key.name) ||
-    (key.component !== undefined && text.split(/[,=]/).some((part) => part.length > 5 && problem.includes(part)));
-  const explain = (problem: string): string[] => [
-    problem,
-    ...[...values.values()].filter((value) => isMeant(problem, value)).map((value) => `  see ${labelOf(value)}`),
-  ];
-  return new SettingsError(error.problems.flatMap(explain));
 }
