@@ -90,7 +90,7 @@ export class DashboardLab {
 /** @returns the URL of the dashboard */
 async function startCluster(cluster: NestorCluster): Promise<string> {
   const { stdout } = await cluster.up();
-  const [url] = /https:\/\/localhost:\d+/.exec(stdout) ?? [];
+  const [, url] = /^Dashboard +(https:\S+)/m.exec(stdout) ?? [];
   if (url === undefined) throw new Error(`the dashboard does not run:\n${stdout}`);
   return url;
 }

@@ -54,7 +54,7 @@ async function reportRunning(report: ClusterReport, { config, changes }: Resolve
   const title =
     'It keeps its settings, so these changes are ignored. To apply them, run nestor down, and this command again:';
   console.log(
-    `A cluster is already running here.\n${describeChanges(title, ignored)}\n${describe(report, Date.now())}`,
+    `A cluster is already running here.\n\n${describe(report, Date.now())}\n${describeChanges(`\n${title}`, ignored)}`.trimEnd(),
   );
 }
 

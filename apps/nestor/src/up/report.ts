@@ -40,7 +40,7 @@ function describeDashboard({ dashboard }: ClusterReport): readonly string[] {
   return [`Dashboard   ${url === undefined ? (error ?? 'starting') : `${url} (nestor dashboard opens it)`}`];
 }
 
-/** What `up` prints when the cluster is ready: its changes, the status, and the commands to try. */
+/** What `up` prints when the cluster is ready: the status, its changes, and the commands to try. */
 export function describeStart(report: ClusterReport, now: number): string {
   const steps =
     report.settings?.['federation'] === undefined
@@ -48,7 +48,7 @@ export function describeStart(report: ClusterReport, now: number): string {
       : ['nestor federation join NAME --cluster-kubeconfig FILE', 'kubectl get clusters'];
   const changes = describeChanges(`\nChanged in ${join(dirname(report.kubeconfig), 'cluster.yaml')}:`, report.changes);
   const commands = [`export KUBECONFIG=${report.kubeconfig}`, ...steps].map((step) => `  ${step}`);
-  return [changes, describe(report, now), '', 'Try it:', ...commands].join('\n');
+  return ['', describe(report, now), changes, 'Try it:', ...commands].join('\n');
 }
 
 /** Empty if there are none. */
