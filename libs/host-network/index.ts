@@ -6,5 +6,10 @@ export { createOverlay } from './src/overlay/overlay';
 export { createOverlayHost, type OverlayHost, removeOverlay } from './src/overlay/overlay-host';
 export { podNetworkOptions } from './src/overlay/pod-network';
 export { type HostFiles } from './src/host/host-files';
-export { createHostNetwork, hostNetworkError, type HostNetwork, removeServiceRules } from './src/service-proxy/host-network';
+export {
+  createHostNetwork,
+  hostNetworkError,
+  type HostNetwork,
+  removeServiceRules,
+} from './src/service-proxy/host-network';
 export { createServiceProxy, type ServiceProxy } from './src/service-proxy/service-proxy';

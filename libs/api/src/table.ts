@@ -36,4 +36,3 @@ export interface TableRow {
   /** The part of the object that the parameter `includeObject` requests: Metadata (the default), Object, or None. */
   readonly object?: object;
 }
-

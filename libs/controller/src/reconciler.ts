@@ -107,7 +107,8 @@ export class ReconcilerBinding {
     this.watches = new Watches(informers, queue);
     const { for: resource, owns = [], only, updates, hasOwnWatch = false } = options;
     if (resource === undefined) return;
-    if (!hasOwnWatch) this.watches.mapped(resource, (object) => (only?.(object) === false ? [] : [keyOf(object)]), updates);
+    if (!hasOwnWatch)
+      this.watches.mapped(resource, (object) => (only?.(object) === false ? [] : [keyOf(object)]), updates);
     for (const owned of owns) this.watches.owned(owned, resource);
   }
 

@@ -75,7 +75,10 @@ export class RegistryClient {
         return { found, body: await readAtMost(found, maxManifestBytes) };
       }),
     );
-    const told = [parseDigest(which) === undefined ? undefined : which, response.found.headers['docker-content-digest']];
+    const told = [
+      parseDigest(which) === undefined ? undefined : which,
+      response.found.headers['docker-content-digest'],
+    ];
     const expected = told.find((digest): digest is string => typeof digest === 'string');
     const digest = digestOf(response.body, parseDigest(expected ?? '')?.algorithm);
     for (const one of told) {

@@ -111,7 +111,8 @@ export class FakeBrowser implements Environment {
     const response = this.respond(request);
     if (response instanceof Error) throw response;
     if (response instanceof Response) return response;
-    const code = (response as { kind?: string }).kind === 'Status' ? ((response as { code?: number }).code ?? 200) : 200;
+    const code =
+      (response as { kind?: string }).kind === 'Status' ? ((response as { code?: number }).code ?? 200) : 200;
     return Response.json(response, { status: code });
   }
 

@@ -118,7 +118,12 @@ function blockOf(rules: readonly SeccompRule[], otherwise: number): Instruction[
   const conditional = unconditional === undefined ? rules : [];
   return [
     ...conditional.flatMap(ruleBlock),
-    [RETURN, 0, 0, unconditional === undefined ? otherwise : returnValueOf(unconditional.action, unconditional.errnoRet)],
+    [
+      RETURN,
+      0,
+      0,
+      unconditional === undefined ? otherwise : returnValueOf(unconditional.action, unconditional.errnoRet),
+    ],
   ];
 }
 
