@@ -75,8 +75,10 @@ export function runWorker(identities: Identities): void {
   const receive = async (message: ToWorker, socket: Socket | undefined): Promise<void> => {
     if (message.type === 'start') start(message);
     else if (message.type === 'credentials') config?.renew(message.credentials);
-    else if (message.type === 'connection') parent?.take(socket);
-    else if (message.type === 'text') parent?.respond(message.text);
+    else if (message.type === 'connection') {
+      say({ type: 'taken', id: message.id });
+      parent?.take(socket);
+    } else if (message.type === 'text') parent?.respond(message.text);
     else if (message.type === 'metrics') {
       const registries = [(await gateway)?.metrics, processMetrics()].filter((registry) => registry !== undefined);
       say({ type: 'metrics', metrics: await Promise.all(registries.map((registry) => registry.getMetricsAsJSON())) });

@@ -9,7 +9,7 @@ export type PlainMetrics = Awaited<ReturnType<Registry['getMetricsAsJSON']>>;
 export type ToWorker =
   | { readonly type: 'start'; readonly config: PlainConfig; readonly logLevel: string }
   | { readonly type: 'credentials'; readonly credentials: Credentials }
-  | { readonly type: 'connection' }
+  | { readonly type: 'connection'; readonly id: number }
   /** Asks for the worker's own metrics. */
   | { readonly type: 'metrics' }
   /** Answers `allMetrics`. */
@@ -18,6 +18,8 @@ export type ToWorker =
 
 export type FromWorker =
   | { readonly type: 'ready' }
+  /** The connection with this ID has arrived. */
+  | { readonly type: 'taken'; readonly id: number }
   /** A connection has ended. */
   | { readonly type: 'closed' }
   | { readonly type: 'metrics'; readonly metrics: readonly PlainMetrics[] }

@@ -1,5 +1,7 @@
-import childProcess, { type ForkOptions } from 'node:child_process';
+import childProcess, { type ChildProcess, type ForkOptions } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '#machinery';
@@ -42,6 +44,39 @@ describe('Worker', () => {
       worker.start();
     });
     expect(failures).toBe(1);
+    await store.close();
+  });
+
+  it('closes the connections that were on their way to a process that was killed', async () => {
+    const program = join(directory, 'stopped.cjs');
+    writeFileSync(program, `process.on('message', () => undefined); process.send({ type: 'ready' });`);
+    const fork = jest.spyOn(childProcess, 'fork');
+    const clock = new FakeClock();
+    const store = createMemoryStore({ clock });
+    let onReady!: () => void;
+    const ready = new Promise<void>((resolve) => (onReady = resolve));
+    const worker = new Worker({
+      program,
+      config: () => ({}) as never,
+      store,
+      clock,
+      logger: silentLogger(),
+      onReady,
+      onMetricsRequest: () => undefined,
+    });
+    worker.start();
+    await ready;
+    const child = fork.mock.results.at(-1)?.value as ChildProcess;
+    child.kill('SIGSTOP');
+    const server = createServer({ pauseOnConnect: true }, (socket) => {
+      worker.take(socket);
+      if (worker.load === 2) child.kill('SIGKILL');
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const clients = [1, 2].map(() => connect((server.address() as AddressInfo).port, '127.0.0.1').resume());
+    expect(await Promise.all(clients.map((client) => once(client, 'close')))).toEqual([[false], [false]]);
+    server.close();
+    await worker.stop();
     await store.close();
   });
 

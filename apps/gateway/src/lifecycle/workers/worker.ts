@@ -38,6 +38,9 @@ export class Worker implements Taker {
   private restart: Timer | undefined;
   private unread = 0;
   private readAt = 0;
+  /** Connections on their way to the process, by rising ID. Node.js would leave them open forever if the process ended. */
+  private readonly inTransit = new Map<number, Socket>();
+  private lastId = 0;
   private readonly waiting: ((metrics: readonly PlainMetrics[]) => void)[] = [];
 
   constructor(private readonly options: WorkerOptions) {}
@@ -66,6 +69,7 @@ export class Worker implements Taker {
       isOver = true;
       this.isReady = false;
       release();
+      this.closeInTransit(Infinity);
       this.resolveMetrics([]);
       if (this.isStopping) return;
       logger.error(details, 'a worker of the gateway has ended; starting another');
@@ -85,7 +89,9 @@ export class Worker implements Taker {
     const { child } = this;
     if (!this.isReady || child === undefined) return false;
     this.load++;
-    child.send({ type: 'connection' } satisfies ToWorker, socket, (error) => {
+    const id = ++this.lastId;
+    this.inTransit.set(id, socket);
+    child.send({ type: 'connection', id } satisfies ToWorker, socket, { keepOpen: true }, (error) => {
       if (error === null) return;
       this.load--;
       socket.destroy();
@@ -147,8 +153,18 @@ export class Worker implements Taker {
       this.isReady = true;
       this.options.onReady();
     } else if (message.type === 'closed') this.load--;
+    else if (message.type === 'taken') this.closeInTransit(message.id);
     else if (message.type === 'metrics') this.resolveMetrics(message.metrics);
     else if (message.type === 'allMetrics') this.options.onMetricsRequest(this);
+  }
+
+  /** Closes the copies that this process has. The connections stay open as long as the worker has them. */
+  private closeInTransit(lastId: number): void {
+    for (const [id, socket] of this.inTransit) {
+      if (id > lastId) return;
+      socket.destroy();
+      this.inTransit.delete(id);
+    }
   }
 
   private resolveMetrics(metrics: readonly PlainMetrics[]): void {
