@@ -1,6 +1,6 @@
 import { NestFactory } from '@nestjs/core';
 import { type StoreServerConfig, type StoreServerDependencies } from './src/config';
-import { type RunningStoreServer, StoreServer } from './src/store-server';
+import { checkSafe, type RunningStoreServer, StoreServer } from './src/store-server';
 import { StoreModule } from './src/store.module';
 
 export { type StoreServerConfig, type StoreServerDependencies } from './src/config';
@@ -12,6 +12,8 @@ export async function createStoreServer(
   config: StoreServerConfig,
   dependencies: StoreServerDependencies,
 ): Promise<RunningStoreServer> {
+  // Before any provider registers its metrics.
+  checkSafe(config);
   const context = await NestFactory.createApplicationContext(StoreModule.with(config, dependencies), {
     logger: false,
     abortOnError: false,

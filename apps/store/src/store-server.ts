@@ -28,9 +28,7 @@ export class StoreServer implements OnApplicationBootstrap, OnApplicationShutdow
     private readonly rpc: Rpc,
     private readonly grpc: GrpcServer,
     private readonly json: JsonGateway,
-  ) {
-    checkSafe(config);
-  }
+  ) {}
 
   /** Rejects if the port is in use. */
   async onApplicationBootstrap(): Promise<void> {
@@ -60,7 +58,7 @@ export class StoreServer implements OnApplicationBootstrap, OnApplicationShutdow
 }
 
 /** Without client certificates every client has full access, so only loopback addresses are safe. */
-function checkSafe({ host, tls }: StoreServerConfig): void {
+export function checkSafe({ host, tls }: StoreServerConfig): void {
   if (tls?.clientCaPem !== undefined || isLoopback(host)) return;
   throw new Error(
     `the store holds every secret of the cluster: on ${host} it is served only to clients with certificates`,
