@@ -71,7 +71,6 @@ describeWith(['nats'], 'nestor run', () => {
       );
       expect(leases.split(' ')).toEqual(expect.arrayContaining(names));
     });
-    // The gateway issues credentials for NATS only to the name in a certificate, and NATS allows each only its own users.
     expect((await all.get('/metrics/scheduler')).text).toContain('scheduler_schedule_attempts_total');
     expect((await all.get('/readyz?verbose')).text).toContain('[+]job-controller-informer-sync ok');
     expect(await all.stop()).toBe(0);

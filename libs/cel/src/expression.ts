@@ -44,8 +44,8 @@ let keptCharacters = 0;
 const maximumKeptCharacters = 1_000_000;
 
 /**
- * Compiles an expression whose variables may have any type. CRDs and policies are compiled several times, so the result is
- * kept.
+ * Compiles an expression whose variables may have any type. The result is cached, because the same CRDs and policies are
+ * compiled repeatedly.
  * @throws ExpressionError for an expression that is malformed, or that uses something unknown
  */
 export function compileExpression(source: string, variables: readonly string[]): Expression {

@@ -37,7 +37,7 @@ export interface DiskUsage {
 export interface ImageCollection {
   /** The usage of the images' file system before the collection. */
   readonly disk: DiskUsage;
-  /** The bytes above the low threshold. 0: usage was below the high threshold. */
+  /** Bytes to free so that disk usage falls to the low threshold. 0 if usage was below the high threshold. */
   readonly wantedBytes: number;
   readonly freedBytes: number;
   /** The ids of removed images. */

@@ -43,7 +43,7 @@ export interface Component<
    * programs that start none.
    */
   create(settings: Settings<T>, dependencies: Dependencies, context: ComponentContext): Promise<Running>;
-  /** Rejects with the `SettingsError` with which `create` would. Starts nothing, and reads no setting that `isWiring`. */
+  /** Validates the settings without starting anything; rejects with a `SettingsError`. Must not read settings marked `isWiring`, which are absent. */
   check?(settings: Settings<T>): Promise<void>;
   /** Connects to the other processes of the cluster, and calls `create`. Not used where the cluster is one process. */
   start(process: ProcessContext<T>): Promise<void>;

@@ -43,8 +43,8 @@ export async function addPodAddress(
 }
 
 /**
- * Rejects unless the process belongs to the container. If the engine runs in a virtual machine or on another one, its PIDs belong to other
- * processes here, perhaps in the host's own network namespace.
+ * Rejects unless this PID is a process of the container. If Docker runs in a VM or on another machine, the PID that it reports may name an
+ * unrelated local process, perhaps one in the host's network namespace.
  */
 export async function checkProcess(pid: number, containerId: string): Promise<void> {
   // The engine names the control groups of containers after their IDs.

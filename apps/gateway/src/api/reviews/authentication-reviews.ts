@@ -42,7 +42,7 @@ export class TokenReviewHandler implements SubresourceHandler {
         const shared = asked.filter((audience) => own.claims.audiences.includes(audience));
         return { authenticated: true, user: describe(authenticated(own.user)), audiences: shared };
       }
-      // Tokens of other types are only valid for the API server's audiences.
+      // Any token other than a ServiceAccount token is valid only for the API server's audiences.
       const common = asked.filter((audience) => audiences.includes(audience));
       if (common.length === 0) return { user: {} };
       return {

@@ -6,7 +6,7 @@ import { type RequestInfo } from './request-info';
 export const maximumRequestMs = 60_000;
 
 /**
- * The time that the parameter `timeout` allots to a request. Undefined for streams, and if it is absent or not positive.
+ * The request's time limit from the query parameter `timeout`. Undefined for streams, and if the parameter is absent or not positive.
  * @throws BadRequest
  */
 export function timeoutMs(query: URLSearchParams, info: Pick<RequestInfo, 'verb' | 'subresource'>): number | undefined {

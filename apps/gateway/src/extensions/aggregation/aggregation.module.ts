@@ -5,7 +5,7 @@ import { AvailabilityController } from './availability-controller';
 import { AggregationMetrics } from './metrics';
 import { RemoteApis } from './remote-apis';
 
-/** API groups of extension API servers. */
+/** The aggregation layer: forwards the API groups that APIServices register to extension API servers. */
 @Module({
   imports: [ProxyModule],
   providers: [AggregationMetrics, Aggregator, AvailabilityController, RemoteApis],

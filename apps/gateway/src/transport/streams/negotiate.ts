@@ -78,7 +78,7 @@ export function switchingProtocols(headers: Readonly<Record<string, string>>): s
   return ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', ...lines, '\r\n'].join('\r\n');
 }
 
-/** An error response instead of 101. */
+/** The raw HTTP error response that refuses a protocol upgrade, instead of 101 Switching Protocols. */
 export function refusal(code: number, body: object): string {
   const text = `${JSON.stringify(body)}\n`;
   return [

@@ -33,7 +33,7 @@ type EventsOf<T> = { [State in keyof T]: keyof T[State] }[keyof T];
 export interface PodLifecycle {
   readonly stage: keyof typeof stages;
   readonly object: keyof typeof objectStates;
-  /** What happens to the containers of a finished pod, which are only kept for their logs. */
+  /** Whether a finished pod's containers are kept, so that their logs stay readable, or removed. */
   readonly endedContainers: 'keep' | 'discard';
   /** Upper limit for the grace period, if the node ends the pod. */
   readonly graceLimitSeconds: number;
