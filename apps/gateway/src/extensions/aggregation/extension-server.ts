@@ -3,7 +3,14 @@ import { pipeline, type Duplex, type Readable } from 'node:stream';
 import { type APIService } from '#api';
 import { type DeepReadonly, internalError } from '#machinery';
 import { type GatewayConfig } from '../../config';
-import { type Backend, secure, type TlsOptions, unreachable, unreachableReason } from '../proxy/backend';
+import {
+  type Backend,
+  maximumHeaderBytes,
+  secure,
+  type TlsOptions,
+  unreachable,
+  unreachableReason,
+} from '../proxy/backend';
 import { type Backends } from '../proxy/backends';
 import { ConnectionPool } from '../proxy/connection-pool';
 
@@ -75,7 +82,11 @@ export class ExtensionServer {
 
   private async openAlone(request: ServerRequest, endpoint: Backend): Promise<ClientRequest> {
     const socket = await this.connect(endpoint, request.signal);
-    return http.request({ ...optionsOf(request, endpoint), createConnection: () => socket });
+    return http.request({
+      ...optionsOf(request, endpoint),
+      createConnection: () => socket,
+      maxHeaderSize: maximumHeaderBytes,
+    });
   }
 
   private tlsOptions(): TlsOptions {

@@ -16,6 +16,9 @@ export interface Backend {
   connect(signal: AbortSignal): Promise<Duplex>;
 }
 
+/** For the headers of a backend's response. Node's default of 16 KiB is too little for large cookies. */
+export const maximumHeaderBytes = 1 << 20;
+
 /** Upstream's timeouts. */
 const connectMs = 30_000;
 const handshakeMs = 10_000;

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import http, { type ClientRequest, type IncomingMessage } from 'node:http';
 import { type Duplex } from 'node:stream';
+import { maximumHeaderBytes } from './backend';
 
 /** Where a request goes. */
 export interface Destination {
@@ -38,7 +39,7 @@ export class ConnectionPool extends http.Agent {
     body?: Buffer,
   ): Promise<IncomingMessage> {
     for (let attempt = 0; ; attempt++) {
-      const pooled: Options = { ...options, agent: this, destination };
+      const pooled: Options = { ...options, agent: this, destination, maxHeaderSize: maximumHeaderBytes };
       const request = http.request(pooled);
       try {
         return await responseTo(request.end(body), options.signal);

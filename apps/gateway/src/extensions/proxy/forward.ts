@@ -3,7 +3,7 @@ import { pipeline, type Duplex, type Readable } from 'node:stream';
 import { createGunzip, createGzip } from 'node:zlib';
 import { type WireRequest } from '../../core/request/api-request';
 import { type StreamResult } from '../../core/request/api-result';
-import { type Backend, unreachable } from './backend';
+import { type Backend, maximumHeaderBytes, unreachable } from './backend';
 import { linkRewriter, type Place, rewriteUrl } from './rewrite';
 
 /** Hop-by-hop headers (RFC 9110, section 7.6.1). */
@@ -96,6 +96,7 @@ async function open(passage: Passage, backend: Backend, own: OutgoingHttpHeaders
   // The connection serves this request only, so the request closes it.
   return http.request({
     createConnection: () => socket,
+    maxHeaderSize: maximumHeaderBytes,
     method,
     path: `${path}${wire.query === '' ? '' : `?${wire.query}`}`,
     headers: { host: backend.authority, ...forwardedHeaders(passage), ...own },

@@ -43,6 +43,7 @@ describe('proxies', () => {
       if (request.url === '/moved') return response.writeHead(302, { location: '/there/' }).end();
       if (request.url === '/broken') return response.write('half', () => response.destroy());
       if (request.url === '/early') return response.writeHead(413, { 'http2-settings': 'a' }).end('too large');
+      if (request.url === '/cookie') return response.writeHead(200, { 'set-cookie': 'a'.repeat(20_000) }).end();
       if (request.url === '/host') return response.end(request.headers['x-forwarded-host']);
       if (request.url === '/page') {
         response.writeHead(200, { 'content-type': 'text/html; charset=utf-8', 'content-encoding': 'gzip' });
@@ -132,6 +133,11 @@ describe('proxies', () => {
       expect(headers).toMatchObject({ ':status': 207, 'set-cookie': ['a=1', 'b=2'] });
       expect(JSON.parse(text)).toMatchObject({ body: '{"a":1}' });
       expect(`https://${(await client.call('GET', `${pods}/web/proxy/host`)).text}`).toBe(harness.gateway.url);
+    });
+
+    it('returns a large header', async () => {
+      const { headers } = await client.call('GET', `${pods}/web/proxy/cookie`);
+      expect(headers['set-cookie']).toEqual(['a'.repeat(20_000)]);
     });
 
     it('forwards HEAD', async () => {
