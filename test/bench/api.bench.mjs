@@ -15,7 +15,8 @@ import { startWebhook } from './api/webhook.mjs';
 const { KUBE_APISERVER, BENCH_OBJECTS = '10000', BENCH_GATEWAY_WORKERS = '0' } = process.env;
 const objects = Number(BENCH_OBJECTS);
 if (!Number.isInteger(objects / 100) || objects < 500) {
-  throw new RangeError(`BENCH_OBJECTS is ${BENCH_OBJECTS}, but must be a multiple of 100, and at least 500`);
+  process.stderr.write(`BENCH_OBJECTS is ${BENCH_OBJECTS}, but must be a multiple of 100, and at least 500\n`);
+  process.exit(2);
 }
 
 /** Returns the samples of each server. They take turns, so that a change in the speed of the machine affects both alike. */
