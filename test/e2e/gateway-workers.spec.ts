@@ -45,6 +45,23 @@ describe('an API served by two processes', () => {
     }
   });
 
+  it('refuses on each connection what a binding allowed that was deleted on another', async () => {
+    const bindings = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
+    const binding = {
+      metadata: { name: 'jane' },
+      roleRef: { kind: 'ClusterRole', name: 'cluster-admin' },
+      subjects: [{ kind: 'User', name: 'jane' }],
+    };
+    const asJane = { headers: { 'impersonate-user': 'jane' } };
+    for (let index = 0; index < requests; index++) {
+      const [admin, jane] = [apis[index % 4]!, apis[(index + 1) % 4]!];
+      expect(await admin.outcome('POST', bindings, { body: JSON.stringify(binding) })).toBe('201');
+      expect(await jane.outcome('GET', configMaps, asJane)).toBe('200');
+      expect(await admin.outcome('DELETE', `${bindings}/jane`)).toBe('200');
+      expect(await jane.outcome('GET', configMaps, asJane)).toMatch(/^403 Forbidden/);
+    }
+  });
+
   it('reports the same metrics on each connection', async () => {
     const created = 'apiserver_request_total{verb="POST",group="",version="v1",resource="configmaps"';
     const counts = await Promise.all(apis.map((api) => metric(api, created)));

@@ -14,6 +14,7 @@ export interface RawRequest {
   readonly body?: string | Buffer;
   readonly type?: string;
   readonly accept?: string;
+  readonly headers?: Readonly<Record<string, string>>;
   /** Uses chunked transfer encoding, without a Content-Length header. */
   readonly chunked?: boolean;
 }
@@ -58,10 +59,10 @@ export class RawApi {
   request(
     method: string,
     path: string,
-    { body, type = 'application/json', accept, chunked }: RawRequest = {},
+    { body, type = 'application/json', accept, chunked, headers: given }: RawRequest = {},
   ): Promise<RawResponse> {
     return new Promise((resolve, reject) => {
-      const headers: Record<string, string | number> = { 'user-agent': 'raw' };
+      const headers: Record<string, string | number> = { 'user-agent': 'raw', ...given };
       if (accept !== undefined) headers['accept'] = accept;
       if (body !== undefined) headers['content-type'] = type;
       if (chunked === true) headers['transfer-encoding'] = 'chunked';

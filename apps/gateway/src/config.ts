@@ -107,6 +107,8 @@ export interface OpenConnections {
 export interface SharedServing {
   /** True in a child process. Its parent maintains the default objects and publishes events. */
   readonly isWorker: boolean;
+  /** In a worker: resolves when its caches have all changes that the parent had at the time of the call. */
+  catchUp?(): Promise<void>;
   /** Begins to pass connections to `server`. Resolves with the port. */
   listen(server: Server, connections: OpenConnections): Promise<number>;
   /** Stops passing connections to the server. */

@@ -16,7 +16,14 @@ class FromParent implements SharedServing {
   private server: Server | undefined;
   private readonly waiting: ((text: string) => void)[] = [];
 
-  constructor(private readonly port: number) {}
+  constructor(
+    private readonly port: number,
+    private readonly store: ChannelStore,
+  ) {}
+
+  catchUp(): Promise<void> {
+    return this.store.catchUp();
+  }
 
   listen(server: Server): Promise<number> {
     this.server = server;
@@ -62,7 +69,7 @@ export function runWorker(identities: Identities): void {
     const logger = createLogger('gateway', { level: logLevel });
     const bus = createInProcessBus({ clock, random: Math.random, logger });
     config = new ReceivedConfig(plain, identities);
-    parent = new FromParent(plain.options.port);
+    parent = new FromParent(plain.options.port, store);
     gateway = createGateway({ ...config.gatewayConfig(), shared: parent }, { store, bus, logger, clock });
     gateway.then(
       () => say({ type: 'ready' }),

@@ -37,6 +37,18 @@ describe('a store in another process', () => {
     await dispose();
   });
 
+  it('catches up with the writes of others', async () => {
+    const { store, served, dispose } = connect();
+    const received: number[] = [];
+    store.watch({ key: 'a' }, { onBatch: ({ revision }) => received.push(revision), onEnd: () => undefined });
+    await store.catchUp();
+    const { revision } = await served.put({ key: 'a', value: Buffer.from('1') });
+    await store.catchUp();
+    expect(received).toEqual([revision]);
+    await store.close();
+    await dispose();
+  });
+
   it('cancels the watches of a client that has gone', async () => {
     const { store, served, release, dispose } = connect();
     const received: number[] = [];

@@ -104,6 +104,11 @@ export class ChannelStore implements KeyValueStore {
     return this.call('status');
   }
 
+  /** Resolves when the watches have received all changes that had reached the other process before this call. */
+  catchUp(): Promise<void> {
+    return this.request({ id: ++this.lastId, ping: true });
+  }
+
   /** The store itself stays open. */
   close(): Promise<void> {
     this.isClosed = true;
@@ -119,11 +124,14 @@ export class ChannelStore implements KeyValueStore {
   }
 
   private call<Value>(method: Method, ...args: readonly unknown[]): Promise<Value> {
+    return this.request({ id: ++this.lastId, method, args });
+  }
+
+  private request<Value>(message: ClientMessage): Promise<Value> {
     return new Promise((resolve, reject) => {
       if (this.isClosed) return reject(storeErrors.clientClosed());
-      const id = ++this.lastId;
-      this.pending.set(id, { resolve, reject });
-      this.outbox.add({ id, method, args });
+      this.pending.set(message.id, { resolve, reject });
+      this.outbox.add(message);
     });
   }
 

@@ -19,7 +19,9 @@ export type Method = Exclude<keyof KeyValueStore, 'watch' | 'close'>;
 export type ClientMessage =
   | { readonly id: number; readonly method: Method; readonly args: readonly unknown[] }
   | { readonly id: number; readonly watch: WatchRequest }
-  | { readonly id: number; readonly cancel: true };
+  | { readonly id: number; readonly cancel: true }
+  /** Gets an empty response, without a request to the store. */
+  | { readonly id: number; readonly ping: true };
 
 export type ServerMessage =
   | { readonly id: number; readonly value: unknown }

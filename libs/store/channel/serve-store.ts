@@ -26,6 +26,8 @@ export function serveStore(store: KeyValueStore, channel: Channel): () => void {
         },
       });
       watches.set(id, watch);
+    } else if ('ping' in message) {
+      outbox.add({ id, value: undefined });
     } else {
       watches.get(id)?.cancel();
       watches.delete(id);

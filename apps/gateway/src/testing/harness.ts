@@ -21,7 +21,7 @@ export interface CallOptions {
   readonly body?: unknown;
   readonly contentType?: string;
   readonly accept?: string;
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
 /** A gateway with an in-memory store, and a client with all permissions. */

@@ -1,6 +1,7 @@
-import { type IncomingHttpHeaders } from 'node:http';
+import { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import { unescape } from 'node:querystring';
 import { type UserInfo } from '#kinds';
-import { badRequest } from '#machinery';
+import { appendTo, badRequest } from '#machinery';
 import { type Attributes } from '../authz/attributes';
 import { authenticated } from './authenticator';
 
@@ -9,6 +10,9 @@ interface Gate {
   authorize(attributes: Attributes): void;
 }
 
+/** The values of each header, by its name in lower case. */
+type HeaderValues = ReadonlyMap<string, string[]>;
+
 const serviceAccountPrefix = 'system:serviceaccount:';
 
 /**
@@ -16,11 +20,16 @@ const serviceAccountPrefix = 'system:serviceaccount:';
  * on it.
  * @throws Forbidden, BadRequest
  */
-export function impersonate(headers: IncomingHttpHeaders, user: UserInfo, gate: Gate): UserInfo {
-  if (!hasImpersonation(headers)) return user;
-  const name = one(headers['impersonate-user']);
-  const groups = many(headers['impersonate-group']);
-  const uid = one(headers['impersonate-uid']);
+export function impersonate(
+  request: Pick<IncomingMessage, 'headers' | 'rawHeaders'>,
+  user: UserInfo,
+  gate: Gate,
+): UserInfo {
+  if (!hasImpersonation(request.headers)) return user;
+  const headers = valuesOf(request.rawHeaders);
+  const [name = ''] = headers.get('impersonate-user') ?? [];
+  const groups = headers.get('impersonate-group') ?? [];
+  const [uid = ''] = headers.get('impersonate-uid') ?? [];
   const extra = extraOf(headers);
   const hasExtra = Object.keys(extra).length > 0;
   if (name === '') {
@@ -76,21 +85,19 @@ function serviceAccountOf(user: string): { namespace: string; name: string } | u
   return parts.length === 2 && namespace !== '' && name !== '' ? { namespace, name } : undefined;
 }
 
-function one(value: string | string[] | undefined): string {
-  return (Array.isArray(value) ? value[0] : value) ?? '';
-}
-
-/** Node.js joins repeated custom headers with a comma and a space. */
-function many(value: string | string[] | undefined): string[] {
-  const text = Array.isArray(value) ? value.join(', ') : (value ?? '');
-  return text === '' ? [] : text.split(', ');
-}
-
-function extraOf(headers: IncomingHttpHeaders): Record<string, string[]> {
-  const prefix = 'impersonate-extra-';
-  const extra: Record<string, string[]> = {};
-  for (const [header, value] of Object.entries(headers)) {
-    if (header.startsWith(prefix)) extra[decodeURIComponent(header.slice(prefix.length))] = many(value);
+/** Node.js joins repeated headers with commas, which values may contain, and decodes them as Latin-1. Go clients send UTF-8. */
+function valuesOf(rawHeaders: readonly string[]): HeaderValues {
+  const values = new Map<string, string[]>();
+  for (let index = 0; index < rawHeaders.length; index += 2) {
+    const [name = '', value = ''] = rawHeaders.slice(index, index + 2);
+    appendTo(values, name.toLowerCase(), Buffer.from(value, 'latin1').toString('utf8'));
   }
-  return extra;
+  return values;
+}
+
+function extraOf(headers: HeaderValues): Record<string, string[]> {
+  const prefix = 'impersonate-extra-';
+  const extras = [...headers].filter(([name]) => name.startsWith(prefix));
+  // Unlike `decodeURIComponent`, `unescape` keeps a malformed key as it is, as upstream does.
+  return Object.fromEntries(extras.map(([name, values]) => [unescape(name.slice(prefix.length)), values]));
 }

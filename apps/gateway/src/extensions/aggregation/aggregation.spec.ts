@@ -180,7 +180,7 @@ describe('API aggregation', () => {
         'x-remote-user': 'eve',
         'x-remote-group': 'system:masters',
         'x-remote-extra-scopes': 'all',
-        'impersonate-user': 'jané',
+        'impersonate-user': Buffer.from('jané').toString('latin1'),
         'impersonate-group': 'system:masters',
         'impersonate-uid': '7',
         'impersonate-extra-example.com%2fteam': 'a',

@@ -8,7 +8,7 @@ import { type Readable, type Writable } from 'node:stream';
 export type Head = Record<string, string | number | string[]>;
 
 /** A request of any HTTP version, with the headers that it would have in HTTP/1.1. */
-export interface Incoming extends Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'socket'> {
+export interface Incoming extends Pick<IncomingMessage, 'method' | 'url' | 'headers' | 'rawHeaders' | 'socket'> {
   /** The body for a proxy, which may destroy it and still respond. It fails if it is truncated. Upgrade requests have none. */
   forwardedBody?(): Readable;
 }
@@ -27,6 +27,7 @@ export abstract class Exchange implements Incoming, Connection {
   abstract readonly method: string;
   abstract readonly url: string;
   abstract readonly headers: Incoming['headers'];
+  abstract readonly rawHeaders: string[];
   abstract readonly socket: Incoming['socket'];
   /** The body of the request. It is truncated if it has been destroyed by the time of its event `end`. */
   abstract readonly input: Readable;

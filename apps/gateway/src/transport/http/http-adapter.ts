@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
-import { type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { Inject, Injectable } from '@nestjs/common';
 import { type Fence, fenceHeader, parseFence } from '#client';
@@ -11,6 +10,7 @@ import { AuditService } from '../../api/audit/audit.service';
 import { WarnedError } from '../../api/warned-error';
 import { anonymous, Authenticator } from '../../auth/authn/authenticator';
 import { impersonate } from '../../auth/authn/impersonation';
+import { type GatewayConfig } from '../../config';
 import { joinParts } from '../../core/cache/encoded-parts';
 import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { negotiate, offerOf, representation, watchRepresentation } from '../../core/request/accept';
@@ -22,7 +22,7 @@ import { type AuditTrail } from '../../core/request/request-audit';
 import { joinBatch } from '../../core/request/request-batch';
 import { infoOf } from '../../core/request/request-info';
 import { maximumRequestMs, timedOut, timeoutMs } from '../../core/request/request-timeout';
-import { CLOCK, LOGGER } from '../../core/tokens';
+import { CLOCK, CONFIG, LOGGER } from '../../core/tokens';
 import { FlowControl, type Ticket } from '../flow-control/flow-control';
 import { HttpBody } from './body-reader';
 import { type Connection, type Exchange, type Head, type Incoming } from './exchange';
@@ -52,6 +52,7 @@ export class HttpAdapter {
     private readonly metrics: GatewayMetrics,
     private readonly flows: FlowControl,
     private readonly audit: AuditService,
+    @Inject(CONFIG) private readonly config: Pick<GatewayConfig, 'shared'>,
   ) {}
 
   /** Sends `Connection: close` or GOAWAY with the next response. @param connections default: all, including new ones */
@@ -100,7 +101,7 @@ export class HttpAdapter {
     } finally {
       deadline?.cancel();
       body.release();
-      if (ticket !== undefined) this.release(ticket, exchange.output);
+      if (ticket !== undefined) this.release(ticket, exchange);
       finish(request, exchange.status);
       audit?.end(exchange.status);
     }
@@ -127,13 +128,15 @@ export class HttpAdapter {
   ): Promise<ApiRequest> {
     const question = originalUrl.indexOf('?');
     const path = decodePath(question < 0 ? originalUrl : originalUrl.slice(0, question));
+    // Another process may just have revoked the client's token or rights.
+    if (this.config.shared?.catchUp !== undefined) await this.config.shared.catchUp();
     const authenticated = this.authenticator.authenticate(incoming, path ?? '');
     const user = authenticated instanceof Promise ? await authenticated : authenticated;
     connection.isAuthenticated = user !== anonymous;
     const logged = audit?.receive(user);
     if (logged !== undefined) await logged;
     if (path === undefined) throw badRequest('the path is not valid percent-encoding');
-    const actual = impersonate(incoming.headers, user, this.api);
+    const actual = impersonate(incoming, user, this.api);
     if (actual !== user) audit?.impersonate(actual);
     const target = { path, query: question < 0 ? '' : originalUrl.slice(question + 1) };
     return new HttpRequest(incoming, target, actual, fenceOf(incoming), connection, body, audit);
@@ -177,8 +180,7 @@ export class HttpAdapter {
     if (result.type !== 'watch') {
       const items = encodeItems(result, options);
       const { status, headers, body } = render(result, options, items && (await items));
-      const timer =
-        body.length < largeResponse ? undefined : this.clock.setTimer(maximumRequestMs, () => ticket?.end());
+      const timer = body.length < largeResponse ? undefined : this.limitSending(exchange);
       try {
         // A copy: if Node.js rejects one of these headers, the response with that error must not have it.
         return await send(exchange, status, { ...head, ...headers }, body);
@@ -225,13 +227,19 @@ export class HttpAdapter {
   /**
    * A large response keeps its seats until the client has received it. Otherwise many of them could fill the memory.
    */
-  private release(ticket: Ticket, response: Writable): void {
-    if (response.destroyed || response.writableLength < largeResponse) return ticket.end();
-    const timer = this.clock.setTimer(maximumRequestMs, () => ticket.end());
-    response.once('close', () => {
+  private release(ticket: Ticket, exchange: Exchange): void {
+    const { output } = exchange;
+    if (output.destroyed || output.writableLength < largeResponse) return ticket.end();
+    const timer = this.limitSending(exchange);
+    output.once('close', () => {
       timer.cancel();
       ticket.end();
     });
+  }
+
+  /** Aborts a response that the client does not read in time, as upstream does. That frees its memory and its seats. */
+  private limitSending(exchange: Exchange): Timer {
+    return this.clock.setTimer(maximumRequestMs, () => exchange.abort());
   }
 
   private fail(error: unknown, request: ApiRequest | undefined, exchange: Exchange, head: Head): void {

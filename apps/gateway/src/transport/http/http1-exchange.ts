@@ -26,6 +26,10 @@ export class Http1Exchange extends Exchange {
     if (output.socket === null) closeWithConnection(output);
   }
 
+  get rawHeaders(): string[] {
+    return this.input.rawHeaders;
+  }
+
   get isReceived(): boolean {
     return this.input.complete;
   }

@@ -1,4 +1,4 @@
-import { type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
+import { type Http2Session, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { type Socket } from 'node:net';
 import { PassThrough, type Readable } from 'node:stream';
 import { Exchange, type Head } from './exchange';
@@ -20,14 +20,18 @@ export class Http2Exchange extends Exchange {
   readonly method: string;
   readonly url: string;
   status = 200;
+  /** A stream forgets its session when it is reset. */
+  private readonly session: Http2Session | undefined;
 
   /** @param headers are converted in place to those of HTTP/1.1 */
   constructor(
     private readonly stream: ServerHttp2Stream,
     readonly headers: IncomingHttpHeaders,
+    readonly rawHeaders: string[],
     readonly socket: Socket,
   ) {
     super();
+    this.session = stream.session;
     this.method = headers[':method'] ?? '';
     this.url = headers[':path'] ?? '';
     convertHeaders(headers, !stream.endAfterHeaders);
@@ -84,13 +88,14 @@ export class Http2Exchange extends Exchange {
   }
 
   abort(): void {
+    if (this.stream.destroyed) return this.onCancelled();
     // `close` would mark the response as complete before it resets the stream.
-    if (!this.stream.destroyed) this.stream.destroy(new Error('the response is aborted'));
+    this.stream.destroy(new Error('the response is aborted'));
   }
 
   /** Sends GOAWAY. Other requests on the connection continue. */
   retireConnection(): void {
-    this.stream.session?.close();
+    this.session?.close();
   }
 
   protected wasInterrupted(): boolean {
@@ -99,9 +104,12 @@ export class Http2Exchange extends Exchange {
 
   private respond(headers: Head & { ':status': number }): void {
     this.status = headers[':status'];
-    if (this.stream.closed) return;
-    this.stream.respond(headers);
-    // As upstream, so that clients without credentials cannot keep opening and resetting streams (CVE-2023-44487).
+    if (this.stream.closed) this.onCancelled();
+    else this.stream.respond(headers);
+  }
+
+  /** A client without credentials must not keep opening and resetting streams (CVE-2023-44487). */
+  private onCancelled(): void {
     if (!this.isAuthenticated) this.retireConnection();
   }
 

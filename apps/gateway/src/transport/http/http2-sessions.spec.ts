@@ -29,7 +29,6 @@ describe('a connection of HTTP/2', () => {
     const stream = client.request({ ':path': '/' }).resume();
     const exchange = await new Promise<Exchange>((resolve) => (onRequest = resolve));
     await clock.advance(3 * idleMs);
-    exchange.isAuthenticated = true;
     exchange.send(200, {}, Buffer.from('ok'));
     await once(stream, 'close');
     await clock.advance(idleMs - 1);

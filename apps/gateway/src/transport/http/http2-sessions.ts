@@ -1,5 +1,5 @@
 import { METHODS } from 'node:http';
-import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
+import { createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import { type Socket } from 'node:net';
 import { type Clock, type Timer } from '#machinery';
 import { type Exchange } from './exchange';
@@ -53,14 +53,17 @@ export class Http2Sessions {
     this.sessions.add(tracked);
     socket.once('close', () => this.sessions.delete(tracked));
     session.setLocalWindowSize(maximumStreams * windowBytes);
-    session.on('stream', (stream: ServerHttp2Stream, headers) => {
-      // The connection has failed since the headers arrived.
-      if (stream.destroyed) return void stream.on('error', () => undefined);
-      tracked.count(stream);
-      const exchange = new Http2Exchange(stream, headers, socket);
-      if (methods.has(exchange.method)) this.onRequest(exchange);
-      else exchange.send(400, { 'content-type': 'text/plain; charset=utf-8' }, Buffer.from('400 Bad Request'));
-    });
+    session.on(
+      'stream',
+      (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, rawHeaders: string[]) => {
+        // The connection has failed since the headers arrived.
+        if (stream.destroyed) return void stream.on('error', () => undefined);
+        tracked.count(stream);
+        const exchange = new Http2Exchange(stream, headers, rawHeaders, socket);
+        if (methods.has(exchange.method)) this.onRequest(exchange);
+        else exchange.send(400, { 'content-type': 'text/plain; charset=utf-8' }, Buffer.from('400 Bad Request'));
+      },
+    );
   }
 }
 

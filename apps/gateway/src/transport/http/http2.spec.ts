@@ -2,7 +2,11 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, constants, type SecureClientSessionOptions } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
+import { systemClock } from '#machinery';
 import { issueCertificate, kubeletClientRequest } from '#pki';
+import { FakeClock } from '#testing';
+import { anonymous, Authenticator } from '../../auth/authn/authenticator';
+import { maximumRequestMs } from '../../core/request/request-timeout';
 import { configMap, configMaps, type Harness, startHarness } from '../../testing/harness';
 import { Http2Client, responseOf } from '../../testing/http2-client';
 import { maximumBodyBytes } from './body-reader';
@@ -130,14 +134,42 @@ describe('HTTP/2', () => {
     expect(await failed).toMatchObject([{ message: expect.stringContaining('NGHTTP2_INTERNAL_ERROR') }]);
   });
 
+  it('aborts a large response that the client does not read within a minute', async () => {
+    await harness.call('POST', configMaps, { body: { metadata: { name: 'unread' }, data: { largeValue } } });
+    const clock = new FakeClock();
+    jest.spyOn(systemClock, 'setTimer').mockImplementation((ms, callback) => clock.setTimer(ms, callback));
+    const stream = connect().open('GET', `${configMaps}/unread`);
+    await once(stream, 'response');
+    const failed = once(stream, 'error');
+    await clock.advance(maximumRequestMs);
+    expect(await failed).toMatchObject([{ message: expect.stringContaining('NGHTTP2_INTERNAL_ERROR') }]);
+  });
+
   it.each([
     ['no credentials', '', 403],
     ['an invalid token', 'Bearer wrong', 401],
-  ])('closes the connection after a request with %s', async (_name, authorization, status) => {
+  ])('responds to all requests of a connection with %s', async (_name, authorization, status) => {
     const client = connect();
-    const closed = once(client.session, 'close');
-    expect(await client.call('GET', configMaps, undefined, { authorization })).toMatchObject({ status });
-    await closed;
+    const call = async () => (await client.call('GET', configMaps, undefined, { authorization })).status;
+    expect([await call(), ...(await Promise.all([call(), call(), call()]))]).toEqual([status, status, status, status]);
+  });
+
+  it('closes the connection of a client without credentials that cancels a request', async () => {
+    let authenticate = (): void => undefined;
+    const verifying = new Promise<void>((resolve) => {
+      jest.spyOn(Authenticator.prototype, 'authenticate').mockImplementationOnce(() => {
+        resolve();
+        return new Promise((accept) => (authenticate = () => accept(anonymous)));
+      });
+    });
+    const client = connect();
+    const stream = client.open('GET', configMaps);
+    await verifying;
+    stream.close(constants.NGHTTP2_CANCEL);
+    await once(stream.resume(), 'close');
+    await client.call('GET', '/livez');
+    authenticate();
+    expect((await once(client.session, 'goaway'))[0]).toBe(constants.NGHTTP2_NO_ERROR);
   });
 
   it('accepts a client certificate until it expires', async () => {
