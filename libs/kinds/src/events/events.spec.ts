@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { type EventsEvent } from '#api';
 import { defaulted, row } from '../common/strategy.fixture';
 import { coreEvents, newEvents } from './events';
@@ -28,6 +29,34 @@ describe('events', () => {
       firstTimestamp: null,
     });
     expect(newEvents.conversion!.fromStorage(stored)).toEqual(event);
+  });
+
+  it('keep any choice of fields in both directions', () => {
+    const [text, time] = [fc.string(), fc.constant('2026-01-01T11:59:30Z')];
+    const fields = fc.record(
+      {
+        note: text,
+        reportingController: text,
+        reportingInstance: text,
+        related: fc.record({ name: text }),
+        // Validation refuses a shorter series.
+        series: fc.record({ count: fc.integer({ min: 2, max: 1000 }) }),
+        deprecatedSource: fc.record({ component: text }),
+        deprecatedFirstTimestamp: time,
+        deprecatedLastTimestamp: time,
+        deprecatedCount: fc.nat(1000),
+      },
+      { requiredKeys: [], noNullPrototype: true },
+    );
+    fc.assert(
+      fc.property(fields, (given) => {
+        const event = defaulted<EventsEvent>(newEvents, { ...body, ...given });
+        const stored = newEvents.conversion!.toStorage(event);
+        // Decoding drops unknown fields, and adds those that the core API always has.
+        expect(defaulted(coreEvents, stored)).toEqual(stored);
+        expect(newEvents.conversion!.fromStorage(stored)).toEqual(event);
+      }),
+    );
   });
 
   it('do not share parts with the converted object', () => {
