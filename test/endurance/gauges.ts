@@ -37,14 +37,16 @@ export class Gauges {
     }
   }
 
-  /** A line for each process and use that could be judged. */
+  /** A line for each process and use that could be judged. A trend has all its readings, which tell a step from a leak. */
   growth(): { readonly line: string; readonly isLevel: boolean }[] {
     return [...this.lives.values()].flatMap(({ name, readings }) =>
       Object.keys(readings.at(-1)?.uses ?? {}).flatMap((use) => {
         const growth = growthOf(readings, use);
         if (growth === undefined) return [];
         const line = `${name} ${use}: ${growth.from} -> ${growth.to} in ${growth.minutes} min`;
-        return [{ line, isLevel: isLevel(use, growth) }];
+        const isTrend = !isLevel(use, growth);
+        const amounts = readings.map(({ uses }) => uses[use] ?? '-').join(' ');
+        return [{ line: isTrend ? `${line}; each minute: ${amounts}` : line, isLevel: !isTrend }];
       }),
     );
   }

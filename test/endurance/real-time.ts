@@ -103,12 +103,11 @@ export async function endureRealTime(options: EnduranceOptions): Promise<Enduran
     await gatewaysAgree(cluster);
     say(`${await informersAgree(cluster, api)} informers agree`);
     const trends = growth.filter(({ isLevel }) => !isLevel).map(({ line }) => line);
+    if (faults.length > 0 || trends.length > 0) keepLogs(cluster, say);
     return { faults, trends, kills: operator.kills, requests: requests.succeeded };
   } catch (error) {
     ending.abort();
-    const logs = mkdtempSync(join(tmpdir(), 'nestor-endurance-logs-'));
-    for (const { name, log } of cluster.processes.values()) writeFileSync(join(logs, `${name}.log`), log);
-    say(`failed; the logs of all processes are in ${logs}`);
+    keepLogs(cluster, say);
     throw error;
   } finally {
     clearTimeout(timer);
@@ -116,6 +115,12 @@ export async function endureRealTime(options: EnduranceOptions): Promise<Enduran
     await cluster.stop();
     rmSync(probes, { recursive: true, force: true });
   }
+}
+
+function keepLogs(cluster: ProcessCluster, say: (line: string) => void): void {
+  const logs = mkdtempSync(join(tmpdir(), 'nestor-endurance-logs-'));
+  for (const { name, log } of cluster.processes.values()) writeFileSync(join(logs, `${name}.log`), log);
+  say(`failed; the logs of all processes are in ${logs}`);
 }
 
 function startCluster(probes: string): Promise<ProcessCluster> {
