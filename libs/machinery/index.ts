@@ -64,6 +64,7 @@ export { type FieldError } from './src/field-error';
 export { FieldPath } from './src/field-path';
 export { type FieldRequirement, fieldsMatch, parseFieldSelector } from './src/field-selector';
 export { compareText, goQuote, goValue } from './src/go-text';
+export { utf8HeaderValue } from './src/header-value';
 export { goJsonKind } from './src/go-types';
 export { type IntOrString, scaledValue } from './src/int-or-string';
 export { applyJsonPatch, type JsonPatchResult, jsonPatchSteps } from './src/json-patch';

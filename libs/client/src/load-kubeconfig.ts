@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { errorMessage, isObject } from '#machinery';
+import { errorMessage, isObject, utf8HeaderValue } from '#machinery';
 import { type ExecConfig, runCredentialPlugin } from './exec-credential';
 import { type HttpClientOptions } from './http-client';
 
@@ -161,17 +161,12 @@ function impersonationOf(user: Entry): ClusterAccess['impersonation'] {
     ...extras.map(([key, values]): [string, unknown] => [`impersonate-extra-${encodeURIComponent(key)}`, values]),
   ];
   const given = headers
-    .map(([name, values]) => [name, [values ?? []].flat().map(headerValue)] as const)
+    .map(([name, values]) => [name, [values ?? []].flat().map(String).map(utf8HeaderValue)] as const)
     .filter(([, values]) => values.length > 0);
   if (given.length === 0) return undefined;
   if (textIn(user, 'as') === undefined)
     throw new KubeconfigError(`a user in ${user.file} has as-uid, as-groups or as-user-extra without as; add it`);
   return Object.fromEntries(given);
-}
-
-/** Node.js sends one byte for each character of a header, and the API reads them as UTF-8. */
-function headerValue(value: unknown): string {
-  return Buffer.from(String(value), 'utf8').toString('latin1');
 }
 
 async function credentialsOf(

@@ -33,9 +33,9 @@ async function headersSent(password: string, user: object = {}): Promise<unknown
 }
 
 it('sends requests through the proxy of the kubeconfig, as the user to impersonate', async () => {
-  const user = { as: 'bob', 'as-uid': '7', 'as-groups': ['a', 'b'], 'as-user-extra': { 'x.io/scope': ['view'] } };
+  const user = { as: 'jörg', 'as-uid': '7', 'as-groups': ['a', 'b'], 'as-user-extra': { 'x.io/scope': ['view'] } };
   expect(await headersSent('p%40ss', user)).toMatchObject({
-    'impersonate-user': ['bob'],
+    'impersonate-user': ['j\xc3\xb6rg'],
     'impersonate-uid': ['7'],
     'impersonate-group': ['a', 'b'],
     'impersonate-extra-x.io%2fscope': ['view'],

@@ -104,7 +104,7 @@ export class ChannelStore implements KeyValueStore {
     return this.call('status');
   }
 
-  /** Resolves when the watches have received all changes that had reached the other process before this call. */
+  /** Resolves when this client's watches have all events that the serving process had at the time of the call. */
   catchUp(): Promise<void> {
     return this.request({ id: ++this.lastId, ping: true });
   }

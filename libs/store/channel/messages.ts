@@ -20,7 +20,7 @@ export type ClientMessage =
   | { readonly id: number; readonly method: Method; readonly args: readonly unknown[] }
   | { readonly id: number; readonly watch: WatchRequest }
   | { readonly id: number; readonly cancel: true }
-  /** Gets an empty response, without a request to the store. */
+  /** A barrier: the server responds at once, so its response follows all watch events that it has queued. */
   | { readonly id: number; readonly ping: true };
 
 export type ServerMessage =

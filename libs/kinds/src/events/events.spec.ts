@@ -52,7 +52,7 @@ describe('events', () => {
       fc.property(fields, (given) => {
         const event = defaulted<EventsEvent>(newEvents, { ...body, ...given });
         const stored = newEvents.conversion!.toStorage(event);
-        // Decoding drops unknown fields, and adds those that the core API always has.
+        // Decoding as a core Event would change the result if it had an unknown field, or lacked a required one.
         expect(defaulted(coreEvents, stored)).toEqual(stored);
         expect(newEvents.conversion!.fromStorage(stored)).toEqual(event);
       }),

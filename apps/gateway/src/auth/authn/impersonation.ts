@@ -85,7 +85,10 @@ function serviceAccountOf(user: string): { namespace: string; name: string } | u
   return parts.length === 2 && namespace !== '' && name !== '' ? { namespace, name } : undefined;
 }
 
-/** Node.js joins repeated headers with commas, which values may contain, and decodes them as Latin-1. Go clients send UTF-8. */
+/**
+ * Reads each header value separately, as UTF-8. `request.headers` will not do: it is Latin-1, and joins repeated headers with commas,
+ * which a group name may also contain.
+ */
 function valuesOf(rawHeaders: readonly string[]): HeaderValues {
   const values = new Map<string, string[]>();
   for (let index = 0; index < rawHeaders.length; index += 2) {
@@ -98,6 +101,6 @@ function valuesOf(rawHeaders: readonly string[]): HeaderValues {
 function extraOf(headers: HeaderValues): Record<string, string[]> {
   const prefix = 'impersonate-extra-';
   const extras = [...headers].filter(([name]) => name.startsWith(prefix));
-  // Unlike `decodeURIComponent`, `unescape` keeps a malformed key as it is, as upstream does.
+  // Upstream accepts a key with a malformed escape, for which `decodeURIComponent` would throw.
   return Object.fromEntries(extras.map(([name, values]) => [unescape(name.slice(prefix.length)), values]));
 }

@@ -1,5 +1,6 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http';
 import { type UserInfo } from '#kinds';
+import { utf8HeaderValue } from '#machinery';
 
 /** Characters of header names (RFC 9110, section 5.6.2), without the percent sign, which starts an escape. */
 const plainCharacter = /[!#$&'*+\-.^_`|~\dA-Za-z]/;
@@ -7,11 +8,11 @@ const plainCharacter = /[!#$&'*+\-.^_`|~\dA-Za-z]/;
 /** The headers in which extension API servers expect the user of a request. */
 export function identityHeaders({ name, groups, uid, extra = {} }: UserInfo): OutgoingHttpHeaders {
   return {
-    'X-Remote-User': headerValue(name),
-    'X-Remote-Group': groups.map(headerValue),
-    ...(uid === undefined || uid === '' ? {} : { 'X-Remote-Uid': headerValue(uid) }),
+    'X-Remote-User': utf8HeaderValue(name),
+    'X-Remote-Group': groups.map(utf8HeaderValue),
+    ...(uid === undefined || uid === '' ? {} : { 'X-Remote-Uid': utf8HeaderValue(uid) }),
     ...Object.fromEntries(
-      Object.entries(extra).map(([key, values]) => [`X-Remote-Extra-${escapeKey(key)}`, values.map(headerValue)]),
+      Object.entries(extra).map(([key, values]) => [`X-Remote-Extra-${escapeKey(key)}`, values.map(utf8HeaderValue)]),
     ),
   };
 }
@@ -19,11 +20,6 @@ export function identityHeaders({ name, groups, uid, extra = {} }: UserInfo): Ou
 /** Removes headers in which a client claims to be a user. */
 export function withoutIdentity(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith('x-remote-')));
-}
-
-/** Header values are sent as Latin-1. This sends the bytes of the text in UTF-8, as Go does. */
-function headerValue(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1');
 }
 
 function escapeKey(key: string): string {

@@ -9,11 +9,9 @@ import { ApiError, type DeepReadonly, badRequest, goQuote, internalError, notFou
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CONFIG } from '../../core/tokens';
-import { dial, secure } from './backend';
+import { dial, maximumHeaderBytes, secure } from './backend';
 
 const connectMs = 10_000;
-/** Limit for the headers of an agent's response. */
-const maximumHeaderBytes = 1 << 20;
 
 /** Address of a node agent, from its Node object. */
 export interface AgentAddress {

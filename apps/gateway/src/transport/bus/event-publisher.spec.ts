@@ -14,7 +14,7 @@ describe('a stream of events without subscribers', () => {
   beforeAll(async () => (harness = await startHarness()));
   afterAll(() => harness.stop());
 
-  /** Creates each object, or deletes it if it exists. */
+  /** For each name, creates the PriorityClass, or deletes it if it exists. */
   const toggle = async (objects: readonly string[]): Promise<void> => {
     for (const name of objects) {
       const { status } = await harness.call('POST', path, { body: { metadata: { name }, value: 1 } });

@@ -128,7 +128,7 @@ export class HttpAdapter {
   ): Promise<ApiRequest> {
     const question = originalUrl.indexOf('?');
     const path = decodePath(question < 0 ? originalUrl : originalUrl.slice(0, question));
-    // Another process may just have revoked the client's token or rights.
+    // A worker's caches lag behind its parent's. Without this wait, it could accept a token or an RBAC binding that was just deleted.
     if (this.config.shared?.catchUp !== undefined) await this.config.shared.catchUp();
     const authenticated = this.authenticator.authenticate(incoming, path ?? '');
     const user = authenticated instanceof Promise ? await authenticated : authenticated;
@@ -237,7 +237,7 @@ export class HttpAdapter {
     });
   }
 
-  /** Aborts a response that the client does not read in time, as upstream does. That frees its memory and its seats. */
+  /** Aborts a response that the client does not read in time, as upstream does. That frees its memory and its APF seats. */
   private limitSending(exchange: Exchange): Timer {
     return this.clock.setTimer(maximumRequestMs, () => exchange.abort());
   }

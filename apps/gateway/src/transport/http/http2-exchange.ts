@@ -20,7 +20,7 @@ export class Http2Exchange extends Exchange {
   readonly method: string;
   readonly url: string;
   status = 200;
-  /** A stream forgets its session when it is reset. */
+  /** Kept here because `stream.session` is undefined after the client has reset the stream. */
   private readonly session: Http2Session | undefined;
 
   /** @param headers are converted in place to those of HTTP/1.1 */
@@ -108,7 +108,7 @@ export class Http2Exchange extends Exchange {
     else this.stream.respond(headers);
   }
 
-  /** A client without credentials must not keep opening and resetting streams (CVE-2023-44487). */
+  /** Sends GOAWAY if an unauthenticated client has reset the stream, against the Rapid Reset attack (CVE-2023-44487). */
   private onCancelled(): void {
     if (!this.isAuthenticated) this.retireConnection();
   }

@@ -56,7 +56,7 @@ export class Http2Sessions {
     session.on(
       'stream',
       (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, rawHeaders: string[]) => {
-        // The connection has failed since the headers arrived.
+        // The stream was reset, or its connection failed, between the arrival of its headers and this event.
         if (stream.destroyed) return void stream.on('error', () => undefined);
         tracked.count(stream);
         const exchange = new Http2Exchange(stream, headers, rawHeaders, socket);

@@ -1,6 +1,7 @@
 import { type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { utf8HeaderValue } from '#machinery';
 import { type EncodedParts, joinParts, partBytes } from '../../core/cache/encoded-parts';
 import { type Exchange, type Head } from './exchange';
 
@@ -14,8 +15,7 @@ export function addWarnings(head: Head, warnings: readonly string[] = []): void 
   const valid = fitWarnings(warnings.filter((warning) => !/\p{Cc}/u.test(warning)));
   if (valid.length === 0) return;
   const former = (head['warning'] ?? []) as string[];
-  // Node.js writes one byte for each character of a header.
-  const encoded = valid.map((warning) => Buffer.from(`299 - ${JSON.stringify(warning)}`).toString('latin1'));
+  const encoded = valid.map((warning) => utf8HeaderValue(`299 - ${JSON.stringify(warning)}`));
   head['warning'] = [...former, ...encoded];
 }
 

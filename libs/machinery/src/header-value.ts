@@ -1,0 +1,4 @@
+/** Encodes a text so that Node.js sends it in an HTTP header as UTF-8, as Go does. Node.js writes header values as Latin-1. */
+export function utf8HeaderValue(text: string): string {
+  return Buffer.from(text, 'utf8').toString('latin1');
+}
