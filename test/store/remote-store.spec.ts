@@ -11,25 +11,29 @@ import { startEtcd } from './etcd-server';
 
 let certificates: Promise<Certificates> | undefined;
 
-describeKeyValueStore('this server, over TLS with client certificates,', async () => {
-  const tls = await (certificates ??= makeCertificates());
-  const clock = new FakeClock();
-  const backingStore = createMemoryStore({ clock });
-  const server = await createStoreServer(
-    { host: '127.0.0.1', port: 0, tls: serverTls(tls) },
-    { store: backingStore, clock, logger: silentLogger(), metrics: new Registry() },
-  );
-  return {
-    store: await connect([`https://${server.address}`], { tls: clientTls(tls) }),
-    advance: (ms) => clock.advance(ms),
-    dispose: async () => {
-      await server.stop();
-      await backingStore.close();
-      // The server must have cancelled all timers, including the one for draining.
-      expect(clock.pending).toBe(0);
-    },
-  };
-});
+describeKeyValueStore(
+  'this server, over TLS with client certificates,',
+  async () => {
+    const tls = await (certificates ??= makeCertificates());
+    const clock = new FakeClock();
+    const backingStore = createMemoryStore({ clock });
+    const server = await createStoreServer(
+      { host: '127.0.0.1', port: 0, tls: serverTls(tls) },
+      { store: backingStore, clock, logger: silentLogger(), metrics: new Registry() },
+    );
+    return {
+      store: await connect([`https://${server.address}`], { tls: clientTls(tls) }),
+      advance: (ms) => clock.advance(ms),
+      dispose: async () => {
+        await server.stop();
+        await backingStore.close();
+        // The server must have cancelled all timers, including the one for draining.
+        expect(clock.pending).toBe(0);
+      },
+    };
+  },
+  { isRemote: true },
+);
 
 describeWith(['etcd'], 'a real etcd', () => {
   describeKeyValueStore(
@@ -38,6 +42,6 @@ describeWith(['etcd'], 'a real etcd', () => {
       const etcd = await startEtcd();
       return { store: await connect([etcd.endpoint]), advance: (ms) => wait(ms), dispose: () => etcd.stop() };
     },
-    { forgetsDeletionAtCompaction: true },
+    { isRemote: true, forgetsDeletionAtCompaction: true },
   );
 });

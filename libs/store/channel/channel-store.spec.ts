@@ -23,7 +23,7 @@ function connect() {
   return { store, served, release, dispose, advance: (ms: number) => clock.advance(ms) };
 }
 
-describeKeyValueStore('a store in another process', () => Promise.resolve(connect()));
+describeKeyValueStore('a store in another process', () => Promise.resolve(connect()), { isRemote: true });
 
 describe('a store in another process', () => {
   it('delivers a write to watchers before acknowledging it', async () => {

@@ -1,3 +1,4 @@
+import { detachValue } from '../src/detach-value';
 import { storeErrors } from '../src/errors';
 import {
   type DeleteRangeRequest,
@@ -44,8 +45,9 @@ export class ChannelStore implements KeyValueStore {
     channel.onMessage((messages) => (messages as readonly ServerMessage[]).forEach((message) => this.receive(message)));
   }
 
-  range(request: RangeRequest): Promise<RangeResponse> {
-    return this.call('range', request);
+  async range(request: RangeRequest): Promise<RangeResponse> {
+    const response = await this.call<RangeResponse>('range', request);
+    return { ...response, kvs: response.kvs.map(detachValue) };
   }
 
   put(request: PutRequest): Promise<PutResponse> {
@@ -146,8 +148,9 @@ export class ChannelStore implements KeyValueStore {
       // Batches may still arrive after the watch was cancelled.
       if (watch === undefined) return;
       watch.revision = message.batch.revision;
+      const events = message.batch.events.map((event) => ({ ...event, kv: detachValue(event.kv) }));
       try {
-        watch.handler.onBatch(message.batch);
+        watch.handler.onBatch({ ...message.batch, events });
       } catch (error) {
         this.cancelWatch(id);
         watch.handler.onEnd(new WatchHandlerError(error));

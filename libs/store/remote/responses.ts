@@ -1,4 +1,5 @@
 import { type etcdserverpb, mvccpb } from '#protocols/etcd';
+import { detachValue } from '../src/detach-value';
 import {
   type DeleteRangeResponse,
   type Key,
@@ -18,14 +19,14 @@ export function keyOf(bytes: Uint8Array): Key {
 }
 
 export function fromKeyValue(kv: mvccpb.KeyValue): KeyValue {
-  return {
+  return detachValue({
     key: keyOf(kv.key),
     value: kv.value,
     createRevision: Number(kv.createRevision),
     modRevision: Number(kv.modRevision),
     version: Number(kv.version),
     lease: kv.lease,
-  };
+  });
 }
 
 export function fromEvent({ type, kv, prevKv }: mvccpb.Event): StoreEvent {

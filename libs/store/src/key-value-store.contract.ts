@@ -9,8 +9,10 @@ export interface StoreUnderTest {
   readonly dispose?: () => Promise<void>;
 }
 
-/** Known deviations of other implementations. */
+/** What differs between implementations. */
 export interface ContractOptions {
+  /** The store is in another process. One in this process shares its memory with the values that it returns. */
+  readonly isRemote?: boolean;
   /** etcd before 3.4.34 discards a deletion at exactly the compact revision. */
   readonly forgetsDeletionAtCompaction?: boolean;
 }
@@ -24,7 +26,7 @@ const del = (key: string, rangeEnd?: string): RequestOp => ({ type: 'delete', re
 export function describeKeyValueStore(
   name: string,
   create: () => Promise<StoreUnderTest>,
-  { forgetsDeletionAtCompaction = false }: ContractOptions = {},
+  { isRemote = false, forgetsDeletionAtCompaction = false }: ContractOptions = {},
 ): void {
   describe(`${name} as a KeyValueStore`, () => {
     let store: KeyValueStore;
@@ -69,6 +71,19 @@ export function describeKeyValueStore(
       );
       return { log, batches, cancel: () => watch.cancel() };
     };
+
+    if (isRemote) {
+      it('returns values that do not keep their whole message in memory', async () => {
+        const { revision } = await store.txn({ compare: [], success: [put('a', '1'), put('b', '22')], failure: [] });
+        const { events } = await new Promise<WatchBatch>((onBatch, onEnd) =>
+          store.watch({ key: 'a', rangeEnd: 'c', startRevision: revision }, { onBatch, onEnd }),
+        );
+        const { kvs } = await store.range({ key: 'a', rangeEnd: 'c' });
+        const values = [...kvs, ...events.map(({ kv }) => kv)].map(({ value }) => value);
+        expect(values.map(read)).toEqual(['1', '22', '1', '22']);
+        expect(values.map(({ buffer }) => buffer.byteLength)).toEqual([1, 2, 1, 2]);
+      });
+    }
 
     describe('revisions', () => {
       it('start at 1 and are incremented by each write', async () => {
