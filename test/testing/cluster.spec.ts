@@ -421,3 +421,49 @@ test('an APIService with simulated pods does not keep namespaces from being dele
   await cluster.advance('10s');
   await cluster.waitFor('namespace/old', 'deleted');
 });
+
+describe('content that is larger than a message on the bus', () => {
+  const path = '/api/v1/namespaces/big/configmaps';
+  const inBig = { namespace: 'big', labelSelector: 'kept' };
+
+  beforeEach(async () => {
+    await cluster.client.create(resources.namespaces, { metadata: { name: 'big' } });
+    for (let index = 0; index < 130; index++) {
+      const metadata = { namespace: 'big', name: `c${index}`, labels: { kept: '' }, finalizers: ['example.com/kept'] };
+      await cluster.client.create(resources.configMaps, { metadata, data: { text: 'x'.repeat(10_000) } });
+    }
+  });
+
+  test('is deleted and counted completely when its namespace is deleted', async () => {
+    await cluster.client.delete(resources.namespaces, { namespace: '', name: 'big' });
+    const namespace = await cluster.waitFor('namespace/big', 'NamespaceContentRemaining');
+    expect(namespace).toMatchObject({
+      status: {
+        conditions: expect.arrayContaining([
+          expect.objectContaining({ message: 'Some resources are remaining: configmaps. has 130 resource instances' }),
+        ]) as unknown,
+      },
+    });
+    const { items } = await cluster.client.list(resources.configMaps, inBig);
+    expect(items.filter(({ metadata }) => metadata?.deletionTimestamp !== undefined)).toHaveLength(130);
+    for (const { metadata } of items) {
+      const key = { namespace: 'big', name: metadata?.name ?? '' };
+      await cluster.client.patch(resources.configMaps, key, 'merge', { metadata: { finalizers: null } });
+    }
+    await cluster.advance('1s');
+    await cluster.waitFor('namespace/big', 'deleted');
+  });
+
+  test('is deleted in pages that fit into a message only if the request has a limit', async () => {
+    const remove = async (query: string) =>
+      (await cluster.client.raw({ method: 'DELETE', path: `${path}?labelSelector=kept&${query}` })) as {
+        metadata: { continue?: string };
+        items: unknown[];
+      };
+    const first = await remove('limit=500');
+    expect(JSON.stringify(first).length).toBeLessThan(1 << 20);
+    const second = await remove(`limit=500&continue=${first.metadata.continue}`);
+    expect(first.items.length + second.items.length).toBe(130);
+    expect((await remove('')).items).toHaveLength(130);
+  });
+});

@@ -169,7 +169,9 @@ export class ResourceHandlers {
   async deleteCollection(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ListResult> {
     const listOptions = parseListOptions(request.query, false);
     const options = await decodeDeleteOptions(request);
-    const page = await this.reader.list(resource, info.namespace, listOptions);
+    // Only a client that sets a limit expects a continue token.
+    const maximumBytes = listOptions.limit > 0 ? request.maximumListBytes : undefined;
+    const page = await this.reader.list(resource, info.namespace, listOptions, maximumBytes);
     const warnings = [...deletionWarnings(resource, options)];
     // All loops below take their objects from one generator. If a deletion fails, `for … of` closes it, and the other loops stop, too.
     const rest = (function* () {

@@ -1,6 +1,6 @@
 import { type APIResourceList } from '#api';
-import { type ObjectClient } from '#client';
-import { ApiError, type DeepReadonly, type JsonValue, type KubernetesObject } from '#machinery';
+import { type ObjectClient, type RawCall, withQuery } from '#client';
+import { ApiError, type DeepReadonly, type KubernetesObject } from '#machinery';
 
 /** A namespaced resource, found by discovery. It may be a kind that this code does not know. */
 export interface NamespacedResource {
@@ -54,6 +54,17 @@ function deletable(list: DeepReadonly<APIResourceList>, groupVersion: string): N
     }));
 }
 
+/** Objects in one request. Its duration and the memory for its response then do not depend on the size of the namespace. */
+const PAGE_SIZE = 100;
+
+type Item = DeepReadonly<KubernetesObject>;
+
+/** The response to a list, or to the deletion of a collection. An aggregated API may respond to the deletion with a Status. */
+interface Page {
+  readonly metadata?: { readonly continue?: string };
+  readonly items?: readonly Item[] | null;
+}
+
 export interface Remaining {
   readonly count: number;
   /** Number of objects by finalizer. */
@@ -70,34 +81,45 @@ export async function deleteContent(
 ): Promise<Remaining> {
   const prefix = resource.group === '' ? `/api/${resource.version}` : `/apis/${resource.group}/${resource.version}`;
   const path = `${prefix}/namespaces/${namespace}/${resource.plural}`;
-  const before = await list(client, path);
-  if (before.length > 0) {
-    const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Background' };
-    if (resource.canDeleteCollection) await client.raw({ method: 'DELETE', path, body });
-    else
-      for (const { metadata } of before)
-        await client.raw({ method: 'DELETE', path: `${path}/${metadata?.name}`, body });
+  if ((await list(client, path, 1).next()).done === true) return summarize([]);
+  const body = { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Background' };
+  if (resource.canDeleteCollection) {
+    let token: string | undefined;
+    do token = (await requestPage(client, { method: 'DELETE', path, body }, PAGE_SIZE, token)).metadata?.continue;
+    while (token);
+  } else {
+    for await (const { metadata } of list(client, path, PAGE_SIZE))
+      await client.raw({ method: 'DELETE', path: `${path}/${metadata?.name}`, body });
   }
-  return summarize(before.length === 0 ? before : await list(client, path));
+  return summarize(list(client, path, PAGE_SIZE));
 }
 
-async function list(client: ObjectClient, path: string): Promise<readonly DeepReadonly<KubernetesObject>[]> {
+async function requestPage(client: ObjectClient, call: RawCall, limit: number, token?: string): Promise<Page> {
+  return (await client.raw({ ...call, path: withQuery(call.path, { limit, continue: token }) })) as Page;
+}
+
+/** Requests each page when its first object is needed. */
+async function* list(client: ObjectClient, path: string, limit: number): AsyncGenerator<Item> {
   try {
-    const response = (await client.raw({ method: 'GET', path })) as DeepReadonly<Record<string, JsonValue>>;
-    return (response['items'] ?? []) as unknown as readonly DeepReadonly<KubernetesObject>[];
+    let token: string | undefined;
+    do {
+      const page = await requestPage(client, { method: 'GET', path }, limit, token);
+      yield* page.items ?? [];
+      token = page.metadata?.continue;
+    } while (token);
   } catch (error) {
     // The resource no longer exists, or cannot be listed: it does not block the deletion.
-    if (error instanceof ApiError && (error.code === 404 || error.code === 405)) return [];
-    throw error;
+    if (!(error instanceof ApiError && (error.code === 404 || error.code === 405))) throw error;
   }
 }
 
-function summarize(objects: readonly DeepReadonly<KubernetesObject>[]): Remaining {
+async function summarize(objects: Iterable<Item> | AsyncIterable<Item>): Promise<Remaining> {
   const finalizers = new Map<string, number>();
-  let graceSeconds = 0;
-  for (const { metadata } of objects) {
+  let [count, graceSeconds] = [0, 0];
+  for await (const { metadata } of objects) {
+    count++;
     for (const finalizer of metadata?.finalizers ?? []) finalizers.set(finalizer, (finalizers.get(finalizer) ?? 0) + 1);
     graceSeconds = Math.max(graceSeconds, Number(metadata?.deletionGracePeriodSeconds ?? 0));
   }
-  return { count: objects.length, finalizers, graceSeconds };
+  return { count, finalizers, graceSeconds };
 }
