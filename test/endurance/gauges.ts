@@ -4,15 +4,18 @@ import { type ManagedProcess } from '../cluster/managed-process';
 import { type ProcessCluster } from '../cluster/process-cluster';
 import { growthOf, isLevel, type Reading } from './levels';
 
+/** A process between two kills. A member of the store begins another life when it becomes leader or follower. */
 interface Life {
   readonly name: string;
+  readonly pid: number;
+  readonly isLeader: boolean;
   readonly startedAt: number;
   readonly readings: Reading[];
 }
 
-/** Measures every process of a cluster, and keeps the readings of each life between two kills. */
+/** Measures every process of a cluster, and keeps the readings of each life. */
 export class Gauges {
-  private readonly lives = new Map<number, Life>();
+  private readonly lives: Life[] = [];
 
   /**
    * @param probes directory to which `probe.cjs` writes
@@ -28,18 +31,20 @@ export class Gauges {
     for (const process of this.cluster.processes.values()) {
       if (!process.isRunning) continue;
       const { pid, name } = process;
-      let life = this.lives.get(pid);
-      if (life === undefined) this.lives.set(pid, (life = { name, startedAt: Date.now(), readings: [] }));
-      const uses = { ...readProcess(pid), ...this.readProbe(pid), ...(await this.readStore(process)) };
-      const reading = { age: Date.now() - life.startedAt, uses };
+      const common = { ...readProcess(pid), ...this.readProbe(pid) };
+      const { isLeader, uses } = await this.readStore(process);
+      let life = this.lifeOf(pid);
+      if (life?.isLeader !== isLeader)
+        this.lives.push((life = { name, pid, isLeader, startedAt: Date.now(), readings: [] }));
+      const reading = { age: Date.now() - life.startedAt, uses: { ...common, ...uses } };
       life.readings.push(reading);
-      if (this.record !== '') appendFileSync(this.record, `${JSON.stringify({ name, pid, ...reading })}\n`);
+      if (this.record !== '') appendFileSync(this.record, `${JSON.stringify({ name, pid, isLeader, ...reading })}\n`);
     }
   }
 
   /** A line for each process and use that could be judged. A trend has all its readings, which tell a step from a leak. */
   growth(): { readonly line: string; readonly isLevel: boolean }[] {
-    return [...this.lives.values()].flatMap(({ name, readings }) =>
+    return this.lives.flatMap(({ name, readings }) =>
       Object.keys(readings.at(-1)?.uses ?? {}).flatMap((use) => {
         const growth = growthOf(readings, use);
         if (growth === undefined) return [];
@@ -55,10 +60,14 @@ export class Gauges {
   totals(): Readonly<Record<string, number>> {
     const totals: Record<string, number> = {};
     for (const { pid, isRunning } of this.cluster.processes.values()) {
-      const uses = isRunning ? this.lives.get(pid)?.readings.at(-1)?.uses : undefined;
+      const uses = isRunning ? this.lifeOf(pid)?.readings.at(-1)?.uses : undefined;
       for (const [use, amount] of Object.entries(uses ?? {})) totals[use] = (totals[use] ?? 0) + amount;
     }
     return totals;
+  }
+
+  private lifeOf(pid: number): Life | undefined {
+    return this.lives.findLast((life) => life.pid === pid);
   }
 
   private readProbe(pid: number): Readonly<Record<string, number>> {
@@ -70,15 +79,16 @@ export class Gauges {
     }
   }
 
-  /** The size of a store member's data, in memory and on the disk. */
-  private async readStore(process: ManagedProcess): Promise<Readonly<Record<string, number>>> {
+  /** The role of a store member, and the size of its data in memory and on the disk. */
+  private async readStore(process: ManagedProcess): Promise<{ isLeader: boolean; uses: Reading['uses'] }> {
     const { name } = process;
-    if (!name.startsWith('store')) return {};
+    if (!name.startsWith('store')) return { isLeader: false, uses: {} };
     const disk = sizeOf(join(this.cluster.directory, name));
     // A member that was just restarted has no metrics yet.
     const metrics = await process.get('/metrics').catch(() => undefined);
     const size = /^etcd_mvcc_db_total_size_in_bytes (\S+)$/m.exec(metrics?.text ?? '')?.[1];
-    return size === undefined ? { disk } : { disk, store: Number(size) };
+    const isLeader = /^etcd_server_is_leader 1$/m.test(metrics?.text ?? '');
+    return { isLeader, uses: size === undefined ? { disk } : { disk, store: Number(size) } };
   }
 }
 

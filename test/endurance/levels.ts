@@ -1,6 +1,6 @@
 /** What one process uses at some time of its life, such as `{ heap: 31_000_000, timers: 12 }`. */
 export interface Reading {
-  /** Milliseconds since the start of the process. */
+  /** Milliseconds since the start of the process, or since it changed its role. */
   readonly age: number;
   readonly uses: Readonly<Record<string, number>>;
 }
@@ -15,7 +15,7 @@ export interface Growth {
 
 /** Caches fill and code is compiled in the first minutes of a process. */
 const WARM_UP_MS = 10 * 60_000;
-/** Each half must contain several compactions of the store's history, which happen every five to six minutes. */
+/** Each half must contain a whole cycle of the load. A namespace is deleted every five minutes, and stays in the history for five to six. */
 const SHORTEST_HALF_MS = 7 * 60_000;
 
 /** Growth that is not yet a trend: a share of the former value, and an amount. */

@@ -3,7 +3,7 @@
 // collections says nothing about leaks.
 const { writeFileSync } = require('node:fs');
 const { join } = require('node:path');
-const { setFlagsFromString } = require('node:v8');
+const { getHeapStatistics, setFlagsFromString } = require('node:v8');
 const { runInNewContext } = require('node:vm');
 const { isMainThread } = require('node:worker_threads');
 
@@ -15,8 +15,12 @@ if (isMainThread) {
   const file = join(process.env.ENDURANCE_PROBES, String(process.pid));
   setInterval(() => {
     collectGarbage();
-    const { heapUsed, external } = process.memoryUsage();
+    // V8 frees buffers in the background, and only the next collection waits for that.
+    collectGarbage();
+    const { rss, heapUsed, external } = process.memoryUsage();
+    // V8 chooses how much room it keeps. The young generation alone varies between 1 and 32 MB.
+    const freeHeap = getHeapStatistics().total_physical_size - heapUsed;
     const timers = process.getActiveResourcesInfo().filter((type) => type === 'Timeout').length;
-    writeFileSync(file, JSON.stringify({ heap: heapUsed + external, timers }));
+    writeFileSync(file, JSON.stringify({ heap: heapUsed + external, memory: rss - freeHeap, timers }));
   }, INTERVAL_MS).unref();
 }

@@ -17,7 +17,9 @@ export async function runTeams(options: TeamOptions, over: AbortSignal): Promise
     for (let turn = 0; !over.aborted; turn++) {
       const team = new Team(own, `team-${place}-${turn}`);
       const turnIsOver = new AbortController();
-      const timer = own.clock.setTimer(TEAM_MS, () => turnIsOver.abort());
+      // Staggered, so that the load repeats within each stretch of time that `growthOf` compares.
+      const turnMs = turn === 0 ? (TEAM_MS * (place + 1)) / TEAMS : TEAM_MS;
+      const timer = own.clock.setTimer(turnMs, () => turnIsOver.abort());
       await team.work(AbortSignal.any([over, turnIsOver.signal])).finally(() => timer.cancel());
       failedJobs.push(...team.failedJobs);
       if (!over.aborted) await team.leave();
