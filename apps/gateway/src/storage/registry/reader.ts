@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ApiError, badRequest, expired, notFound } from '#machinery';
-import { type KeyValueStore, StoreError } from '#store';
+import { type KeyValueStore, type RangeRequest, StoreError } from '#store';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { prefixEnd } from '../../core/cache/keys';
 import { type ObjectTree, objectsIn } from '../../core/cache/resource-cache';
@@ -15,7 +15,8 @@ import { decodeContinue, encodeContinue } from './continue-token';
 import { Freshness } from './freshness';
 import { type Selection, parseSelection } from './selection';
 
-const storePage = 500;
+/** The most keys in one request to the store. Enough for the usual page of 500 objects, and the next one. */
+const storePage = 512;
 /** Number of snapshots kept for paged lists, so that later pages need not be read from the store. */
 const snapshotLimit = 16;
 
@@ -161,16 +162,10 @@ export class Reader {
       return this.page(resource, resource.cache.range(prefix, from), selection, prefix, limit, revision);
     }
     try {
-      const objects: VersionedObject[] = [];
-      for (let start = from; ;) {
-        const range = { key: start, rangeEnd: prefixEnd(prefix), revision, limit: storePage };
-        const { kvs, more } = await guard(this.store.range(range));
-        for (const kv of kvs) objects.push(decodeValue(kv));
-        const last = kvs.at(-1);
-        if (!more || last === undefined) break;
-        start = `${last.key}\0`;
-      }
-      return this.page(resource, objects, selection, prefix, limit, revision);
+      const range = { key: from, rangeEnd: prefixEnd(prefix), revision };
+      return await this.readPage(range, limit, (objects) =>
+        this.page(resource, objects, selection, prefix, limit, revision),
+      );
     } catch (error) {
       if (error instanceof UnreadableValue) throw error.inList();
       if (error instanceof StoreError && error.code === 'compacted') {
@@ -179,6 +174,33 @@ export class Reader {
           : expired('The resourceVersion for the provided list is too old.');
       }
       throw error;
+    }
+  }
+
+  /**
+   * Reads from the store until a page is full. Only the gateway that served the first page has a snapshot, so with several gateways
+   * most pages of a list come from here.
+   */
+  private async readPage(
+    range: RangeRequest,
+    limit: PageLimit,
+    toPage: (objects: readonly VersionedObject[]) => ListPage | Promise<ListPage>,
+  ): Promise<ListPage> {
+    const objects: VersionedObject[] = [];
+    // One more object than the page holds shows that the list continues.
+    let wanted = limit.count > 0 ? limit.count + 1 : limit.bytes < Infinity ? storePage : Infinity;
+    for (let { key } = range; ;) {
+      const size = Math.min(wanted - objects.length, storePage);
+      const { kvs, more, count } = await guard(this.store.range({ ...range, key, limit: size }));
+      for (const kv of kvs) objects.push(decodeValue(kv));
+      const last = kvs.at(-1);
+      if (!more || last === undefined) return toPage(objects);
+      key = `${last.key}\0`;
+      if (objects.length < wanted) continue;
+      const page = await toPage(objects);
+      if (page.metadata.continue !== undefined) return withUnread(page, count - kvs.length);
+      // A selector has left the page short.
+      wanted *= 2;
     }
   }
 
@@ -195,6 +217,13 @@ export class Reader {
     const oldest = this.snapshots.keys().next();
     if (this.snapshots.size > snapshotLimit && oldest.done !== true) this.snapshots.delete(oldest.value);
   }
+}
+
+/** Adds the objects that were not read from the store to the count of the remaining ones. Lists with a selector have no count. */
+function withUnread(page: ListPage, unread: number): ListPage {
+  const { remainingItemCount } = page.metadata;
+  if (remainingItemCount === undefined) return page;
+  return { ...page, metadata: { ...page.metadata, remainingItemCount: remainingItemCount + unread } };
 }
 
 /** A list without the objects that cannot be decrypted would look as if they were deleted. @throws ApiError */
