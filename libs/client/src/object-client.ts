@@ -7,6 +7,7 @@ export interface ListOptions {
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+  /** Requests a single page. It may be shorter although more objects follow: only its continue token tells. */
   readonly limit?: number;
   readonly continue?: string;
   readonly resourceVersion?: string;

@@ -25,12 +25,23 @@ export class OwnNamespaces {
     const mayListPods = (namespace: string): Promise<boolean> =>
       this.access.mayList(session, { group: '', resource: 'pods', namespace });
     if (await mayListPods('')) return [];
-    const { items } = await this.dependencies.client.list(resources.roleBindings, { limit: MAX_BINDINGS });
-    const bound = items.filter((binding) => isBound(session.user, binding));
+    const bound = (await this.listBindings()).filter((binding) => isBound(session.user, binding));
     const candidates = [...new Set(bound.flatMap(({ metadata }) => metadata?.namespace ?? []))];
     const reviewed = candidates.sort().slice(0, MAX_NAMESPACES);
     const allowed = await Promise.all(reviewed.map(mayListPods));
     return reviewed.filter((_, index) => allowed[index]);
+  }
+
+  private async listBindings(): Promise<DeepReadonly<RoleBinding>[]> {
+    const bindings: DeepReadonly<RoleBinding>[] = [];
+    let token: string | undefined;
+    do {
+      const limit = MAX_BINDINGS - bindings.length;
+      const page = await this.dependencies.client.list(resources.roleBindings, { limit, continue: token });
+      bindings.push(...page.items);
+      token = page.metadata.continue;
+    } while (token && bindings.length < MAX_BINDINGS);
+    return bindings;
   }
 }
 
