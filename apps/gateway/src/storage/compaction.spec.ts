@@ -1,4 +1,7 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { request } from 'undici';
+import { ResourceCache } from '../core/cache/resource-cache';
 import { type Harness, configMap, configMaps, startHarness } from '../testing/harness';
 
 interface ListBody {
@@ -10,6 +13,13 @@ describe('compacted history', () => {
   let harness: Harness;
   const list = async (query: string): Promise<{ status: number; body: ListBody & { message: string } }> =>
     harness.call('GET', `${configMaps}?${query}`);
+  const compact = async (): Promise<void> => {
+    const { revision } = await harness.store.range({ key: '/registry/' });
+    await harness.store.put({ key: 'compact_rev_key', value: Buffer.from(String(revision)) });
+    await harness.store.compact(revision);
+    // A consistent read waits until the gateway has seen the key.
+    await list('');
+  };
 
   beforeAll(async () => {
     // The gateway keeps events since its start. Earlier history is in the store only.
@@ -66,11 +76,22 @@ describe('compacted history', () => {
     const first = await list('limit=2');
     await harness.call('POST', configMaps, { body: configMap('later') });
     expect((await list(`limit=2&continue=${first.body.metadata.continue}`)).status).toBe(200);
-    const { revision } = await harness.store.range({ key: '/registry/' });
-    await harness.store.put({ key: 'compact_rev_key', value: Buffer.from(String(revision)) });
-    await harness.store.compact(revision);
-    // A consistent read waits until the gateway has seen the key.
-    await list('');
+    await compact();
     expect((await list(`limit=2&continue=${first.body.metadata.continue}`)).status).toBe(410);
+  });
+
+  it('releases the memory of remembered lists', async () => {
+    setFlagsFromString('--expose-gc');
+    const collectGarbage = runInNewContext('gc') as () => void;
+    const spy = jest.spyOn(ResourceCache.prototype, 'snapshot');
+    await list('limit=2');
+    const snapshot = new WeakRef(spy.mock.results[0]?.value as object);
+    spy.mockRestore();
+    await harness.call('POST', configMaps, { body: configMap('latest') });
+    collectGarbage();
+    expect(snapshot.deref() === undefined).toBe(false);
+    await compact();
+    collectGarbage();
+    expect(snapshot.deref() === undefined).toBe(true);
   });
 });

@@ -35,13 +35,16 @@ export interface ListPage {
 /** GET and LIST with upstream's semantics of resourceVersion, resourceVersionMatch, limit and continue. */
 @Injectable()
 export class Reader {
-  private readonly snapshots = new Map<string, ObjectTree>();
+  private readonly snapshots = new Map<string, { readonly revision: number; readonly objects: ObjectTree }>();
+  private forgottenBefore = 0;
 
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
     private readonly freshness: Freshness,
     private readonly feed: CacheFeed,
-  ) {}
+  ) {
+    feed.onRevision(() => this.forgetCompacted());
+  }
 
   /** @throws NotFound */
   async get(
@@ -156,7 +159,7 @@ export class Reader {
     const snapshot = this.snapshots.get(`${resource.cache.prefix}@${revision}`);
     // Tokens expire when their revision is compacted, on every gateway.
     if (snapshot !== undefined && revision >= this.feed.compactedRevision) {
-      return this.page(resource, objectsIn(snapshot, prefix, from), selection, prefix, limit, revision);
+      return this.page(resource, objectsIn(snapshot.objects, prefix, from), selection, prefix, limit, revision);
     }
     if (revision === this.feed.revision) {
       return this.page(resource, resource.cache.range(prefix, from), selection, prefix, limit, revision);
@@ -213,9 +216,17 @@ export class Reader {
   private remember(resource: ServedResource, revision: number, snapshot: ObjectTree): void {
     const id = `${resource.cache.prefix}@${revision}`;
     if (this.snapshots.has(id)) return;
-    this.snapshots.set(id, snapshot);
+    this.snapshots.set(id, { revision, objects: snapshot });
     const oldest = this.snapshots.keys().next();
     if (this.snapshots.size > snapshotLimit && oldest.done !== true) this.snapshots.delete(oldest.value);
+  }
+
+  /** A snapshot keeps old versions of all objects of its resource in memory. */
+  private forgetCompacted(): void {
+    const { compactedRevision } = this.feed;
+    if (compactedRevision === this.forgottenBefore) return;
+    this.forgottenBefore = compactedRevision;
+    for (const [id, { revision }] of this.snapshots) if (revision < compactedRevision) this.snapshots.delete(id);
   }
 }
 
