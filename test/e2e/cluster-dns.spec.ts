@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -160,6 +161,22 @@ describeWith(podRuntimeNeeds, 'cluster DNS', () => {
     await api.must('PATCH', `${policies}/closed`, { spec: { ingress: ingress('fd00:10::/32') } });
     await eventually(async () => expect((await client.get(toPod))[0]).toMatch(/^one /));
     await api.must('DELETE', `${policies}/closed`);
+  });
+
+  (hasIpv6 ? it : it.skip)('pods connect by IPv6 while duplicate address detection runs on their bridge', async () => {
+    const ip = (...args: string[]): string => execFileSync('ip', ['-6', '-o', ...args], { encoding: 'utf8' });
+    const { status } = await api.must<Pod>('GET', '/api/v1/namespaces/default/pods/two');
+    const podIp = status!.podIPs![1]!.ip;
+    const bridge = / dev (\S+)/.exec(ip('route', 'get', podIp))![1]!;
+    // A new bridge is in this state for up to two seconds: it knows no pod, and the kernel's own address is tentative.
+    const address = /inet6 (\S+)/.exec(ip('address', 'show', 'dev', bridge, 'scope', 'link', '-nodad'))![1]!;
+    writeFileSync(`/proc/sys/net/ipv6/conf/${bridge}/dad_transmits`, '600');
+    ip('address', 'delete', address, 'dev', bridge);
+    ip('address', 'add', address, 'dev', bridge);
+    ip('neighbour', 'flush', 'dev', bridge);
+
+    expect((await client.get(`http://[${podIp}]:8080`))[0]).toMatch(/^two /);
+    expect(ip('address', 'show', 'dev', bridge, 'tentative')).toContain(address);
   });
 
   it('updates the records when a Service changes', async () => {

@@ -71,6 +71,9 @@ export class HostsLab extends NamespaceLab {
     await this.must('switch', 'ip link add br0 type bridge; ip link set br0 up');
     for (const { name, ip, pod, podIp, ipv6, podIpv6 } of this.hosts) {
       await this.add(name);
+      // Linux forwards IPv6 only through interfaces with a usable link-local address. A real host's uplink has had one
+      // since boot, and the runtimes add one to their bridge.
+      await this.must(name, 'echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad');
       await this.link(name, 'switch', `to-${name}`);
       await this.must('switch', `ip link set to-${name} master br0`);
       await this.must(

@@ -11,6 +11,12 @@ export interface Ipv6Network {
 /** Enables IPv6 in containers. Docker disables it if their network has only IPv4 addresses. */
 export const ipv6Sysctls: Readonly<Record<string, string>> = { 'net.ipv6.conf.all.disable_ipv6': '0' };
 
+/**
+ * A link-local address for the bridge, added without duplicate address detection. Linux needs one to look up the neighbour
+ * for a forwarded packet, and the address that it generates itself is unusable for up to two seconds after the first pod joins.
+ */
+export const bridgeLinkLocalAddress = 'fe80::1';
+
 const limitMs = 10_000;
 
 /*
@@ -19,10 +25,11 @@ const limitMs = 10_000;
  * but Linux has no such proxy for ranges of IPv6 addresses: pods send all packets to the bridge's address.
  */
 
-/** Gives the pods' bridge its IPv6 address. Idempotent. */
-export async function addBridgeAddress(bridge: string, { clusterCidr, gateway }: Ipv6Network): Promise<void> {
-  const address = `${gateway}/${clusterCidr.split('/')[1]}`;
-  await runProgram('ip', ['-6', 'address', 'replace', address, 'dev', bridge, 'nodad'], { limitMs });
+/** Gives the pods' bridge its IPv6 addresses. Idempotent. */
+export async function addBridgeAddresses(bridge: string, { clusterCidr, gateway }: Ipv6Network): Promise<void> {
+  for (const address of [`${gateway}/${clusterCidr.split('/')[1]}`, `${bridgeLinkLocalAddress}/64`]) {
+    await runProgram('ip', ['-6', 'address', 'replace', address, 'dev', bridge, 'nodad'], { limitMs });
+  }
 }
 
 /** Gives a pod its IPv6 address. @param pid the process of the pod's sandbox, according to the engine */

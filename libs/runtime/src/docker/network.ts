@@ -4,7 +4,7 @@ import { type Logger } from '#telemetry';
 import { RuntimeError } from '../container-runtime';
 import { type Engine } from './engine';
 import { messageOf } from './errors';
-import { addBridgeAddress, type Ipv6Network } from './ipv6';
+import { addBridgeAddresses, type Ipv6Network } from './ipv6';
 import { keys } from './labels';
 
 export interface PodNetworkConfig {
@@ -82,7 +82,7 @@ export class PodNetwork {
     const { ipv6 } = this.config;
     if (ipv6 === undefined) return;
     try {
-      await addBridgeAddress(bridgeName(this.config), ipv6);
+      await addBridgeAddresses(bridgeName(this.config), ipv6);
     } catch (error) {
       this.logger.warn({ err: error }, 'IPv6 addresses of pods do not work: their bridge cannot have one');
     }

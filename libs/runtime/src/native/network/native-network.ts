@@ -3,6 +3,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { errorMessage } from '#machinery';
 import { hasProgram, ignoreMissing, runProgram, tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
+import { bridgeLinkLocalAddress } from '../../docker/ipv6';
 import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
 import { isErrno, kernelErrors, type SyscallHelper } from '../syscall-helper';
@@ -131,7 +132,12 @@ export class NativeNetwork {
       this.syscalls,
       ...(mtu === undefined ? [] : [setMtu(this.bridge, mtu)]),
       addAddress(this.bridge, gateway, this.prefix),
-      ...(ipv6 === undefined ? [] : [addIpv6Address(this.bridge, ipv6.gateway, prefixOf(ipv6.clusterCidr))]),
+      ...(ipv6 === undefined
+        ? []
+        : [
+            addIpv6Address(this.bridge, ipv6.gateway, prefixOf(ipv6.clusterCidr)),
+            addIpv6Address(this.bridge, bridgeLinkLocalAddress, 64),
+          ]),
       setUp(this.bridge),
     );
     await writeFile('/proc/sys/net/ipv4/ip_forward', '1');
