@@ -16,7 +16,7 @@ const ranges = {
 const urlOf = (ip: string, port = 80): string => (ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`);
 const ipv6Of = (host: string): string => `fd00:192::1${host.slice(-1)}`;
 
-describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on three machines', () => {
+describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on three machines', () => {
   let lab: MachinesLab;
   /** Both addresses of the pods `on-host1` …, by host. */
   const ips = new Map<string, readonly string[]>();

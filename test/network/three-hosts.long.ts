@@ -74,7 +74,7 @@ function ingress(service: string): Ingress {
   };
 }
 
-describeWith(['docker', 'nats', 'root', 'nft', 'ip'], 'three machines, each with its own Docker', () => {
+describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'three machines, each with its own Docker', () => {
   let lab: MachinesLab;
   /** Addresses of the pods `on-host1` …, by host. */
   const ips = new Map<string, string>();
