@@ -37,7 +37,8 @@ describeWith(['postgres', 'chromium'], "the dashboard's server", () => {
   });
 
   it('shows a user with a token only what the cluster allows, until the session ends', async () => {
-    const page = await lab.openAs(await lab.serviceAccount('reader', 'view'));
+    // A page without scripts: the overview could open a watch after the session's end, and Chromium reports its refusal.
+    const page = await lab.openAs(await lab.serviceAccount('reader', 'view'), '/api/session');
     const statusOf = (path: string): Promise<number> =>
       page.evaluate(async (url) => (await fetch(url)).status, `/kubernetes${path}`);
     expect(await statusOf('/api/v1/namespaces/default/pods')).toBe(200);
