@@ -85,9 +85,10 @@ it('runs pods and exec on a simulated Windows, without a warning', async () => {
 
 it('starts one process on a simulated macOS, although the ID in an old lock has been reused', async () => {
   useSystem('darwin');
-  env['NESTOR_HOME'] = home;
+  // Not `home` itself: that is the temporary directory, in which each process leaves a file while it waits for a mutex.
+  const data = (env['NESTOR_HOME'] = mkdtempSync(join(home, 'data-')));
   env['KUBECONFIG'] = '/dev/null';
-  const lock = join(home, 'nestor.lock');
+  const lock = join(data, 'nestor.lock');
   writeFileSync(lock, JSON.stringify({ pid: process.pid, startedAt: '' }));
   utimesSync(lock, 0, 0);
   const [first, second] = await Promise.all([up('--port', '0'), up('--port', '0')]);
