@@ -1,4 +1,5 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { down } from '../commands/down';
@@ -84,4 +85,17 @@ it('follows no link below a data directory that is itself named by a link', asyn
 it('recognises the identity of an agent that has only requested its serving certificate', async () => {
   create({ 'identity/serving.pem': '' });
   expect(await inspectDirectory(root)).toMatchObject({ own: ['identity'], foreign: [] });
+});
+
+it('accepts a directory in which another process is just creating the cluster', async () => {
+  const { readdir } = fs;
+  const listing = jest.spyOn(fs, 'readdir').mockImplementationOnce((...args) => {
+    create({ ...cluster, 'pki/ca.key': '' });
+    return readdir(...args);
+  });
+  try {
+    expect(await inspectDirectory(root)).toEqual({ isDataDirectory: true, own: ['cluster.json', 'pki'], foreign: [] });
+  } finally {
+    listing.mockRestore();
+  }
 });

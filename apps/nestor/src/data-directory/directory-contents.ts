@@ -62,11 +62,13 @@ export const configHeader = '# Written by nestor up. You may edit it; nestor con
 
 /** Only reads. A missing directory counts as empty. Symbolic links are foreign, since Nestor creates none here. */
 export async function inspectDirectory(root: string): Promise<DirectoryContents> {
+  // In this order, since another process may be creating the cluster: the identity is then at least as new as the entries.
+  const entries = await entriesOf(root);
   const identity = await identityIn(root);
   const own: string[] = [];
   const foreign: string[] = [];
   let hasOtherPurpose = false;
-  for (const entry of await entriesOf(root)) {
+  for (const entry of entries) {
     const { name } = entry;
     const isOwn = await isOwnEntry(root, entry, identity);
     (isOwn ? own : foreign).push(name);
