@@ -58,6 +58,18 @@ describe('ServiceAccount tokens', () => {
     });
   });
 
+  it('are valid at once on a machine whose clock is up to a minute behind', async () => {
+    const { clock, tokens } = setUp();
+    const { token } = await tokens.issue(request);
+    const verifyBehind = (seconds: number): Promise<unknown> => {
+      const late = new FakeClock(clock.now() - seconds * 1000);
+      return createTokenVerifier({ issuer, keyPems: [keyPem], clock: late }).verify(token, [issuer]);
+    };
+    expect(await verifyBehind(0.1)).toMatchObject({ bound });
+    expect(await verifyBehind(60)).toMatchObject({ bound });
+    await expect(verifyBehind(61)).rejects.toThrow('"nbf" claim timestamp check failed');
+  });
+
   it('are valid only for their audiences', async () => {
     const { tokens, verifier } = setUp();
     const { token } = await tokens.issue({ ...request, audiences: ['vault'] });

@@ -110,6 +110,10 @@ export function createTokenIssuer({
   };
 }
 
+/** How far the clock of the machine that issued a token may be ahead, as upstream allows. */
+const skewSeconds = 60;
+const expired = 'service account token has expired';
+
 /** Selects the key by `kid`. After a key rotation, also pass the old keys until their tokens have expired. */
 export function createTokenVerifier({
   issuer,
@@ -127,11 +131,14 @@ export function createTokenVerifier({
       let payload: JWTPayload;
       try {
         const currentDate = new Date(clock.now());
-        ({ payload } = await jwtVerify(token, keyOf, { algorithms: [signingAlgorithm], issuer, currentDate }));
+        const options = { algorithms: [signingAlgorithm], issuer, currentDate, clockTolerance: skewSeconds };
+        ({ payload } = await jwtVerify(token, keyOf, options));
       } catch (error) {
         throw toTokenError(error);
       }
       const claims = readClaims(payload);
+      // jose applies the tolerance to `exp`, too.
+      if (claims.expiresAt * 1000 <= clock.now()) throw new TokenError(expired, false);
       if (!claims.audiences.some((audience) => audiences.includes(audience))) {
         throw new TokenError(
           `token audiences ${JSON.stringify(claims.audiences)} is invalid for the target audiences ${JSON.stringify(audiences)}`,
@@ -156,8 +163,7 @@ export function signatureKeys(keyPems: readonly string[]): (header: { kid?: stri
 /** Converts an error of `jwtVerify`. */
 export function toTokenError(error: unknown): TokenError {
   if (error instanceof TokenError) return error;
-  if (error instanceof errors.JWTExpired)
-    return new TokenError('service account token has expired', false, { cause: error });
+  if (error instanceof errors.JWTExpired) return new TokenError(expired, false, { cause: error });
   if (error instanceof errors.JWTClaimValidationFailed) {
     return new TokenError(error.message, error.claim === 'iss', { cause: error });
   }
