@@ -139,6 +139,28 @@ describe("upstream's behaviour in details", () => {
     expect([response.status, response.body.message]).toEqual([status, message]);
   });
 
+  it.each(['uid', 'resourceVersion'])('takes %s in the query of a DELETE as a precondition', async (parameter) => {
+    const name = parameter.toLowerCase();
+    const { body } = await post(`${namespace}/configmaps`, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } });
+    const one = `${namespace}/configmaps/${name}?${parameter}=`;
+    const all = `${namespace}/configmaps?fieldSelector=metadata.name%3D${name}&${parameter}=`;
+    expect((await harness.call('DELETE', `${one}1`)).body.reason).toBe('Conflict');
+    expect((await harness.call('DELETE', `${all}1`)).body.reason).toBe('Conflict');
+    expect((await harness.call('DELETE', `${one}&dryRun=All`)).status).toBe(200);
+    expect((await harness.call('DELETE', `${one}${body.metadata[parameter]}`)).status).toBe(200);
+  });
+
+  it('accepts every int64 as the limit of a list', async () => {
+    const list = (limit: bigint): Promise<TestResponse> => harness.call('GET', `/api/v1/namespaces?limit=${limit}`);
+    expect((await list(2n ** 63n - 1n)).body.items).toEqual((await list(0n)).body.items);
+    expect((await list(2n ** 63n)).body.message).toContain('value out of range');
+  });
+
+  it('says where a continue token is not base64', async () => {
+    const { body } = await harness.call('GET', '/api/v1/namespaces?continue=abcde*');
+    expect(body.message).toContain('illegal base64 data at input byte 5');
+  });
+
   it('explains an invalid resourceVersion of an Event', async () => {
     const { status, body } = await harness.call('GET', `${namespace}/events/e?resourceVersion=x`);
     expect([status, body.reason]).toEqual([400, 'BadRequest']);

@@ -68,7 +68,7 @@ export class NamespaceReconciler implements Reconciler<Namespace> {
         graceSeconds = Math.max(graceSeconds, left.graceSeconds);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
-        deletionFailures.push(`${title}: ${error.message}`);
+        deletionFailures.push(error.message);
       }
     };
     await Promise.all(discovery.resources.filter(isPods).map(remove));

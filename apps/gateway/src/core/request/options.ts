@@ -85,11 +85,11 @@ function watchErrors(options: ListOptions): FieldError[] {
 function integer(text: string | null): number | undefined {
   if (text === null || text === '') return undefined;
   if (!/^[+-]?\d+$/.test(text)) throw badRequest(`strconv.ParseInt: parsing ${goQuote(text)}: invalid syntax`);
-  const value = Number(text);
-  if (Math.abs(value) > Number.MAX_SAFE_INTEGER) {
+  const value = BigInt(text);
+  if (BigInt.asIntN(64, value) !== value) {
     throw badRequest(`strconv.ParseInt: parsing ${goQuote(text)}: value out of range`);
   }
-  return value;
+  return Number(value);
 }
 
 /** Parses a resourceVersion parameter; '' and '0' are 0. `wrap` selects how upstream reports errors. */

@@ -40,7 +40,8 @@ const schema: StructSchema = {
 
 /** @throws BadRequest with upstream's text. */
 export function decodeContinue(token: string): ContinueToken {
-  if (!/^[A-Za-z0-9_-]*$/.test(token)) throw invalidKey('illegal base64 data at input byte 0');
+  const illegal = token.search(/[^A-Za-z0-9_-]/);
+  if (illegal >= 0) throw invalidKey(`illegal base64 data at input byte ${illegal}`);
   const { v = '', rv = 0, start = '' } = fieldsOf(Buffer.from(token, 'base64url'));
   if (v !== version) throw invalidKey(`server does not recognize this encoded version ${goQuote(v)}`);
   const revision = Number(rv);
