@@ -19,6 +19,7 @@ function outcome(grace: number | undefined, metadata: object): string {
 describe('planDeletion for a pod', () => {
   const going = { deletionTimestamp: at(30), deletionGracePeriodSeconds: 30 };
   const marked = { deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 };
+  const goingForTwenty = { deletionTimestamp: at(10), deletionGracePeriodSeconds: 30 };
   const finalizers = ['example.org/a'];
 
   it.each([
@@ -29,6 +30,9 @@ describe('planDeletion for a pod', () => {
     ['ignores a repeated request without a grace period', undefined, going, 'pending'],
     ['does not extend the grace period', 40, going, 'pending'],
     ['shortens the grace period', 5, going, `mark ${at(5)} 5`],
+    ['counts a shorter grace period from the first request', 25, goingForTwenty, `mark ${at(5)} 25`],
+    ['leaves one second of a shorter grace period that is over', 5, goingForTwenty, `mark ${at(0)} 1`],
+    ['does not move the deletion time into the past', 0, goingForTwenty, `mark-and-remove ${at(0)} 0`],
     ['removes the pod when the node agent has stopped it', 0, going, `mark-and-remove ${at(0)} 0`],
     ['completes an interrupted removal', 0, marked, 'remove'],
     ['completes an interrupted removal on any request', undefined, marked, 'remove'],

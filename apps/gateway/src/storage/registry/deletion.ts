@@ -116,10 +116,12 @@ function gracefulMetadata(
     // Later requests can only shorten the grace period.
     if (requested === undefined || requested >= current) return 'pending';
     const begun = Date.parse(meta.deletionTimestamp) - Number(current) * 1000;
+    const end = begun + Number(requested) * 1000;
     return {
       ...meta,
-      deletionTimestamp: formatTime(begun + Number(requested) * 1000),
-      deletionGracePeriodSeconds: requested,
+      deletionTimestamp: formatTime(Math.max(end, nowMs)),
+      // A period that is over already leaves one second, so that the node still stops the pod before it is removed.
+      deletionGracePeriodSeconds: end < nowMs && requested !== 0 ? 1 : requested,
     };
   }
   const seconds = gracefulDeletion.gracePeriodSeconds(object, requested);
