@@ -89,7 +89,7 @@ export class AdmissionPlugins extends AdmissionChain {
     const volume = find(resources.persistentVolumes);
     const csiDriver = find(resources.csiDrivers);
     super([
-      namespaceLifecycle(table.require(resources.namespaces).groupResource, lookUp(resources.namespaces)),
+      namespaceLifecycle(lookUp(resources.namespaces)),
       limitRanger(limitRanges),
       serviceAccountAdmission(lookUp(resources.serviceAccounts), clock, random),
       nodeRestriction({

@@ -15,7 +15,7 @@ const request = {
 
 /** Creates a ConfigMap while the cache lacks its namespace. */
 const judge = async (inStore: Namespace | undefined): Promise<void> => {
-  const plugin = namespaceLifecycle({ group: '', resource: 'namespaces' }, () => Promise.resolve(inStore));
+  const plugin = namespaceLifecycle(() => Promise.resolve(inStore));
   await plugin.mutate?.(request);
 };
 

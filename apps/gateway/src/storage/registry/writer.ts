@@ -27,6 +27,7 @@ import { type Decision, joinParts, ObjectStorage, type PutDecision, type Transac
 import { type Admission, type AdmissionRequest, admissionRequest } from './admission-request';
 import { type DeleteOptions, checkPreconditions, isDeletedByUpdate, planDeletion } from './deletion';
 import { generateName } from './names';
+import { NamespaceGuard } from './namespace-guard';
 import { recordUpdate } from './ownership';
 import { matchNamespace, prepareChanged, prepareNew } from './prepare';
 
@@ -138,6 +139,7 @@ export class Writer {
     const { strategy } = resource;
     const key = resource.key(context.namespace, name);
     const reservations = this.reservationsOf(resource);
+    const namespace = new NamespaceGuard(this.storage);
     let result: VersionedObject | undefined;
     let created = false;
     let removes: KubernetesObject | undefined;
@@ -179,7 +181,7 @@ export class Writer {
           result = versioned(key, object, stored?.revision ?? 0);
           return { type: 'keep' };
         }
-        return this.withReservations(await this.put(resource, object, part), request);
+        return this.withConditions(await this.put(resource, object, part), request, namespace);
       },
       context,
     );
@@ -297,6 +299,7 @@ export class Writer {
   ): Promise<VersionedObject> {
     const name = object.metadata?.name ?? '';
     const reservations = this.reservationsOf(resource);
+    const namespace = new NamespaceGuard(this.storage);
     let dryRun: VersionedObject | undefined;
     const outcome = await this.storage.update(
       key,
@@ -311,7 +314,7 @@ export class Writer {
           dryRun = versioned(key, object, 0);
           return { type: 'keep' };
         }
-        return this.withReservations(await this.put(resource, object, part), request);
+        return this.withConditions(await this.put(resource, object, part), request, namespace);
       },
       context,
     );
@@ -320,9 +323,17 @@ export class Writer {
     return resource.read(outcome.object);
   }
 
-  /** Adds what admission reserves. This is the last step, because other writes may wait until this one is complete. */
-  private async withReservations(decision: PutDecision, request: AdmissionRequest): Promise<Decision> {
-    const part = joinParts(decision.part, await this.admission.reserve(request));
+  /**
+   * Adds the condition on the namespace, and what admission reserves. That is the last step, because other writes may
+   * wait until this one is complete.
+   */
+  private async withConditions(
+    decision: PutDecision,
+    request: AdmissionRequest,
+    namespace: NamespaceGuard,
+  ): Promise<Decision> {
+    const guarded = joinParts(decision.part, await namespace.condition(request));
+    const part = joinParts(guarded, await this.admission.reserve(request));
     return part === undefined ? decision : { ...decision, part };
   }
 
