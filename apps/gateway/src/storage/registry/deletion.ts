@@ -120,7 +120,7 @@ function gracefulMetadata(
     return {
       ...meta,
       deletionTimestamp: formatTime(Math.max(end, nowMs)),
-      // A period that is over already leaves one second, so that the node still stops the pod before it is removed.
+      // If the shorter grace period has already expired, use 1 s. With 0 the pod would be force-deleted.
       deletionGracePeriodSeconds: end < nowMs && requested !== 0 ? 1 : requested,
     };
   }

@@ -11,7 +11,10 @@ const prefix = resourceKeyPrefix(group, plural);
 /** Namespaces that cannot be deleted. */
 export const systemNamespaces: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
 
-/** After this many changes the namespace only has to exist, so that its writers cannot starve a request. */
+/**
+ * After this many conflicts with updates of the Namespace, the transaction only checks that it still exists. Otherwise a
+ * client that updates the Namespace in a loop could make every create in it fail.
+ */
 const maximumChanges = 10;
 
 /**
@@ -30,7 +33,7 @@ export class NamespaceGuard {
     const { operation, resource, namespace } = request;
     if (operation !== 'CREATE' || !resource.definition.namespaced || systemNamespaces.has(namespace)) return undefined;
     const key = objectKey(prefix, '', namespace);
-    // An outdated cache may be why the last attempt failed.
+    // On a retry, read the Namespace from the store: the cached revision may be stale.
     const isRetry = this.revision !== undefined;
     const found = (isRetry ? undefined : this.storage.cached(key)) ?? (await this.storage.read(key));
     checkNamespace(request, found?.object);

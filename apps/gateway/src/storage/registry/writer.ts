@@ -324,8 +324,8 @@ export class Writer {
   }
 
   /**
-   * Adds the condition on the namespace, and what admission reserves. That is the last step, because other writes may
-   * wait until this one is complete.
+   * Adds the namespace check and the ResourceQuota usage to the transaction. Call this right before the write: other
+   * requests that use the same quota may wait until it is complete.
    */
   private async withConditions(
     decision: PutDecision,
