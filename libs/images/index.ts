@@ -27,3 +27,4 @@ export { type RegistryConfig } from './src/registry/endpoints';
 export { type RegistryNetwork } from './src/registry/dispatchers';
 export { parseReference } from './src/registry/reference';
 export { registryOptionsOf, type RegistrySettings } from './src/registry/registry-settings';
+export { Dispatchers } from './src/registry/dispatchers';

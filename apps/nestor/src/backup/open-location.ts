@@ -14,6 +14,8 @@ export interface LocationOptions {
   readonly s3Region?: string;
   readonly s3CredentialsFile?: string;
   readonly s3CaFile?: string;
+  /** Ends the retries of requests to S3, which can take minutes. */
+  readonly signal?: AbortSignal;
 }
 
 /** The default is beside the data directory, so that removing the server leaves its backups. */
@@ -44,7 +46,7 @@ export async function withLocation<T>(
   const credentials = await readS3Credentials(options.s3CredentialsFile);
   const ca = s3CaFile === undefined ? undefined : await readSetting(s3CaFile, 'the CA certificate for S3');
   const [{ S3Client }, { S3Location }] = await Promise.all([import('./s3-client.js'), import('./s3-location.js')]);
-  const client = new S3Client({ bucket, endpoint, region, credentials, ca });
+  const client = new S3Client({ bucket, endpoint, region, credentials, ca, env: process.env, signal: options.signal });
   try {
     return await use(new S3Location(client, prefix));
   } finally {

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
-import { Agent, request } from 'undici';
-import { delay, errorMessage, readAtMost, systemClock } from '#machinery';
+import { request } from 'undici';
+import { Dispatchers } from '#images';
+import { type Clock, delay, errorMessage, readAtMost, systemClock } from '#machinery';
 import { UserError } from '../user-error';
 
 export interface S3Credentials {
@@ -17,12 +18,15 @@ export interface S3Options {
   readonly region: string;
   readonly credentials: S3Credentials;
   readonly ca?: string;
-  /** The wait before each retry. */
-  readonly retryDelaysMs?: readonly number[];
+  /** Has the proxy variables. Default: no proxy. */
+  readonly env?: NodeJS.ProcessEnv;
+  /** Ends retries. Requests are still sent once, so that the caller can clean up. */
+  readonly signal?: AbortSignal;
+  readonly clock?: Clock;
 }
 
 export interface S3Request {
-  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
   /** Empty for the bucket. */
   readonly key: string;
   readonly query?: Readonly<Record<string, string>>;
@@ -35,7 +39,7 @@ class S3Error extends Error {
   constructor(
     readonly isRetryable: boolean,
     xml: string,
-    status: number,
+    readonly status: number,
   ) {
     const [[code = `status ${status}`], [message]] = [xmlValues(xml, 'Code'), xmlValues(xml, 'Message')];
     super(message === undefined ? code : `${code}: ${message.slice(0, 300)}`);
@@ -43,82 +47,112 @@ class S3Error extends Error {
 }
 
 const IDLE_MS = 60_000;
-const RETRY_DELAYS_MS = [250, 1_000, 3_000, 8_000];
+/** For an endpoint that has never responded, which is probably wrong, and for cleaning up after a failure. */
+const SHORT_RETRY_MS = 12_000;
+const LONG_RETRY_MS = 180_000;
+const MAX_DELAY_MS = 10_000;
 const MAX_XML_BYTES = 8 << 20;
 
 /** Sends signed requests to one bucket. Retries after errors of the network or of the server, and then throws a `UserError`. */
 export class S3Client {
   readonly bucket: string;
   private readonly base: string;
-  private readonly agent: Agent;
+  private readonly dispatchers: Dispatchers;
+  private readonly clock: Clock;
+  private proxy: URL | undefined;
+  private hasResponded = false;
+  private hasGivenUp = false;
 
   constructor(private readonly options: S3Options) {
-    const { bucket, region, ca, endpoint } = options;
+    const { bucket, region, env, endpoint } = options;
     this.bucket = bucket;
     // A bucket with a dot does not match the wildcard certificate of AWS.
     this.base =
       endpoint === undefined && !bucket.includes('.')
         ? `https://${bucket}.s3.${region}.amazonaws.com`
         : `${(endpoint ?? `https://s3.${region}.amazonaws.com`).replace(/\/+$/, '')}/${bucket}`;
-    this.agent = new Agent({ connect: { ca }, headersTimeout: IDLE_MS, bodyTimeout: IDLE_MS });
+    this.dispatchers = new Dispatchers({ env });
+    this.clock = options.clock ?? systemClock;
   }
 
-  async call(call: S3Request): Promise<{ readonly xml: string; readonly etag: string }> {
-    for (let attempt = 0; ; attempt++) {
+  async call(call: S3Request): Promise<{ readonly xml: string; readonly etag: string; readonly bytes: number }> {
+    for (let failingSince: number | undefined; ;) {
       try {
         const { body, headers, statusCode } = await this.send(call);
         const xml = await readXml(body);
         // Completing a multipart upload can fail after the status 200.
         if (xml.includes('<Error>')) throw new S3Error(true, xml, statusCode);
-        return { xml, etag: String(headers['etag'] ?? '') };
+        return { xml, etag: String(headers['etag'] ?? ''), bytes: Number(headers['content-length']) };
       } catch (error) {
-        await this.beforeRetry(call, error, attempt);
+        // The object or the upload is gone already, perhaps through an attempt whose response was lost.
+        if (call.method === 'DELETE' && error instanceof S3Error && error.status === 404)
+          return { xml: '', etag: '', bytes: 0 };
+        await this.beforeRetry(call, error, (failingSince ??= this.clock.monotonic()));
       }
     }
   }
 
   /** Continues where a broken connection has stopped. */
   async *download(key: string): AsyncGenerator<Buffer> {
-    for (let attempt = 0, offset = 0; ; attempt++) {
+    for (let offset = 0, failingSince: number | undefined; ;) {
       try {
         const headers = offset === 0 ? undefined : { range: `bytes=${offset}-` };
         const { body, statusCode } = await this.send({ method: 'GET', key, headers });
-        if (offset > 0 && statusCode !== 206) throw new Error('the server cannot continue an interrupted download');
-        for await (const chunk of body as AsyncIterable<Buffer>) {
+        // A server or a proxy may ignore the range, and send the whole object.
+        let position = statusCode === 206 ? offset : 0;
+        for await (const received of body as AsyncIterable<Buffer>) {
+          const chunk = received.subarray(offset - position);
+          position += received.length;
+          if (chunk.length === 0) continue;
           offset += chunk.length;
-          attempt = 0;
+          failingSince = undefined;
           yield chunk;
         }
         return;
       } catch (error) {
-        await this.beforeRetry({ method: 'GET', key }, error, attempt);
+        await this.beforeRetry({ method: 'GET', key }, error, (failingSince ??= this.clock.monotonic()));
       }
     }
   }
 
   close(): Promise<void> {
-    return this.agent.destroy();
+    return this.dispatchers.close();
   }
 
   private async send({ method, key, query, headers, body = Buffer.alloc(0) }: S3Request): ReturnType<typeof request> {
-    const { credentials, region } = this.options;
+    const { credentials, region, ca } = this.options;
     const url = new URL(`${this.base}/${key.split('/').map(encodeURIComponent).join('/')}`);
     url.search = new URLSearchParams(query).toString();
-    // The server compares the body with this hash.
-    const hashed = { ...headers, 'x-amz-content-sha256': createHash('sha256').update(body).digest('hex') };
+    const hashed = {
+      ...headers,
+      'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
+      // A bucket with Object Lock refuses uploads without a checksum. All stores know this one, unlike x-amz-checksum-*.
+      ...(method === 'PUT' && { 'content-md5': createHash('md5').update(body).digest('base64') }),
+    };
     const signer = new AwsV4Signer({ ...credentials, service: 's3', region, method, url: url.href, headers: hashed });
     const signed = Object.fromEntries((await signer.sign()).headers);
-    const response = await request(url, { method, headers: signed, body, dispatcher: this.agent });
+    const { dispatcher, proxy } = await this.dispatchers.routeTo(url, { ca });
+    this.proxy = proxy;
+    const limits = { headersTimeout: IDLE_MS, bodyTimeout: IDLE_MS };
+    const response = await request(url, { method, headers: signed, body, dispatcher, ...limits });
+    this.hasResponded = true;
     const { statusCode } = response;
     if (statusCode < 300) return response;
     const xml = await readXml(response.body);
-    throw new S3Error(statusCode >= 500 || statusCode === 429 || xml.includes('>RequestTimeout<'), xml, statusCode);
+    const isTransient = [408, 429].includes(statusCode) || />(RequestTimeout|BadDigest|OperationAborted)</.test(xml);
+    throw new S3Error(isTransient || (statusCode >= 500 && statusCode !== 501), xml, statusCode);
   }
 
-  private async beforeRetry({ method, key }: S3Request, cause: unknown, attempt: number): Promise<void> {
-    const waitMs = (this.options.retryDelaysMs ?? RETRY_DELAYS_MS)[attempt];
-    if (waitMs !== undefined && (!(cause instanceof S3Error) || cause.isRetryable)) return delay(systemClock, waitMs);
-    const target = `s3://${this.bucket}/${key} at ${new URL(this.base).host}`;
+  /** Waits as long as the request has been failing, which doubles the delay each time. Throws if there is no retry. */
+  private async beforeRetry({ method, key }: S3Request, cause: unknown, failingSince: number): Promise<void> {
+    if (!(cause instanceof S3Error) || cause.isRetryable) {
+      const failingMs = this.clock.monotonic() - failingSince;
+      if (failingMs < (this.hasResponded && !this.hasGivenUp ? LONG_RETRY_MS : SHORT_RETRY_MS))
+        return delay(this.clock, Math.min(250 + failingMs, MAX_DELAY_MS), this.options.signal);
+      this.hasGivenUp = true;
+    }
+    const through = this.proxy === undefined ? '' : ` through the proxy ${this.proxy.host}`;
+    const target = `s3://${this.bucket}/${key} at ${new URL(this.base).host}${through}`;
     throw new UserError(`${method} ${target} failed: ${errorMessage(cause)}`, { cause });
   }
 }

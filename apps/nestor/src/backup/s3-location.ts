@@ -45,6 +45,7 @@ export class S3Location implements BackupLocation {
     const key = this.prefix + name;
     const pending = new BlockBuffer();
     const parts: string[] = [];
+    let bytes = 0;
     let uploadId: string | undefined;
     const uploadPart = async (): Promise<string> => {
       if (parts.length === MAX_PARTS) throw new UserError(`the backup is too large for S3; use a directory`);
@@ -59,12 +60,17 @@ export class S3Location implements BackupLocation {
     try {
       await produce(async (chunk) => {
         pending.add(chunk);
+        bytes += chunk.length;
         while (pending.length > partBytes) await uploadPart();
       });
       if (uploadId === undefined) return void (await client.call({ method: 'PUT', key, body: pending.take() }));
       const query = { uploadId: await uploadPart() };
       const body = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`);
-      await client.call({ method: 'POST', key, query, body });
+      await client.call({ method: 'POST', key, query, body }).catch(async (error: unknown) => {
+        // If the response to a successful completion is lost, the retry fails with NoSuchUpload.
+        const found = await client.call({ method: 'HEAD', key }).catch(() => undefined);
+        if (found?.bytes !== bytes) throw error;
+      });
     } catch (error) {
       if (uploadId === undefined) throw error;
       await client.call({ method: 'DELETE', key, query: { uploadId } }).catch((cause: unknown) => {

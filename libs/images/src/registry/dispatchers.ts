@@ -35,14 +35,14 @@ interface Trust extends HostCertificates {
   readonly ca: string | undefined;
 }
 
-/** HTTP clients for registries: one for each combination of proxy and certificates that is configured. */
+/** HTTP clients for registries and other outside servers: one for each combination of proxy and certificates that is configured. */
 export class Dispatchers {
   private readonly dispatchers = new Map<string, Promise<Dispatcher>>();
 
   constructor(private readonly network: RegistryNetwork) {}
 
   /** @param endpoint undefined for another host, to which the endpoint's TLS settings do not apply */
-  async routeTo(url: URL, endpoint: Endpoint | undefined): Promise<Route> {
+  async routeTo(url: URL, endpoint: Partial<Endpoint> | undefined): Promise<Route> {
     const { env = {}, certDirectories = [] } = this.network;
     const proxy = proxyFor(url, env);
     const isHttps = url.protocol === 'https:';
