@@ -5,7 +5,7 @@ const HELP = `Usage: npm run leaks -- [options]
 
 Creates, kills and deletes random pods on a node with the native runtime, while the node agent is killed and restarted. Then deletes all
 pods and reports leaked resources: processes, namespaces, mounts, interfaces, packet filter rules, cgroups, files and references to images.
-Also reports container restarts that no kill explains. Needs root, runc, conmon, ip, nft and nats-server.
+Also reports container restarts that no kill explains. Needs root, runc, ip, nft and nats-server.
 
     --minutes N   duration (default 5)
     --pods N      maximum number of concurrent pods (default 100)

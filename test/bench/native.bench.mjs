@@ -149,7 +149,7 @@ async function readiness(hasDocker) {
 function withoutPrograms() {
   const directory = join(home, 'path');
   mkdirSync(directory);
-  const own = new Set(['crun', 'runc', 'conmon']);
+  const own = new Set(['crun', 'runc']);
   for (const from of process.env.PATH.split(':').filter((name) => existsSync(name))) {
     for (const name of readdirSync(from)) {
       if (!own.has(name) && !existsSync(join(directory, name))) symlinkSync(join(from, name), join(directory, name));
@@ -167,9 +167,9 @@ try {
   }
   const docker = hasDocker && wanted === '' ? await byDocker() : undefined;
   const found = [
-    ['crun and conmon', { runtime: 'crun', hasOwnSupervisor: false }, ['crun', 'conmon']],
-    ['runc and conmon', { runtime: 'runc', hasOwnSupervisor: false }, ['runc', 'conmon']],
-    ["Nestor's launcher and supervisor", { runtime: 'launcher', hasOwnSupervisor: true }, []],
+    ['crun', { runtime: 'crun' }, ['crun']],
+    ['runc', { runtime: 'runc' }, ['runc']],
+    ["Nestor's launcher", { runtime: 'launcher' }, []],
   ].filter(([name, , needs]) => needs.every(has) && name.includes(wanted));
   for (const [index, [what, programs]] of found.entries()) await byNative(index, what, programs, docker);
   if (wanted === '') await readiness(hasDocker);

@@ -29,32 +29,12 @@ const image = 'nestor.local/node';
 const imageHome = mkdtempSync(join(tmpdir(), 'nestor-native-images-'));
 afterAll(() => rmSync(imageHome, { recursive: true }));
 
-/** All supported combinations of OCI runtime and supervisor. */
-const combinations: readonly {
-  name: string;
-  needs: readonly Requirement[];
-  subnet: string;
-  wanted: WantedPrograms;
-}[] = [
-  {
-    name: 'runc and conmon',
-    needs: ['runc', 'conmon'],
-    subnet: '10.197',
-    wanted: { runtime: 'runc', hasOwnSupervisor: false },
-  },
-  {
-    name: "crun and Nestor's supervisor",
-    needs: ['crun'],
-    subnet: '10.196',
-    wanted: { runtime: 'crun', hasOwnSupervisor: true },
-  },
-  {
-    name: "Nestor's launcher and supervisor",
-    needs: [],
-    subnet: '10.195',
-    wanted: { runtime: 'launcher', hasOwnSupervisor: true },
-  },
-];
+const ociRuntimes: readonly { name: string; needs: readonly Requirement[]; subnet: string; wanted: WantedPrograms }[] =
+  [
+    { name: 'crun', needs: ['crun'], subnet: '10.196', wanted: { runtime: 'crun' } },
+    { name: 'runc', needs: ['runc'], subnet: '10.197', wanted: { runtime: 'runc' } },
+    { name: "Nestor's launcher", needs: [], subnet: '10.195', wanted: { runtime: 'launcher' } },
+  ];
 
 /** The expected limit of open files in a container: the limit of this process, but at most 1048576. */
 function openFiles(): number {
@@ -119,8 +99,8 @@ describeWith(['root', 'ip', 'nft', 'cni'], 'pods connected by CNI plugins', () =
   });
 });
 
-// Other suites run their pods on crun or runc.
-const selected = combinations.filter(({ wanted }) => isLong || wanted.runtime === 'launcher');
+// Servers use crun, and machines without an OCI runtime use the launcher.
+const selected = ociRuntimes.filter(({ name }) => isLong || name !== 'runc');
 
 describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
   describeWith([...needs, 'root', 'ip', 'nft'], 'the native runtime implements the contract', () => {
@@ -130,7 +110,7 @@ describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
         await lab.runtime.ensureLocalImages();
         return { runtime: lab.runtime, image, nextIp: () => lab.nextIp(), cleanUp: () => lab.purge() };
       },
-      { hasKnownImages: name !== combinations[0]?.name },
+      { hasKnownImages: name !== ociRuntimes[0]?.name },
     );
   });
 

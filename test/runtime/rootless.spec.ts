@@ -49,7 +49,7 @@ describeWith(['root', 'ip', 'nft'], 'the native runtime without root', () => {
 
   test('implements the contract, except what requires cgroups or other users', async () => {
     const report = join(user.home, 'report.json');
-    const pattern = `Nestor's launcher and supervisor(?!.*(${[...impossible, ...indifferent].join('|')}))`;
+    const pattern = `Nestor's launcher(?!.*(${[...impossible, ...indifferent].join('|')}))`;
     const jest = [
       ...[process.execPath, join(root, 'node_modules/jest/bin/jest.js'), '--selectProjects', 'e2e', '--runInBand'],
       ...['--testPathPatterns', 'test/runtime/native.spec', '-t', pattern, '--json', `--outputFile=${report}`],

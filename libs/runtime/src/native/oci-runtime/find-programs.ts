@@ -21,14 +21,11 @@ export interface ContainerPrograms {
 /** Overrides the choice of programs. */
 export interface WantedPrograms {
   readonly runtime?: OciRuntimeName;
-  /** False: conmon, if it is installed. Its logs have no bound, because only a periodic check rotates them. Default: true. */
-  readonly hasOwnSupervisor?: boolean;
 }
 
 /**
  * Chooses the programs. The OCI runtime that has created the existing containers stays in use, because only it can manage them.
- * Otherwise the order is crun, which needs a third of runc's time, runc, and Nestor's launcher. The supervisor may change,
- * because each running container keeps its own.
+ * Otherwise the order is crun, which needs a third of runc's time, runc, and Nestor's launcher.
  */
 export async function findPrograms(
   layout: Layout,
@@ -36,8 +33,8 @@ export async function findPrograms(
   wanted: WantedPrograms = {},
 ): Promise<ContainerPrograms> {
   const own = await installLauncher(layout.programs);
-  // In a user namespace crun, runc and conmon would need cgroups that this process may not create.
-  if ((await ownUserNamespace()) !== undefined) wanted = { runtime: 'launcher', hasOwnSupervisor: true };
+  // In a user namespace crun and runc would need cgroups that this process may not create.
+  if ((await ownUserNamespace()) !== undefined) wanted = { runtime: 'launcher' };
   const name = wanted.runtime ?? (await nameInUse(layout)) ?? (await preferredRuntime());
   const program = name === 'launcher' ? own.launcher : await inPath(name);
   if (program === undefined) {
@@ -47,9 +44,7 @@ export async function findPrograms(
   const runner = name === 'crun' && (await isHybrid()) ? own.crun : program;
   const perl = (): Promise<string> => syscalls.sealedPerl();
   const runtime = new OciRuntime(dialect, runner, layout.runtimeState(name), name === 'launcher' ? perl : undefined);
-  const conmon = wanted.hasOwnSupervisor === false ? await inPath('conmon') : undefined;
-  if (conmon !== undefined) return { runtime, supervisor: new Supervisor(conmon, layout, runtime) };
-  // Unlike conmon, it rotates the log itself, even while no agent runs.
+  // The supervisor rotates the log itself, even while no agent runs.
   const rotation = ['--log-max-bytes', String(maxBytes), '--log-max-files', String(maxFiles)];
   return { runtime, supervisor: new Supervisor(own.supervisor, layout, runtime, rotation, perl) };
 }
@@ -78,7 +73,7 @@ async function isHybrid(): Promise<boolean> {
   return (await exists(file)) && (await readFile(file, 'utf8')).trim() !== '';
 }
 
-/** The absolute path of a program, which conmon needs; undefined if it is not in PATH. */
+/** The absolute path of a program; undefined if it is not in PATH. */
 async function inPath(program: string): Promise<string | undefined> {
   for (const directory of (process.env['PATH'] ?? '').split(':').filter((name) => path.isAbsolute(name))) {
     const file = path.join(directory, program);

@@ -17,7 +17,7 @@ export interface SupervisedContainer {
 }
 
 /**
- * Runs conmon, or Nestor's supervisor with the same command line. Each container has its own supervisor process, which outlives
+ * Runs Nestor's supervisor, which has conmon's command line. Each container has its own supervisor process, which outlives
  * this one and writes the container's log in CRI format and its exit code.
  */
 export class Supervisor {
@@ -25,9 +25,8 @@ export class Supervisor {
     readonly program: string,
     private readonly layout: Layout,
     private readonly runtime: OciRuntime,
-    private readonly moreArgs: readonly string[] = [],
-    /** Runs the program if it is Nestor's supervisor. */
-    private readonly perl?: SealedPerl,
+    private readonly moreArgs: readonly string[],
+    private readonly perl: SealedPerl,
   ) {}
 
   /**
