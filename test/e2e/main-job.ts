@@ -122,6 +122,27 @@ export function describeMainJob({ cluster, running, kill, leftovers }: Machine):
     expect(await cluster.kubectl('get', 'deployment', 'hello', '-o', 'yaml')).toContain('image: nestor.local/node');
   });
 
+  it("forwards a port from the pod's own loopback address", async () => {
+    const pod = (await names())[0] ?? '';
+    const script = `const server = require('http').createServer((request, response) =>
+      response.end(request.socket.remoteAddress, () => server.close())).listen(9000, '0.0.0.0', () => console.log('listening'))`;
+    const children = [
+      await cluster.kubectlStream('exec', pod, '--', 'node', '-e', script),
+      await cluster.kubectlStream('port-forward', pod, ':9000'),
+    ];
+    try {
+      let output = '';
+      for (const child of children) child.stdout?.on('data', (chunk) => (output += String(chunk)));
+      await eventually(() => expect(output).toMatch(/^(?=.*listening).*Forwarding from 127/s), 30_000);
+      const response = await fetch(`http://${/127\.0\.0\.1:\d+/.exec(output)?.[0]}`, {
+        headers: { connection: 'close' },
+      });
+      expect(await response.text()).toBe('127.0.0.1');
+    } finally {
+      for (const child of children) child.kill();
+    }
+  });
+
   it('keeps its containers when Nestor is killed and restarted', async () => {
     const before = { containers: ours(), pods: await names() };
     process.kill(cluster.pid, 'SIGKILL');

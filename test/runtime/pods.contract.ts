@@ -267,23 +267,41 @@ export function describePods(get: () => Pods): void {
     }
   });
 
-  test('forwards ports, also to servers that listen on loopback only', async () => {
-    const server = (host: string, port: number): string =>
-      `require("net").createServer((s) => s.end("${host}")).listen(${port}, "${host}", () => console.log("up"))`;
-    const { id, sandbox } = await run(['node', '-e', `${server('0.0.0.0', 80)}; ${server('127.0.0.1', 81)}`]);
-    await runtime.startContainer(id);
-    await until(async () => ((await logOf(id)).split('up').length > 2 ? true : undefined));
-    for (const [port, response] of [
-      [80, '0.0.0.0'],
-      [81, '127.0.0.1'],
-    ] as const) {
-      const stream = await runtime.portForward(sandbox.id, port);
-      expect(await text(stream)).toBe(response);
-      stream.end();
-    }
-    await expect(runtime.portForward(sandbox.id, 82)).rejects.toMatchObject({
-      code: 'invalid-argument',
-      message: expect.stringContaining('ECONNREFUSED') as string,
+  describe('port-forward', () => {
+    let sandboxId: string;
+    /** Each server greets with the client's address, and repeats the client's data after the client has closed its side. */
+    const servers = `
+      const { address } = require('os').networkInterfaces().eth0.find(({ family }) => family === 'IPv4');
+      ['0.0.0.0', '127.0.0.1', address].forEach((host, index) =>
+        require('net').createServer({ allowHalfOpen: true }, (socket) => {
+          socket.write(socket.remoteAddress);
+          let data = '';
+          socket.on('data', (chunk) => (data += chunk)).on('end', () => socket.end(data));
+        }).listen(80 + index, host, () => console.log('up')));`;
+    const ask = async (port: number, data = '', origin?: 'node'): Promise<string> =>
+      text((await runtime.portForward(sandboxId, port, origin)).end(data));
+
+    beforeEach(async () => {
+      const { id, sandbox } = await run(['node', '-e', servers]);
+      sandboxId = sandbox.id;
+      await runtime.startContainer(id);
+      await until(async () => (await logOf(id)).split('up').length > 3 || undefined);
+    });
+
+    test("connects from the pod's loopback address, and keeps concurrent connections apart", async () => {
+      const messages = Array.from({ length: 50 }, (_, index) => ` ${index}`);
+      const responses = await Promise.all(messages.map((message, index) => ask(80 + (index % 2), message)));
+      expect(responses).toEqual(messages.map((message) => `127.0.0.1${message}`));
+      await expect(ask(83)).rejects.toMatchObject({
+        code: 'invalid-argument',
+        message: expect.stringContaining('ECONNREFUSED 127.0.0.1:83') as string,
+      });
+    });
+
+    test("connects from the node for the API server's proxy, and to a server that is not on loopback", async () => {
+      expect(await ask(80, '', 'node')).toMatch(/^10\..*\.1$/);
+      await expect(ask(81, '', 'node')).rejects.toThrow('ECONNREFUSED');
+      expect(await ask(82)).toMatch(/^10\..*\.1$/);
     });
   });
 

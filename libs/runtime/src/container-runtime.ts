@@ -312,8 +312,8 @@ export interface ContainerRuntime {
    * and another one takes its place.
    */
   logFile(id: string): string | undefined;
-  /** Connects to a port in the sandbox's network namespace. */
-  portForward(sandboxId: string, port: number): Promise<NodeJS.ReadWriteStream>;
+  /** Connects to a port of the sandbox, by default from the `pod`. Each direction of the stream ends on its own. */
+  portForward(sandboxId: string, port: number, origin?: ConnectionOrigin): Promise<NodeJS.ReadWriteStream>;
   /** The usage of running containers. */
   stats(): Promise<readonly ContainerStats[]>;
   /** The usage of pods in detail, which takes longer than `stats`. */
@@ -351,3 +351,9 @@ export interface ContainerRuntime {
   /** Releases the runtime's connections and files. Containers keep running. */
   close(): Promise<void>;
 }
+
+/**
+ * Where a server in a pod sees a connection come from. `pod` is for port-forward: the pod's own loopback address, which many servers
+ * trust, or the node if nothing listens there. `node` is for the API server's proxy and webhooks, which must not get that trust.
+ */
+export type ConnectionOrigin = 'pod' | 'node';

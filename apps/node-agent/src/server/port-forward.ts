@@ -2,7 +2,7 @@ import { type Duplex } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import { createWebSocketStream } from 'ws';
 import { errorMessage, getOrCreate } from '#machinery';
-import { type ContainerRuntime } from '#runtime';
+import { type ConnectionOrigin, type ContainerRuntime } from '#runtime';
 import { spdyServer, type SpdyStream } from '#streaming';
 import { type Logger } from '#telemetry';
 import { uidOf } from '../pods/pod-containers';
@@ -64,7 +64,8 @@ export class PortForwarder {
   async tunnel({ parameters, query }: RouteRequest, client: Duplex, head: Buffer): Promise<void> {
     const port = Number(query.get('port'));
     if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new HttpFailure(400, 'invalid port');
-    const target = await this.connect(uidOf(this.finder.pod(parameters)), port).catch((error: unknown) => {
+    const origin = query.get('origin') === 'pod' ? 'pod' : 'node';
+    const target = await this.connect(uidOf(this.finder.pod(parameters)), port, origin).catch((error: unknown) => {
       throw new HttpFailure(502, errorMessage(error));
     });
     if (client.destroyed) return void target.destroy();
@@ -74,10 +75,10 @@ export class PortForwarder {
   }
 
   /** Rejects with a message for the client. */
-  private async connect(uid: string, port: number): Promise<Duplex> {
+  private async connect(uid: string, port: number, origin: ConnectionOrigin): Promise<Duplex> {
     const sandbox = (await this.runtime.listSandboxes(uid)).find(({ state }) => state === 'ready');
     if (sandbox === undefined) throw new Error('pod is not running');
-    return (await this.runtime.portForward(sandbox.id, port)) as Duplex;
+    return (await this.runtime.portForward(sandbox.id, port, origin)) as Duplex;
   }
 
   /** Forwards one connection. Never rejects: errors are sent on the error stream. */
@@ -94,7 +95,7 @@ export class PortForwarder {
     };
     signal.addEventListener('abort', onAbort, { once: true });
     try {
-      target = await this.connect(uid, port);
+      target = await this.connect(uid, port, 'pod');
       if (signal.aborted) return onAbort();
       await joinStreams(data, target);
       error.end();

@@ -359,7 +359,7 @@ describe("the node's HTTPS server", () => {
     const response = new Promise<string>((resolve) => data.once('data', (chunk: Buffer) => resolve(chunk.toString())));
     data.write('ping');
     expect(await response).toBe('ping');
-    expect(forward).toHaveBeenCalledWith(expect.any(String), 80);
+    expect(forward).toHaveBeenCalledWith(expect.any(String), 80, 'pod');
     socket.terminate();
     echo.close();
     forward.mockRestore();
@@ -374,13 +374,16 @@ describe("the node's HTTPS server", () => {
       headers: { connection: 'Upgrade', upgrade: 'tcp' },
     });
 
-    it('forwards the connection to a port of the pod', async () => {
+    it.each([
+      ['node', ''],
+      ['pod', '&origin=pod'],
+    ])('connects to a port of the pod from the %s', async (origin, query) => {
       const forward = jest.spyOn(runtime, 'portForward');
-      const request = https.request(tunnel('/podTunnel/default/web?port=80')).end();
+      const request = https.request(tunnel(`/podTunnel/default/web?port=80${query}`)).end();
       const [, socket] = (await once(request, 'upgrade')) as [unknown, Duplex];
       socket.write('ping');
       expect(String(await once(socket, 'data'))).toBe('ping');
-      expect(forward).toHaveBeenCalledWith(expect.any(String), 80);
+      expect(forward).toHaveBeenCalledWith(expect.any(String), 80, origin);
       forward.mockRestore();
       socket.destroy();
     });

@@ -8,6 +8,7 @@ import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
 import {
+  type ConnectionOrigin,
   type ContainerConfig,
   type ContainerResources,
   type ContainerRuntime,
@@ -25,6 +26,7 @@ import {
 } from '../container-runtime';
 import { engineSupportsRecursiveReadOnly } from '../recursive-read-only';
 import { isLocalImage, LocalImages } from '../local-image';
+import { PodPorts } from '../pod-ports';
 import { usageOf } from '../stats/cgroup-usage';
 import { machineStats } from '../stats/machine-stats';
 import { type PodStats } from '../stats/pod-stats';
@@ -41,13 +43,12 @@ import { attachToContainer, execInContainer } from './exec';
 import { ImageStore } from './image-store';
 import { DockerImageVolumes, type DockerImageVolumesOptions } from './image-volumes';
 import { Inspections } from './inspections';
-import { addPodAddress } from './ipv6';
+import { addPodAddress, checkProcess } from './ipv6';
 import { keys, type Owner, podAddressesOf } from './labels';
 import { PodNetwork, type PodNetworkConfig } from './network';
 import { type NodeContainer, NodeContainerNetwork } from './node-container-network';
 import { OomScores } from './oom-score';
 import { podStatsOf } from './pod-stats';
-import { forwardPort } from './port-forward';
 
 export interface DockerRuntimeOptions extends PodNetworkConfig, DockerImageVolumesOptions {
   /** Default: the socket in `DOCKER_HOST`, if that names one, else `/var/run/docker.sock`. */
@@ -81,6 +82,7 @@ const infoLifetimeMs = 60_000;
 /** Runs pods on a Docker engine. Containers have the dockershim's names and labels. */
 export class DockerRuntime implements ContainerRuntime {
   readonly podCgroups: HostPodCgroups;
+  private readonly ports: PodPorts;
   private readonly engine: Engine;
   private readonly owner: Owner;
   private readonly network: PodNetwork;
@@ -104,6 +106,7 @@ export class DockerRuntime implements ContainerRuntime {
     this.podCgroups = new HostPodCgroups(cluster, async () => (await this.cgroupDriver()) === 'cgroupfs');
     this.network = new PodNetwork(this.engine, options, options.logger);
     this.ownNetwork = nodeContainer && new NodeContainerNetwork(this.engine, options, nodeContainer);
+    this.ports = new PodPorts(clock, options.logger);
     this.images = new ImageStore(this.engine, clock);
     this.local = new LocalImages(this.engine);
     this.imageVolumes = new DockerImageVolumes(this.engine, options);
@@ -259,11 +262,20 @@ export class DockerRuntime implements ContainerRuntime {
     return undefined;
   }
 
-  async portForward(sandboxId: string, port: number): Promise<NodeJS.ReadWriteStream> {
+  async portForward(
+    sandboxId: string,
+    port: number,
+    origin: ConnectionOrigin = 'pod',
+  ): Promise<NodeJS.ReadWriteStream> {
     const info = await this.engine.call((docker) => docker.inspectContainer(sandboxId), 'not-found');
     if (!info.State.Running) throw new RuntimeError('not-found', `sandbox "${sandboxId}" is not running`);
     const ip = podAddressesOf(info.Config.Labels)?.ip ?? info.NetworkSettings.Networks[this.network.name]?.IPAddress;
-    return forwardPort({ pid: info.State.Pid, ...(ip === undefined || ip === '' ? {} : { ip }) }, port);
+    const findPid = async (): Promise<number> => {
+      // A node in a container always sees the engine's processes, which have no cgroups if the engine is rootless.
+      if (this.ownNetwork === undefined) await checkProcess(info.State.Pid, info.Id);
+      return info.State.Pid;
+    };
+    return this.ports.connect({ id: info.Id, ip: ip || undefined, findPid }, port, origin);
   }
 
   async stats(): Promise<readonly ContainerStats[]> {
@@ -334,6 +346,7 @@ export class DockerRuntime implements ContainerRuntime {
 
   async close(): Promise<void> {
     this.events.close();
+    this.ports.close();
     await Promise.all([this.imageVolumes.close(), this.ownNetwork?.close()]);
     this.engine.close();
   }

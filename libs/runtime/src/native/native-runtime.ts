@@ -12,6 +12,7 @@ import { execBounded } from '../bounded-exec';
 import { limitsOf } from '../cgroups/limits';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
 import {
+  type ConnectionOrigin,
   type ContainerConfig,
   type ContainerResources,
   type ContainerRuntime,
@@ -26,9 +27,9 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '../container-runtime';
-import { forwardPort } from '../docker/port-forward';
 import { ImageVolumes } from '../image-volumes';
 import { isLocalImage } from '../local-image';
+import { PodPorts } from '../pod-ports';
 import { usageOf } from '../stats/cgroup-usage';
 import { machineStats } from '../stats/machine-stats';
 import { type PodStats } from '../stats/pod-stats';
@@ -61,6 +62,7 @@ const rotationMs = 10_000;
  */
 export class NativeRuntime implements ContainerRuntime {
   readonly podCgroups: HostPodCgroups;
+  private readonly ports: PodPorts;
   private readonly layout: Layout;
   private readonly hub: EventHub;
   private opening: Promise<NativeServices> | undefined;
@@ -77,6 +79,7 @@ export class NativeRuntime implements ContainerRuntime {
 
   constructor(private readonly options: NativeRuntimeOptions) {
     this.layout = new Layout(options.directory);
+    this.ports = new PodPorts(options.clock, options.logger);
     this.hub = new EventHub(options.logger);
     this.podCgroups = new HostPodCgroups(options.cluster, () => Promise.resolve(options.rootless === undefined));
   }
@@ -238,12 +241,20 @@ export class NativeRuntime implements ContainerRuntime {
     return this.layout.log(id);
   }
 
-  async portForward(sandboxId: string, port: number): Promise<NodeJS.ReadWriteStream> {
+  async portForward(
+    sandboxId: string,
+    port: number,
+    origin: ConnectionOrigin = 'pod',
+  ): Promise<NodeJS.ReadWriteStream> {
     const { pause, config } = await this.sandbox(sandboxId);
     if (pause === undefined || !(await isAlive(pause))) {
       throw new RuntimeError('not-found', `sandbox "${sandboxId}" is not running`);
     }
-    return forwardPort({ pid: pause.pid, ...(config.ip === undefined ? {} : { ip: config.ip }) }, port);
+    return this.ports.connect(
+      { id: sandboxId, ip: config.ip, findPid: () => Promise.resolve(pause.pid) },
+      port,
+      origin,
+    );
   }
 
   async stats(): Promise<readonly ContainerStats[]> {
@@ -313,6 +324,7 @@ export class NativeRuntime implements ContainerRuntime {
     this.isClosed = true;
     this.rotation?.cancel();
     this.hub.close();
+    this.ports.close();
     const services = await this.opening?.catch(() => undefined);
     if (services !== undefined) await closeServices(services);
   }

@@ -91,10 +91,15 @@ export class NodeConnection {
     });
   }
 
-  /** Connects to a port of a pod through its node. @throws BadRequest with the agent's message, InternalError */
-  async tunnel(agent: AgentAddress, pod: DeepReadonly<Pod>, port: number): Promise<Duplex> {
+  /**
+   * Connects to a port of a pod through its node.
+   * @param origin `pod` makes the connection come from the pod's loopback address, which only port-forward may do
+   * @throws BadRequest with the agent's message, InternalError
+   */
+  async tunnel(agent: AgentAddress, pod: DeepReadonly<Pod>, port: number, origin?: 'pod'): Promise<Duplex> {
+    const query = origin === undefined ? `port=${port}` : `port=${port}&origin=${origin}`;
     const { namespace = '', name = '' } = pod.metadata ?? {};
-    const path = `/podTunnel/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}?port=${port}`;
+    const path = `/podTunnel/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}?${query}`;
     const response = await this.upgrade(agent, path, { upgrade: 'tcp' });
     if (!response.switched) throw await refusalOf(response.response);
     if (response.head.length > 0) response.socket.unshift(response.head);

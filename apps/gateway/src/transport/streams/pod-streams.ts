@@ -60,7 +60,7 @@ export class PodStreams {
       if (spoken.test(protocol)) return this.passOn(upgrade, protocol, agent, path);
       if (!isCommand) {
         const ports = portsOf(query);
-        const open = (port: number): Promise<Duplex> => this.nodes.tunnel(agent, pod, port);
+        const open = (port: number): Promise<Duplex> => this.nodes.tunnel(agent, pod, port, 'pod');
         return serveWebSocketPortForward(await acceptWebSocket(upgrade, protocol), ports, protocol, open);
       }
       const socket = await this.agentSocket(upgrade.client, agent, path, agentProtocol);
