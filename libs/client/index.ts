@@ -15,5 +15,17 @@ export { type Connection, readWatchEvents, type WatchEvent } from './src/connect
 export { createHttpClient, HttpConnection, type HttpConnectionOptions } from './src/http-client';
 export { type Reply, TransportError } from './src/transport';
 export { type ClosableObjectClient, createTransportClient } from './src/transport-client';
-export { openTunnel } from './src/proxy-tunnel';
-export { type ClusterAccess, KubeconfigError, loadKubeconfig, readContext } from './src/load-kubeconfig';
+export { identityHeaders, openPool, type ServerAccess, streamOptionsOf } from './src/server-access';
+export { isLoopback, proxyFor } from './src/proxy-variables';
+export { certificatesIn, systemCas } from './src/system-cas';
+export { type ClusterAccess, kubeconfigPaths, loadKubeconfig, readContext } from './src/load-kubeconfig';
+export {
+  dataIn,
+  findEntry,
+  impersonationOf,
+  KubeconfigError,
+  listIn,
+  parseKubeconfig,
+  textIn,
+} from './src/parse-kubeconfig';
+export { createKubeconfigClient, KubeconfigConnection } from './src/kubeconfig-connection';

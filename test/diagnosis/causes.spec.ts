@@ -1,5 +1,5 @@
 import { Cluster, resources } from 'nestor/testing';
-import { type ClusterAccess, createHttpClient, loadKubeconfig } from '#client';
+import { type ServerAccess, createHttpClient, loadKubeconfig } from '#client';
 import { type Cause, type CauseId, causesOf, diagnose, traceConnection, traceUrl } from '#diagnosis';
 import { gather, type Gathered } from '#diagnosis/gather';
 import { type KubernetesObject, systemClock } from '#machinery';
@@ -128,7 +128,7 @@ let snapshot: Gathered;
 let causes: Cause[];
 const inNamespace = (name: string): Cause[] => causesOf(causes, { kind: 'Namespace', name });
 
-function read(access: Omit<ClusterAccess, 'context'>): Promise<Gathered> {
+function read(access: ServerAccess): Promise<Gathered> {
   const client = createHttpClient({ ...access, clock: systemClock, random: Math.random, userAgent: 'test' });
   return gather(client, { fallbackNamespaces: ['web'], now: cluster.clock.now() }).finally(() => client.close());
 }

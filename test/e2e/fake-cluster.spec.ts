@@ -5,9 +5,9 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { loadKubeconfig } from '#client';
 import { type EndpointSlice } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { readKubeconfig } from '#pki';
 import { eventually } from '../tools/eventually';
 import { helmPath, kubectlPath } from '../tools/kubernetes-clients';
 import { NestorCluster } from '../tools/nestor';
@@ -348,9 +348,9 @@ describe('a cluster of simulated nodes', () => {
 
   it('gives a user a role in one namespace, and ends that access for good', async () => {
     const add = (...flags: string[]): Promise<{ stdout: string }> => cluster.nestor('user', 'add', 'ann', ...flags);
-    const as = (config: string, path: string): Promise<number | undefined> => {
-      const { server, caPem: ca, credentials } = readKubeconfig(config);
-      const headers = { authorization: `Bearer ${(credentials as { token: string }).token}` };
+    const as = async (config: string, path: string): Promise<number | undefined> => {
+      const { server, ca, token } = await loadKubeconfig({ content: config });
+      const headers = { authorization: `Bearer ${token}` };
       return new Promise((resolve, reject) => {
         get(server + path, { ca, headers, agent: false }, (response) => resolve(response.resume().statusCode)).on(
           'error',

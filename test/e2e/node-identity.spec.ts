@@ -4,9 +4,9 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type CertificateSigningRequest, type Node, type Pod, resources } from '#api';
-import { type ClosableObjectClient, createHttpClient } from '#client';
+import { type ClosableObjectClient, createHttpClient, type ClusterAccess, loadKubeconfig } from '#client';
 import { systemClock } from '#machinery';
-import { createCertificateRequest, identityOf, type KeyPair, readKubeconfig } from '#pki';
+import { createCertificateRequest, identityOf, readClusterInfo } from '#pki';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 
@@ -30,16 +30,8 @@ describe('a node that joins', () => {
   };
   const createToken = async (...more: string[]): Promise<string[]> =>
     (await cluster.nestor('token', 'create', ...more)).stdout.trim().split(' ');
-  const credentialsOf = (name: string): ReturnType<typeof readKubeconfig> =>
-    readKubeconfig(readFileSync(join(home, name, 'identity/kubelet.conf'), 'utf8'));
-  const clientOf = (credentials: KeyPair | { token: string } | undefined): ClosableObjectClient => {
-    const { server, caPem } = readKubeconfig(readFileSync(cluster.kubeconfig, 'utf8'));
-    const who =
-      credentials === undefined
-        ? {}
-        : 'token' in credentials
-          ? credentials
-          : { cert: credentials.certificatePem, key: credentials.keyPem };
+  const clientOf = (who: Partial<ClusterAccess> | undefined): ClosableObjectClient => {
+    const { server, caPem } = readClusterInfo(readFileSync(cluster.kubeconfig, 'utf8'))!;
     const client = createHttpClient({
       server,
       ca: caPem,
@@ -94,8 +86,8 @@ describe('a node that joins', () => {
 
   it('obtains a certificate, and stores it readable only by its owner', async () => {
     expect(await joinAs('worker')).toContain('Node worker has joined the cluster at https://');
-    const { credentials } = credentialsOf('worker');
-    expect(identityOf((credentials as KeyPair).certificatePem)).toEqual({
+    const credentials = await loadKubeconfig({ kubeconfig: join(home, 'worker/identity/kubelet.conf') });
+    expect(identityOf(credentials.cert!)).toEqual({
       commonName: 'system:node:worker',
       organizations: ['system:nodes'],
     });
@@ -258,7 +250,7 @@ describe('a node that joins', () => {
 
   it('administrators can approve certificates for other clients', async () => {
     const signerName = 'kubernetes.io/kube-apiserver-client';
-    const admin = clientOf(readKubeconfig(readFileSync(cluster.kubeconfig, 'utf8')).credentials);
+    const admin = clientOf(await loadKubeconfig({ kubeconfig: cluster.kubeconfig }));
     const request = await admin.create(
       resources.certificateSigningRequests,
       await csr({ signerName }, { commonName: 'jane', organizations: ['devs'] }),

@@ -1,8 +1,7 @@
 import { resources as api } from '#api';
-import { createHttpClient } from '#client';
+import { createHttpClient, loadKubeconfig } from '#client';
 import { leaseElector } from '#controller';
 import { ApiError, type KubernetesObject, systemClock } from '#machinery';
-import { readKubeconfig } from '#pki';
 import { silentLogger } from '#telemetry';
 import fc from 'fast-check';
 import { access, readFile } from 'node:fs/promises';
@@ -98,9 +97,7 @@ test('a wait that times out reports conditions and events', async () => {
 test('serves HTTPS clients with the kubeconfig, and removes the kubeconfig file on stop', async () => {
   const path = await cluster.writeKubeconfig();
   expect(await readFile(path, 'utf8')).toBe(cluster.kubeconfig);
-  const { server, caPem: ca, credentials } = readKubeconfig(cluster.kubeconfig);
-  if ('token' in credentials) throw new Error('certificates are expected');
-  const { certificatePem: cert, keyPem: key } = credentials;
+  const { server, ca, cert, key } = await loadKubeconfig({ kubeconfig: path });
   const client = createHttpClient({
     server,
     ca,

@@ -35,6 +35,8 @@ export async function runCredentialPlugin(
   env: NodeJS.ProcessEnv,
 ): Promise<ExecCredential> {
   const interactive = exec.interactiveMode !== 'Never' && process.stdin.isTTY === true;
+  if (exec.interactiveMode === 'Always' && !interactive)
+    throw new Error(`the credential plugin ${exec.command} needs a terminal as standard input`);
   const spec = { interactive, ...(exec.provideClusterInfo ? { cluster } : {}) };
   const command = exec.command.includes('/') ? resolve(dirname(file), exec.command) : exec.command;
   const child = spawn(command, exec.args ?? [], {
@@ -52,7 +54,7 @@ export async function runCredentialPlugin(
       closed,
     ]);
     if (child.exitCode !== 0) throw new Error(`it ended with ${child.exitCode ?? child.signalCode}`);
-    return parseCredential(output.toString());
+    return parseCredential(output.toString(), exec);
   } catch (error) {
     const hint = exec.installHint === undefined ? '' : `\n${exec.installHint}`;
     throw new Error(`the credential plugin ${exec.command} failed: ${errorMessage(error)}${hint}`, { cause: error });
@@ -61,14 +63,17 @@ export async function runCredentialPlugin(
   }
 }
 
-function parseCredential(output: string): ExecCredential {
+function parseCredential(output: string, exec: ExecConfig): ExecCredential {
   let status: ExecCredential | undefined;
+  let apiVersion: string | undefined;
   try {
-    ({ status } = JSON.parse(output) as { status?: ExecCredential });
+    ({ status, apiVersion } = JSON.parse(output) as { status?: ExecCredential; apiVersion?: string });
   } catch {
     // The parser's message would quote the output, which may hold a token.
     throw new Error('its output is not JSON');
   }
+  if (apiVersion !== undefined && apiVersion !== exec.apiVersion)
+    throw new Error(`it returned ${apiVersion}, but the kubeconfig asks for ${exec.apiVersion}`);
   if (!status?.token && !status?.clientKeyData) throw new Error('it returned neither a token nor a certificate');
   return status;
 }

@@ -1,32 +1,14 @@
-import { createSecureContext } from 'node:tls';
-import { type buildConnector, type Dispatcher, type Pool } from 'undici';
+import { type Dispatcher, type Pool } from 'undici';
 import { type Clock, decodeJson, encodeJson } from '#machinery';
 import { type Connection, readWatchEvents, type WatchEvent } from './connection';
 import { type Fence, fenceHeader, formatFence } from './fence';
 import { type RawCall } from './object-client';
-import { openTunnel } from './proxy-tunnel';
 import { toApiError } from './retry';
+import { identityHeaders, openPool, type ServerAccess } from './server-access';
 import { type ClosableObjectClient, createTransportClient } from './transport-client';
 import { type Body, type Reply, TransportError } from './transport';
 
-export interface HttpClientOptions {
-  /** `https://127.0.0.1:6443`. Behind a proxy such as Rancher it has a path. */
-  readonly server: string;
-  /** The CA certificate in PEM format. Default: the system's CAs. */
-  readonly ca?: string | Buffer;
-  /** The name to expect in the server's certificate. Default: the host of `server`. */
-  readonly servername?: string;
-  /** Accept any certificate, as a kubeconfig with `insecure-skip-tls-verify` asks. */
-  readonly isInsecure?: boolean;
-  /** The client certificate and its key in PEM format … */
-  readonly cert?: string | Buffer;
-  readonly key?: string | Buffer;
-  /** … or a bearer token, read before each request. */
-  readonly token?: string | (() => string);
-  /** An HTTP or HTTPS proxy, with its login if it needs one. */
-  readonly proxyUrl?: string;
-  /** The `Impersonate-…` headers of each request. */
-  readonly impersonation?: Readonly<Record<string, string | string[]>>;
+export interface HttpClientOptions extends ServerAccess {
   /** Time limit for each attempt. Default 10 s. */
   readonly deadlineMs?: number;
   readonly clock: Clock;
@@ -68,7 +50,7 @@ export class HttpConnection implements Connection {
   async call(call: RawCall): Promise<Reply> {
     const request = this.requestOf(call);
     try {
-      const pool = await (this.pools.calls ??= this.openPool(this.options.connections ?? 8));
+      const pool = await (this.pools.calls ??= openPool(this.options, this.options.connections ?? 8));
       return await replyOf(await pool.request({ ...request, signal: AbortSignal.timeout(this.deadlineMs) }));
     } catch (error) {
       throw this.noResponse(call, error);
@@ -80,7 +62,7 @@ export class HttpConnection implements Connection {
     const request = { ...this.requestOf(call), signal, headersTimeout: this.deadlineMs, bodyTimeout: 0 };
     let refusal: Reply;
     try {
-      const pool = await (this.pools.watches ??= this.openPool(null));
+      const pool = await (this.pools.watches ??= openPool(this.options, null));
       const response = await pool.request(request);
       // The reader gets the error, too. Without a listener, closing a watch that nobody reads yet would end the process.
       if (response.statusCode === 200) return readWatchEvents(response.body.on('error', () => undefined));
@@ -99,30 +81,15 @@ export class HttpConnection implements Connection {
     }
   }
 
-  private async openPool(connections: number | null): Promise<Pool> {
-    // Loaded on demand, because components in one process never use HTTPS.
-    const undici = await import('undici');
-    const { server, ca, cert, key, isInsecure, proxyUrl } = this.options;
-    // Otherwise each connection, and so each watch, would parse the certificates and the key again.
-    const secureContext = createSecureContext({ ca, cert, key });
-    const tls = { secureContext, ...(isInsecure ? { rejectUnauthorized: false } : {}) };
-    const connect = proxyUrl === undefined ? tls : throughProxy(proxyUrl, server, undici.buildConnector(tls));
-    return new undici.Pool(new URL(server).origin, { connections, connect });
-  }
-
   private requestOf({ method, path, contentType, body, fence }: RawCall): Dispatcher.RequestOptions {
-    const { servername, token, userAgent, impersonation } = this.options;
-    const bearer = typeof token === 'function' ? token() : token;
     return {
       method,
       path: this.prefix + path,
-      ...(servername === undefined ? {} : { servername }),
       headers: {
         accept: 'application/json',
-        'user-agent': userAgent,
-        ...impersonation,
+        'user-agent': this.options.userAgent,
+        ...identityHeaders(this.options),
         ...(fence === undefined ? {} : { [fenceHeader]: formatFence(fence) }),
-        ...(bearer === undefined ? {} : { authorization: `Bearer ${bearer}` }),
         ...(body === undefined ? {} : { 'content-type': contentType ?? 'application/json' }),
       },
       body: body === undefined ? undefined : encodeJson(body),
@@ -134,16 +101,6 @@ export class HttpConnection implements Connection {
     const text = name === 'TimeoutError' ? `no response within ${this.deadlineMs} ms` : message;
     return new TransportError(`${method} ${this.options.server}${path}: ${text}`, unsent.has(code));
   }
-}
-
-function throughProxy(proxyUrl: string, server: string, startTls: buildConnector.connector): buildConnector.connector {
-  return (options, done) => {
-    openTunnel(proxyUrl, server)
-      .then((httpSocket) =>
-        options.protocol === 'https:' ? startTls({ ...options, httpSocket }, done) : done(null, httpSocket),
-      )
-      .catch((error: Error) => done(error, null));
-  };
 }
 
 async function replyOf({ statusCode, headers, body }: Dispatcher.ResponseData): Promise<Reply> {

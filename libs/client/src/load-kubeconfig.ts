@@ -2,9 +2,20 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { errorMessage, isObject, utf8HeaderValue } from '#machinery';
+import { errorMessage, isObject } from '#machinery';
 import { type ExecConfig, runCredentialPlugin } from './exec-credential';
 import { type HttpClientOptions } from './http-client';
+import {
+  dataIn,
+  type Entry,
+  findEntry,
+  impersonationOf,
+  KubeconfigError,
+  listIn,
+  parseKubeconfig,
+  textIn,
+} from './parse-kubeconfig';
+import { proxyFor } from './proxy-variables';
 
 export interface KubeconfigChoice {
   /** Default: the files in `KUBECONFIG`, or `~/.kube/config`. */
@@ -13,52 +24,50 @@ export interface KubeconfigChoice {
   readonly content?: string;
   /** Default: the current context. */
   readonly context?: string;
+  /** The cluster runs on this machine, so `HTTPS_PROXY` does not apply, whatever its address. */
+  readonly isLocal?: boolean;
   readonly env?: NodeJS.ProcessEnv;
 }
 
-type Connection = Pick<HttpClientOptions, 'server' | 'ca' | 'cert' | 'key' | 'servername' | 'isInsecure' | 'proxyUrl'>;
+interface Connection extends Pick<HttpClientOptions, 'server' | 'servername' | 'isInsecure' | 'proxyUrl'> {
+  readonly ca?: string;
+}
 
-/** Spread it into the options of `createHttpClient`. */
+/** For `createKubeconfigClient`, `KubeconfigConnection` and `streamOptionsOf`. */
 export interface ClusterAccess extends Connection {
+  readonly cert?: string;
+  readonly key?: string;
   readonly token?: string;
+  readonly basicAuth?: string;
   readonly impersonation?: HttpClientOptions['impersonation'];
   readonly context: string;
   /** The namespace of the context, if it has one. */
   readonly namespace?: string;
+  /** Reads the same context again, for new credentials. */
+  readonly reload: () => Promise<ClusterAccess>;
 }
 
-export class KubeconfigError extends Error {
-  override readonly name = 'KubeconfigError';
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-interface Entry {
-  readonly file: string;
-  readonly fields: Fields;
-}
-
-/** Ignoring these would send requests as another user than kubectl does. */
-const unsupported = ['auth-provider', 'username'];
+const proxySchemes = /^(https?|socks5h?):\/\//i;
 
 /**
  * Finds the server and the credentials as kubectl does: of several files, the first that has a name wins. A credential plugin runs
- * once, so call this again when its token has expired.
+ * once, so call `reload` when its token has expired.
  * @throws KubeconfigError
  */
 export async function loadKubeconfig(choice: KubeconfigChoice = {}): Promise<ClusterAccess> {
   const { files, name, chosen, cluster } = await chooseContext(choice);
   const userName = textIn(chosen, 'user');
   const user = userName === undefined ? { file: chosen.file, fields: {} } : findEntry(files, 'user', userName);
-  const other = unsupported.find((field) => user.fields[field]);
-  if (other !== undefined) throw new KubeconfigError(`the context "${name}" uses ${other}, which is not supported`);
-  const connection = await connectionTo(cluster);
+  const { env = process.env, isLocal = false } = choice;
+  const connection = await connectionTo(cluster, isLocal ? {} : env);
   return {
     context: name,
     namespace: textIn(chosen, 'namespace'),
     ...connection,
     impersonation: impersonationOf(user),
-    ...(await credentialsOf(user, connection, choice.env ?? process.env)),
+    // As kubectl, never send credentials without TLS.
+    ...(connection.server.startsWith('https:') && (await credentialsOf(user, pluginInfoOf(cluster, connection), env))),
+    reload: () => loadKubeconfig({ ...choice, context: name }),
   };
 }
 
@@ -69,11 +78,11 @@ export async function readContext(choice: KubeconfigChoice = {}): Promise<{ serv
 }
 
 async function chooseContext({ kubeconfig, content, context, env = process.env }: KubeconfigChoice) {
-  const candidates = kubeconfig === undefined ? defaultFiles(env) : [kubeconfig];
+  const candidates = kubeconfig === undefined ? kubeconfigPaths(env) : [kubeconfig];
   const files = await Promise.all(
     content === undefined
-      ? candidates.filter((file) => existsSync(file)).map(async (file) => parseFile(file, await read(file)))
-      : [parseFile('the given text', content)],
+      ? candidates.filter((file) => existsSync(file)).map(async (file) => parseKubeconfig(file, await read(file)))
+      : [parseKubeconfig('the given text', content)],
   );
   if (files.length === 0) throw new KubeconfigError(`there is no kubeconfig at ${candidates.join(' or ')}`);
   const name = context ?? files.map((file) => textIn(file, 'current-context')).find(Boolean);
@@ -84,9 +93,15 @@ async function chooseContext({ kubeconfig, content, context, env = process.env }
   return { files, name, chosen, cluster };
 }
 
-function defaultFiles(env: NodeJS.ProcessEnv): string[] {
-  const listed = (env['KUBECONFIG'] ?? '').split(delimiter).filter(Boolean);
-  return listed.length > 0 ? listed : [join(env['HOME'] || homedir(), '.kube', 'config')];
+/** The files that kubectl reads, in its order. */
+export function kubeconfigPaths(env: NodeJS.ProcessEnv): string[] {
+  const listed = (env['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
+  if (listed.length > 0) return [...new Set(listed.map((path) => resolve(path)))];
+  const { HOME, HOMEDRIVE = '', HOMEPATH = '', USERPROFILE } = env;
+  const homes = process.platform === 'win32' ? [HOME, HOMEDRIVE + HOMEPATH, USERPROFILE] : [HOME];
+  const configIn = (home: string): string => join(home, '.kube', 'config');
+  const existing = homes.flatMap((home) => (home ? configIn(home) : [])).find(existsSync);
+  return [existing ?? configIn(HOME || homedir())];
 }
 
 function read(file: string): Promise<string> {
@@ -95,94 +110,97 @@ function read(file: string): Promise<string> {
   });
 }
 
-async function parseFile(file: string, text: string): Promise<Entry> {
-  const { parseDocument } = await import('yaml');
-  const document = parseDocument(text);
-  // The parser's message would quote the file, which holds credentials.
-  const fields: unknown = document.errors.length === 0 ? (document.toJS() ?? {}) : undefined;
-  if (!isObject(fields)) throw new KubeconfigError(`${file} is not a kubeconfig: it is not a valid YAML object`);
-  return { file, fields };
-}
-
-function findEntry(files: readonly Entry[], type: 'context' | 'cluster' | 'user', name: string): Entry {
-  const entries = files.flatMap(({ file, fields }) => {
-    const list: unknown = fields[`${type}s`];
-    return Array.isArray(list) ? list.filter(isObject).map((item) => ({ file, item })) : [];
-  });
-  const found = entries.find(({ item }) => item['name'] === name);
-  if (found === undefined) {
-    const names = entries.map(({ item }) => item['name'] as string).join(', ') || 'none';
-    throw new KubeconfigError(`the kubeconfig has no ${type} "${name}"; it has: ${names}`);
-  }
-  const fields = found.item[type];
-  return { file: found.file, fields: isObject(fields) ? fields : {} };
-}
-
-function textIn({ fields }: Entry, name: string): string | undefined {
-  const value = fields[name];
-  return typeof value === 'string' && value !== '' ? value : undefined;
-}
-
 /** The value of `<name>-data`, or the content of the file in `<name>`. */
 async function contentOf(entry: Entry, name: string): Promise<string | undefined> {
-  const [data, path] = [textIn(entry, `${name}-data`), textIn(entry, name)];
-  if (data !== undefined) return Buffer.from(data, 'base64').toString('utf8');
-  return path === undefined ? undefined : read(resolve(dirname(entry.file), path));
+  const [data, path] = [dataIn(entry, name), textIn(entry, name)];
+  if (path === undefined) return data;
+  if (data !== undefined) throw bothGiven(entry, name, `${name}-data`);
+  return read(resolve(dirname(entry.file), path));
 }
 
-async function connectionTo(cluster: Entry): Promise<Connection> {
+function bothGiven({ file }: Entry, one: string, other: string): KubeconfigError {
+  return new KubeconfigError(`${file} has both ${one} and ${other}; remove one of them`);
+}
+
+async function connectionTo(cluster: Entry, env: NodeJS.ProcessEnv): Promise<Connection> {
   const server = textIn(cluster, 'server') ?? '';
   if (!/^https?:\/\//.test(server) || !URL.canParse(server)) {
     throw new KubeconfigError(`the server "${server}" in ${cluster.file} is not an http or https URL`);
   }
+  const ca = await contentOf(cluster, 'certificate-authority');
+  // kubectl reads YAML 1.1, which has more words for true.
+  const isInsecure = /^(true|y|yes|on)$/i.test(String(cluster.fields['insecure-skip-tls-verify']));
+  if (isInsecure && ca !== undefined) throw bothGiven(cluster, 'certificate-authority', 'insecure-skip-tls-verify');
   return {
     server,
-    ca: await contentOf(cluster, 'certificate-authority'),
+    ca,
+    isInsecure,
     servername: textIn(cluster, 'tls-server-name'),
-    isInsecure: cluster.fields['insecure-skip-tls-verify'] === true,
-    proxyUrl: proxyOf(cluster),
+    proxyUrl: proxyOf(cluster, server, env),
   };
 }
 
-function proxyOf(cluster: Entry): string | undefined {
+function proxyOf(cluster: Entry, server: string, env: NodeJS.ProcessEnv): string | undefined {
   const url = textIn(cluster, 'proxy-url');
-  if (url === undefined || (/^https?:\/\//.test(url) && URL.canParse(url))) return url;
   // The URL may hold a password.
-  throw new KubeconfigError(`the proxy-url in ${cluster.file} is not an http or https URL; SOCKS is not supported`);
+  if (url !== undefined && !(proxySchemes.test(url) && URL.canParse(url)))
+    throw new KubeconfigError(`the proxy-url in ${cluster.file} is not an http, https or socks5 URL`);
+  try {
+    return url ?? proxyFor(new URL(server), env, proxySchemes)?.href;
+  } catch (error) {
+    throw new KubeconfigError(errorMessage(error));
+  }
 }
 
-function impersonationOf(user: Entry): ClusterAccess['impersonation'] {
-  const { 'as-groups': groups, 'as-user-extra': extra } = user.fields;
-  const extras = Object.entries(isObject(extra) ? extra : {});
-  const headers: [string, unknown][] = [
-    ['impersonate-user', textIn(user, 'as')],
-    ['impersonate-uid', textIn(user, 'as-uid')],
-    ['impersonate-group', groups],
-    ...extras.map(([key, values]): [string, unknown] => [`impersonate-extra-${encodeURIComponent(key)}`, values]),
-  ];
-  const given = headers
-    .map(([name, values]) => [name, [values ?? []].flat().map(String).map(utf8HeaderValue)] as const)
-    .filter(([, values]) => values.length > 0);
-  if (given.length === 0) return undefined;
-  if (textIn(user, 'as') === undefined)
-    throw new KubeconfigError(`a user in ${user.file} has as-uid, as-groups or as-user-extra without as; add it`);
-  return Object.fromEntries(given);
+/** What a plugin with `provideClusterInfo` learns about the cluster. */
+function pluginInfoOf(cluster: Entry, { server, ca, servername, isInsecure }: Connection): object {
+  const own = listIn(cluster, 'extensions').find(({ name }) => name === 'client.authentication.k8s.io/exec');
+  return {
+    server,
+    'tls-server-name': servername,
+    'insecure-skip-tls-verify': isInsecure || undefined,
+    'certificate-authority-data': ca && Buffer.from(ca).toString('base64'),
+    'proxy-url': textIn(cluster, 'proxy-url'),
+    config: own?.['extension'] ?? null,
+  };
 }
 
 async function credentialsOf(
   user: Entry,
-  { server, ca }: Connection,
+  cluster: object,
   env: NodeJS.ProcessEnv,
-): Promise<Pick<ClusterAccess, 'token' | 'cert' | 'key'>> {
-  // As kubectl, never send credentials without TLS.
-  if (!server.startsWith('https:')) return {};
-  const token = textIn(user, 'token') ?? (await contentOf(user, 'tokenFile'))?.trim();
-  const [cert, key] = [await contentOf(user, 'client-certificate'), await contentOf(user, 'client-key')];
+): Promise<Pick<ClusterAccess, 'token' | 'basicAuth' | 'cert' | 'key'>> {
+  const token = await tokenOf(user);
+  const username = textIn(user, 'username');
+  const basicAuth = username && `${username}:${textIn(user, 'password') ?? ''}`;
+  if (token && basicAuth) throw bothGiven(user, 'token', 'username');
+  const cert = await contentOf(user, 'client-certificate');
+  const key = cert && (await contentOf(user, 'client-key'));
+  if (cert && !key) throw new KubeconfigError(`${user.file} has a client-certificate without a client-key`);
   const exec = user.fields['exec'] as ExecConfig | undefined;
-  if (!exec?.command || token !== undefined || key !== undefined) return { token, cert, key };
-  const cluster = { server, 'certificate-authority-data': ca && Buffer.from(ca).toString('base64') };
+  if (!exec || token || basicAuth || cert) return { token, basicAuth, cert, key };
+  if (!exec.command) throw new KubeconfigError(`exec in ${user.file} has no command`);
   const credential = await runCredentialPlugin(exec, user.file, cluster, env).catch((error: Error) => {
     throw new KubeconfigError(error.message, { cause: error });
   });
   return { token: credential.token, cert: credential.clientCertificateData, key: credential.clientKeyData };
+}
+
+/** As in client-go, `tokenFile` takes precedence while it can be read. */
+async function tokenOf(user: Entry): Promise<string | undefined> {
+  const token = textIn(user, 'token');
+  const fromFile = await contentOf(user, 'tokenFile').catch((error: unknown) => {
+    if (token === undefined) throw error;
+  });
+  return fromFile?.trim() || (token ?? providerTokenOf(user));
+}
+
+/** The ID token that kubectl has saved. Only kubectl refreshes it, because that rewrites the kubeconfig. */
+function providerTokenOf({ file, fields }: Entry): string | undefined {
+  const provider = fields['auth-provider'];
+  if (!isObject(provider)) return undefined;
+  const { name, config } = provider;
+  const token = name === 'oidc' && isObject(config) ? textIn({ file, fields: config }, 'id-token') : undefined;
+  if (token !== undefined) return token;
+  throw new KubeconfigError(`the auth-provider in ${file} is not oidc with an id-token; use an exec plugin`);
 }

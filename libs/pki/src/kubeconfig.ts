@@ -10,7 +10,10 @@ export interface ClusterInfo {
 export interface KubeconfigOptions {
   /** `https://127.0.0.1:6443` */
   readonly server: string;
-  readonly caPem: string;
+  /** Default: the system's CAs. */
+  readonly caPem?: string;
+  /** Further fields of the cluster, such as `tls-server-name`. */
+  readonly cluster?: object;
   readonly credentials: KeyPair | { readonly token: string };
   /** Name of cluster, user and context. Default `nestor`. */
   readonly name?: string;
@@ -24,7 +27,9 @@ export function kubeconfig(options: KubeconfigOptions): string {
     {
       apiVersion: 'v1',
       kind: 'Config',
-      clusters: [{ name, cluster: { server, 'certificate-authority-data': base64(caPem) } }],
+      clusters: [
+        { name, cluster: { server, 'certificate-authority-data': caPem && base64(caPem), ...options.cluster } },
+      ],
       users: [
         {
           name,
@@ -72,20 +77,6 @@ export function readClusterInfo(text: string): ClusterInfo | undefined {
   const { server, 'certificate-authority-data': ca } = config?.clusters?.[0]?.cluster ?? {};
   if (typeof server !== 'string' || typeof ca !== 'string') return undefined;
   return { server, caPem: fromBase64(ca) };
-}
-
-/** Reads a kubeconfig in the form that `kubeconfig` writes. @throws Error if it lacks the cluster or credentials */
-export function readKubeconfig(
-  text: string,
-): ClusterInfo & { readonly credentials: KeyPair | { readonly token: string } } {
-  const info = readClusterInfo(text);
-  const config = parse(text) as { users?: { user?: Readonly<Record<string, string | undefined>> }[] };
-  const { token, ...user } = config.users?.[0]?.user ?? {};
-  const [certificate, key] = [user['client-certificate-data'], user['client-key-data']];
-  if (info === undefined) throw new Error('the kubeconfig names no cluster');
-  if (token !== undefined) return { ...info, credentials: { token } };
-  if (certificate === undefined || key === undefined) throw new Error('the kubeconfig has no credentials');
-  return { ...info, credentials: { certificatePem: fromBase64(certificate), keyPem: fromBase64(key) } };
 }
 
 function fromBase64(text: string): string {

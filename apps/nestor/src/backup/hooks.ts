@@ -1,8 +1,8 @@
 import { type IncomingMessage } from 'node:http';
 import { WebSocket } from 'ws';
 import { type Pod } from '#api';
+import { type ServerAccess, streamOptionsOf } from '#client';
 import { type DeepReadonly, formatDuration, parseDuration, type Status } from '#machinery';
-import { type ServerAccess } from '#pki';
 import { channel } from '#streaming';
 
 export type HookPhase = 'pre' | 'post';
@@ -59,20 +59,15 @@ function parseCommand(text: string): readonly string[] {
 }
 
 /** Runs a hook through the API, as `kubectl exec` does. After a timeout, the command may go on in the container. */
-export function execHook(
-  { server, caPem, credentials }: Required<ServerAccess>,
+export async function execHook(
+  access: ServerAccess,
   { metadata }: DeepReadonly<Pod>,
   { container, command, timeoutMs }: Hook,
 ): Promise<void> {
-  const url = new URL(`/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}/exec`, server);
+  const url = new URL(`/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}/exec`, access.server);
   url.search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' }).toString();
   for (const part of command) url.searchParams.append('command', part);
-  const socket = new WebSocket(url, 'v5.channel.k8s.io', {
-    ca: caPem,
-    ...('token' in credentials
-      ? { headers: { authorization: `Bearer ${credentials.token}` } }
-      : { cert: credentials.certificatePem, key: credentials.keyPem }),
-  });
+  const socket = new WebSocket(url, 'v5.channel.k8s.io', await streamOptionsOf(access));
   let timer: NodeJS.Timeout;
   return new Promise<void>((resolve, reject) => {
     let [errors, status] = ['', ''];

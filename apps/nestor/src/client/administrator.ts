@@ -1,10 +1,14 @@
 import { statSync } from 'node:fs';
-import { type ClosableObjectClient, createHttpClient } from '#client';
-import { hasReason, systemClock } from '#machinery';
-import { type ServerAccess } from '#pki';
+import {
+  type ClosableObjectClient,
+  type ClusterAccess,
+  createKubeconfigClient,
+  KubeconfigError,
+  loadKubeconfig,
+} from '#client';
+import { hasReason } from '#machinery';
 import { dataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
-import { readClusterKubeconfig } from './cluster-kubeconfig';
 
 /** Selects the cluster: that of `kubeconfig`, or by default the one in the data directory. */
 export interface AdministratorOptions {
@@ -13,15 +17,15 @@ export interface AdministratorOptions {
 }
 
 /** The server and the credentials of a kubeconfig's current context. */
-export async function readCredentials({
-  dataDir,
-  kubeconfig = dataDirectory(dataDir).kubeconfig,
-}: AdministratorOptions): Promise<Required<ServerAccess>> {
+export async function readCredentials(options: AdministratorOptions): Promise<ClusterAccess> {
+  const { dataDir, kubeconfig = dataDirectory(dataDir).kubeconfig } = options;
   if (statSync(kubeconfig, { throwIfNoEntry: false }) === undefined)
     throw new UserError(
       `there is no kubeconfig at ${kubeconfig}; start a cluster, or select one with --name or --kubeconfig`,
     );
-  return readClusterKubeconfig(kubeconfig);
+  return loadKubeconfig({ kubeconfig, isLocal: options.kubeconfig === undefined }).catch((error: unknown) => {
+    throw error instanceof KubeconfigError ? new UserError(error.message, { cause: error }) : error;
+  });
 }
 
 /** Calls `use` with an API client that has administrator rights, and closes the client afterwards. */
@@ -34,22 +38,16 @@ export async function asAdministrator<T>(
 
 /** Calls `use` with an API client for the cluster, and closes the client afterwards. */
 export async function withCluster<T>(
-  { server, caPem, credentials }: Required<ServerAccess>,
+  access: ClusterAccess,
   use: (client: ClosableObjectClient) => Promise<T>,
 ): Promise<T> {
-  const client = createHttpClient({
-    server,
-    ca: caPem,
-    clock: systemClock,
-    random: Math.random,
-    userAgent: 'nestor/v1.36.2',
-    connections: 1,
-    ...('token' in credentials ? credentials : { cert: credentials.certificatePem, key: credentials.keyPem }),
-  });
+  const client = createKubeconfigClient(access, { userAgent: 'nestor/v1.36.2', connections: 1 });
   try {
     return await use(client);
   } catch (error) {
-    if (hasReason(error, 'ServiceUnavailable')) throw new UserError(`the cluster at ${server} does not respond`);
+    const through = access.proxyUrl === undefined ? '' : ` through the proxy ${new URL(access.proxyUrl).host}`;
+    if (hasReason(error, 'ServiceUnavailable'))
+      throw new UserError(`the cluster at ${access.server} does not respond${through}`);
     throw error;
   } finally {
     await client.close();

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
-import { type ClusterAccess, loadKubeconfig } from '#client';
-import { kubeconfigPaths } from '../contexts/kubeconfig-files';
+import { type ClusterAccess, kubeconfigPaths, loadKubeconfig } from '#client';
 import { dataDirectory } from '../data-directory/data-directory';
 
 export interface CallerOptions {
@@ -20,5 +19,8 @@ export function callerAccess(
   const own = dataDirectory(dataDir).kubeconfig;
   const isConfigured = Boolean(process.env['KUBECONFIG']) || kubeconfigPaths(process.env).some(existsSync);
   const usesOwn = isDataDirChosen || (!isConfigured && existsSync(own));
-  return loadKubeconfig({ kubeconfig: kubeconfig ?? (usesOwn ? own : undefined), context });
+  return loadKubeconfig({
+    context,
+    ...(kubeconfig === undefined && usesOwn ? { kubeconfig: own, isLocal: true } : { kubeconfig }),
+  });
 }

@@ -3,7 +3,7 @@ import { KubeconfigError, type ObjectClient, readContext } from '#client';
 import { likelyName } from '#diagnosis';
 import { ignoring } from '#machinery';
 import { workloadOf } from '#pods';
-import { type AdministratorOptions, readCredentials } from './administrator';
+import { type AdministratorOptions } from './administrator';
 
 /** The containers whose lines `nestor logs` prints. */
 export interface LogSelection {
@@ -38,8 +38,7 @@ export function selectionOf(words: readonly string[], { workload, pod }: Names):
 }
 
 /** The namespace of the current context, if that context is for the cluster that the command uses. */
-export async function defaultNamespace(options: AdministratorOptions): Promise<string> {
-  const { server } = await readCredentials(options);
+export async function defaultNamespace(options: AdministratorOptions, server: string): Promise<string> {
   try {
     const context = await readContext({ kubeconfig: options.kubeconfig });
     return (context.server === server ? context.namespace : undefined) ?? 'default';

@@ -1,10 +1,11 @@
 import { spawn } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
-import { readClusterInfo } from '#pki';
+import { type ClusterAccess } from '#client';
+import { kubeconfig as kubeconfigText } from '#pki';
+import { readCredentials } from '../client/administrator';
 import { commandFor } from '../data-directory/cluster-names';
 import { ask } from '../data-directory/control-socket';
 import { dataDirectory, type DataDirectory } from '../data-directory/data-directory';
@@ -33,8 +34,8 @@ const browserOpeners: Readonly<Record<string, readonly [string, ...string[]]>> =
 export async function openDashboard(options: DashboardOptions): Promise<void> {
   const directory = dataDirectory(options.dataDir);
   const server = options.server ?? (await startLocal(directory));
-  const kubeconfig = await readKubeconfigFile(options.kubeconfig ?? directory.kubeconfig);
-  const link = new URL(`/login#code=${await requestCode(server, kubeconfig)}`, server).href;
+  const access = await readCredentials(options);
+  const link = new URL(`/login#code=${await requestCode(server, access)}`, server).href;
   if (options.url) return console.log(link);
   if (!(await openBrowser(link))) return console.log(`Open this link within five minutes; it works once:\n  ${link}`);
   console.log(`The browser opens ${server}`);
@@ -58,17 +59,22 @@ async function startLocal(directory: DataDirectory): Promise<string> {
   throw new UserError(`the dashboard has not started within ${START_MS / 1000} s; look at ${directory.logFile}`);
 }
 
-async function readKubeconfigFile(path: string): Promise<string> {
-  return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    throw new UserError(`cannot read the kubeconfig ${path} (${error.code})`, { cause: error });
-  });
+/** The dashboard gets only the credentials of the current context, since it reads no files and runs no plugins. */
+function signInKubeconfig({ server, cert, key, token, impersonation }: ClusterAccess): string {
+  if (impersonation !== undefined)
+    throw new UserError(
+      'the dashboard cannot impersonate; use a kubeconfig without "as", such as one of nestor user add',
+    );
+  if (cert && key) return kubeconfigText({ server, credentials: { certificatePem: cert, keyPem: key } });
+  if (token) return kubeconfigText({ server, credentials: { token } });
+  throw new UserError('the kubeconfig has neither a token nor a client certificate');
 }
 
 /** Exchanges the credentials for the code of a link. The certificate must be of the cluster's authority, or a public one. */
-async function requestCode(server: string, kubeconfig: string): Promise<string> {
+async function requestCode(server: string, access: ClusterAccess): Promise<string> {
   const url = new URL('/api/session/links', server);
-  const { caPem } = readClusterInfo(kubeconfig) ?? {};
-  const ca = [...rootCertificates, ...(caPem === undefined ? [] : [caPem])];
+  const kubeconfig = signInKubeconfig(access);
+  const ca = [...rootCertificates, ...(access.ca === undefined ? [] : [access.ca])];
   const response = await new Promise<{ readonly status: number; readonly body: string }>((resolve, reject) => {
     const options = { method: 'POST', ca, timeout: RESPONSE_MS, headers: { 'content-type': 'application/json' } };
     const sent = request(url, options, (response) => {

@@ -2,8 +2,7 @@ import { type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
 import { delay, type DeepReadonly, hasReason, isDns1123Label, type KubernetesObject, systemClock } from '#machinery';
-import { type AdministratorOptions, asAdministrator, withCluster } from '../client/administrator';
-import { readClusterKubeconfig } from '../client/cluster-kubeconfig';
+import { type AdministratorOptions, asAdministrator, readCredentials, withCluster } from '../client/administrator';
 import { noFederation } from '../client/no-federation';
 import { UserError } from '../user-error';
 
@@ -26,7 +25,16 @@ const tokenPatienceMs = 30_000;
 export async function joinFederation(name: string, options: JoinOptions): Promise<void> {
   if (!isDns1123Label(name)) throw new UserError('the name may have lower case letters, digits and hyphens');
   const labels = parseLabels(options.label);
-  const member = await readClusterKubeconfig(options.clusterKubeconfig);
+  const member = await readCredentials({ ...options, kubeconfig: options.clusterKubeconfig });
+  const { server, ca: caPem, servername, proxyUrl } = member;
+  if (caPem === undefined)
+    throw new UserError(
+      `the kubeconfig ${options.clusterKubeconfig} has no certificate-authority, which the federation needs`,
+    );
+  if (servername !== undefined || proxyUrl !== undefined)
+    console.error(
+      `Warning: the federation connects to ${server} without a proxy or tls-server-name; the member is not ready unless that works.`,
+    );
   await asAdministrator(options, async (client) => {
     try {
       await client.list(clusters, { limit: 1 });
@@ -35,7 +43,6 @@ export async function joinFederation(name: string, options: JoinOptions): Promis
       throw error;
     }
     const token = await withCluster(member, (remote) => createAccount(remote, memberAccount(name)));
-    const { server, caPem } = member;
     await storeCredentials(client, name, { token, caBundle: caPem });
     await apply(client, clusters, {
       apiVersion: 'cluster.karmada.io/v1alpha1',

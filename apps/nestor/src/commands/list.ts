@@ -1,5 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
-import { kubeconfigPaths, readKubeconfigDocument } from '../contexts/kubeconfig-files';
+import { kubeconfigPaths } from '#client';
+import { readKubeconfigDocument } from '../contexts/kubeconfig-files';
 import { namedDirectories } from '../data-directory/cluster-names';
 import { type DataDirectory, dataDirectory } from '../data-directory/data-directory';
 import { alignColumns } from '../terminal/columns';

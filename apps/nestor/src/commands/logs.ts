@@ -1,14 +1,13 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ObjectClient } from '#client';
-import { ApiError, errorMessage, hasReason } from '#machinery';
-import { type AdministratorOptions, asAdministrator, readCredentials } from '../client/administrator';
+import { type ClusterAccess, KubeconfigConnection, KubeconfigError, type ObjectClient } from '#client';
+import { ApiError, errorMessage, hasReason, systemClock } from '#machinery';
+import { type AdministratorOptions, readCredentials, withCluster } from '../client/administrator';
 import { defaultNamespace, type LogSelection, selectionOf, unmatchedName } from '../client/log-selection';
 import { terminalText } from '../terminal/terminal-text';
 import { ask } from '../data-directory/control-socket';
 import { dataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
-import { watchEvents } from '../client/watch-events';
 
 /** As the log service serves it. */
 interface LogEntry {
@@ -26,6 +25,7 @@ interface LogEntryList {
 }
 
 interface LogsOptions extends AdministratorOptions, LogSelection {
+  readonly access: ClusterAccess;
   readonly since?: string;
   readonly until?: string;
   readonly tail?: number;
@@ -46,12 +46,18 @@ const firstLinesMs = 2_000;
 /** Prints lines that match a query, oldest first. */
 export async function searchLogs(
   words: readonly string[],
-  flags: Omit<LogsOptions, 'namespace'> & { readonly namespace?: string },
+  flags: Omit<LogsOptions, 'namespace' | 'access'> & { readonly namespace?: string },
 ): Promise<void> {
   // The reader, such as `head`, has seen enough.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
   const { query, ...names } = selectionOf(words, flags);
-  const options = { ...flags, ...names, namespace: flags.namespace ?? (await defaultNamespace(flags)) };
+  const access = await readCredentials(flags);
+  const options = {
+    ...flags,
+    ...names,
+    access,
+    namespace: flags.namespace ?? (await defaultNamespace(flags, access.server)),
+  };
   if (options.kubeconfig === undefined) await startLocal(options);
   const version = await printStored(query, options);
   if (options.follow) await printNew(query, options, version);
@@ -61,7 +67,7 @@ export async function searchLogs(
 async function startLocal(options: LogsOptions): Promise<void> {
   const directory = dataDirectory(options.dataDir);
   let hasStarted = false;
-  await asAdministrator(options, async (client) => {
+  await withCluster(options.access, async (client) => {
     for (const deadline = Date.now() + startMs; Date.now() < deadline; await sleep(pollMs)) {
       try {
         await client.raw({ method: 'GET', path: api });
@@ -88,7 +94,7 @@ function isMissing(error: unknown): boolean {
 /** @returns the version from which new lines follow */
 async function printStored(query: string, options: LogsOptions): Promise<string> {
   const { since, tail = since === undefined ? defaultTail : Infinity } = options;
-  return asAdministrator(options, async (client) => {
+  return withCluster(options.access, async (client) => {
     const list = async (parameters: Readonly<Record<string, string>>): Promise<LogEntryList> => {
       try {
         const path = pathOf(query, options, parameters);
@@ -141,17 +147,19 @@ async function printLast(
 }
 
 async function printNew(query: string, options: LogsOptions, version: string): Promise<void> {
-  const credentials = await readCredentials(options);
+  const connection = new KubeconfigConnection(options.access, { userAgent: 'nestor/v1.36.2', clock: systemClock });
   for (let resourceVersion = version; ; await sleep(reconnectMs)) {
     try {
       const path = pathOf(query, options, { watch: 'true', resourceVersion });
-      for await (const { type, object } of watchEvents(credentials, path)) {
-        if (type === 'ADDED') await print([object as LogEntry], options);
-        if (type === 'BOOKMARK') ({ resourceVersion } = (object as LogEntryList).metadata);
+      for await (const { type, object } of await connection.watch(path, new AbortController().signal)) {
+        if (type === 'ADDED') await print([object as unknown as LogEntry], options);
+        if (type === 'BOOKMARK') ({ resourceVersion } = (object as unknown as LogEntryList).metadata);
       }
     } catch (error) {
       // The connection is lost, for example because the cluster restarts.
-      if (error instanceof UserError) throw error;
+      if (!(error instanceof ApiError || error instanceof KubeconfigError)) continue;
+      await connection.close();
+      throw new UserError(error.message, { cause: error });
     }
   }
 }

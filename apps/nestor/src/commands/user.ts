@@ -1,6 +1,7 @@
+import { type ClusterAccess } from '#client';
 import { ApiError } from '#machinery';
 import { kubeconfig } from '#pki';
-import { type AdministratorOptions, asAdministrator, readCredentials } from '../client/administrator';
+import { type AdministratorOptions, readCredentials, withCluster } from '../client/administrator';
 import { readLocalServer } from '../server/local-server';
 import { isServerDirectory } from '../server/server-directory';
 import { alignColumns } from '../terminal/columns';
@@ -17,18 +18,23 @@ interface AddUserOptions extends AdministratorOptions {
 /** Prints the kubeconfig, and nothing else, to standard output. */
 export async function addUser(name: string, options: AddUserOptions): Promise<void> {
   const { role, namespace: namespaces = [] } = options;
-  const { caPem, server: ownServer } = await readCredentials(options);
-  const server = options.server ?? (await virtualServer(options)) ?? ownServer;
+  const access = await readCredentials(options);
+  const server = options.server ?? (await virtualServer(options)) ?? access.server;
   if (!URL.canParse(server) || new URL(server).protocol !== 'https:')
     throw new UserError(`--server ${server} is no HTTPS URL, such as https://10.0.0.11:6443`);
-  const token = await withUsers(options, (users) => users.add(name, role, namespaces));
-  process.stdout.write(kubeconfig({ name, server, caPem, credentials: { token }, namespace: namespaces[0] }));
+  const token = await withUsers(access, (users) => users.add(name, role, namespaces));
+  // Not proxy-url, which belongs to the administrator's network and may have a password.
+  const tls = { 'tls-server-name': access.servername, 'insecure-skip-tls-verify': access.isInsecure || undefined };
+  const cluster = server === access.server ? tls : {};
+  process.stdout.write(
+    kubeconfig({ name, server, caPem: access.ca, cluster, credentials: { token }, namespace: namespaces[0] }),
+  );
   const where = namespaces.length === 0 ? 'the whole cluster' : namespaces.join(', ');
   console.error(`# ${name} has the role ${role} in ${where}. The kubeconfig is a secret, and is printed only once.`);
 }
 
 export async function listUsers(options: AdministratorOptions & OutputOptions): Promise<void> {
-  const found = await withUsers(options, (users) => users.list());
+  const found = await withUsers(await readCredentials(options), (users) => users.list());
   if (options.output === 'json') return printJson(found);
   const rows = found.map(({ name, roles, created }) => [
     name,
@@ -40,12 +46,12 @@ export async function listUsers(options: AdministratorOptions & OutputOptions): 
 }
 
 export async function removeUser(name: string, options: AdministratorOptions): Promise<void> {
-  await withUsers(options, (users) => users.remove(name));
+  await withUsers(await readCredentials(options), (users) => users.remove(name));
   console.log(`user "${name}" removed`);
 }
 
-function withUsers<T>(options: AdministratorOptions, use: (users: Users) => Promise<T>): Promise<T> {
-  return asAdministrator(options, (client) => use(new Users(client))).catch((error: unknown) => {
+function withUsers<T>(access: ClusterAccess, use: (users: Users) => Promise<T>): Promise<T> {
+  return withCluster(access, (client) => use(new Users(client))).catch((error: unknown) => {
     throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
   });
 }

@@ -1,17 +1,15 @@
 import { existsSync } from 'node:fs';
 import { type RequestOptions } from 'node:https';
-import { isIP } from 'node:net';
-import { connect } from 'node:tls';
 import {
   type ClusterAccess,
-  createHttpClient,
+  createKubeconfigClient,
   KubeconfigError,
   loadKubeconfig,
   type ObjectClient,
-  openTunnel,
+  streamOptionsOf as requestOptionsOf,
 } from '#client';
 import { projectNameOf } from '#compose';
-import { ApiError, errorMessage, hasReason, systemClock } from '#machinery';
+import { ApiError, errorMessage, hasReason } from '#machinery';
 import { type DataDirectory, dataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, withProjectErrors } from './options';
@@ -35,7 +33,7 @@ export async function withCluster<T>(options: ClusterOptions, use: (cluster: Clu
   const { access, directory } = await selectCluster(options).catch((error: unknown) => {
     throw error instanceof KubeconfigError ? new UserError(error.message) : error;
   });
-  const client = createHttpClient({ ...access, clock: systemClock, random: Math.random, userAgent: 'nestor-compose' });
+  const client = createKubeconfigClient(access, { userAgent: 'nestor-compose' });
   try {
     return await use({ client, access, directory });
   } catch (error) {
@@ -62,7 +60,7 @@ export async function withRunningProject<T>(
 async function selectCluster({ dataDir, kubeconfig, context }: ClusterOptions): Promise<Omit<Cluster, 'client'>> {
   const directory = dataDirectory(dataDir);
   const local = existsSync(directory.kubeconfig)
-    ? await loadKubeconfig({ kubeconfig: directory.kubeconfig })
+    ? await loadKubeconfig({ kubeconfig: directory.kubeconfig, isLocal: true })
     : undefined;
   if (kubeconfig === undefined && context === undefined) {
     if (local !== undefined) return { access: local, directory };
@@ -75,17 +73,10 @@ async function selectCluster({ dataDir, kubeconfig, context }: ClusterOptions): 
 }
 
 /** For streams, which the API client does not offer. */
-export async function streamOptionsOf(access: ClusterAccess): Promise<RequestOptions> {
-  const { server, ca, cert, key, servername, isInsecure, token, impersonation, proxyUrl } = access;
-  const headers = { ...impersonation, ...(token !== undefined && { authorization: `Bearer ${token}` }) };
-  const tls = { ca, cert, key, servername, rejectUnauthorized: isInsecure !== true };
-  if (proxyUrl === undefined) return { ...tls, headers };
-  const socket = await openTunnel(proxyUrl, server).catch((error: unknown) => {
+export function streamOptionsOf(access: ClusterAccess): Promise<RequestOptions> {
+  return requestOptionsOf(access).catch((error: unknown) => {
     throw new UserError(errorMessage(error));
   });
-  const host = new URL(server).hostname.replace(/^\[|]$/g, '');
-  const names = { host, servername: servername ?? (isIP(host) === 0 ? host : undefined) };
-  return { headers, defaultPort: 443, createConnection: () => connect({ ...tls, ...names, socket }) };
 }
 
 /** The URL of a subresource of a pod. */

@@ -1,5 +1,5 @@
 import { once, setMaxListeners } from 'node:events';
-import { type IncomingMessage } from 'node:http';
+import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
@@ -85,7 +85,8 @@ class LogPrinter {
     const { signal } = this.abort;
     const prefix = this.options.logPrefix ? `${nameOf(replica).padEnd(this.prefixWidth)}  | ` : '';
     try {
-      const request = https.get(this.urlOf(replica, tail), { ...(await streamOptionsOf(this.access)), signal });
+      const { get } = this.access.server.startsWith('https:') ? https : http;
+      const request = get(this.urlOf(replica, tail), { ...(await streamOptionsOf(this.access)), signal });
       const [response] = (await once(request, 'response')) as [IncomingMessage];
       if (response.statusCode !== 200) throw new Error(messageOfResponse(await text(response)));
       for await (const line of createInterface({ input: response, crlfDelay: Infinity }))

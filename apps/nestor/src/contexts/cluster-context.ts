@@ -2,13 +2,14 @@ import { existsSync, unwatchFile, watchFile } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { getSystemErrorMap } from 'node:util';
 import { parse } from 'yaml';
+import { kubeconfigPaths } from '#client';
 import { writeFileAtomically } from '#pki';
 import { commandFor, contextNameOf, pathDigest } from '../data-directory/cluster-names';
 import { type ContextReport } from '../data-directory/control-socket';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { UserError } from '../user-error';
 import { type ClusterEntries } from './kubeconfig-document';
-import { editKubeconfig, isReserved, kubeconfigPaths, readKubeconfigDocument } from './kubeconfig-files';
+import { editKubeconfig, isReserved, readKubeconfigDocument } from './kubeconfig-files';
 
 /** Certificates are renewed long before they expire. */
 const WATCH_INTERVAL_MS = 10_000;

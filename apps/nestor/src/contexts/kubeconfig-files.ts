@@ -1,8 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { existsSync, lstatSync, type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { renameOver } from '#pki';
 import { nameOf } from '../data-directory/cluster-names';
@@ -12,17 +11,6 @@ import { KubeconfigDocument } from './kubeconfig-document';
 
 const LOCK_WAIT_MS = 2_000;
 const LOCK_POLL_MS = 20;
-
-/** The files that kubectl reads, in its order. */
-export function kubeconfigPaths(env: NodeJS.ProcessEnv): string[] {
-  const listed = (env['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
-  if (listed.length > 0) return [...new Set(listed.map((path) => resolve(path)))];
-  const { HOME, HOMEDRIVE = '', HOMEPATH = '', USERPROFILE } = env;
-  const homes = process.platform === 'win32' ? [HOME, HOMEDRIVE + HOMEPATH, USERPROFILE] : [HOME];
-  const configIn = (home: string): string => join(home, '.kube', 'config');
-  const existing = homes.flatMap((home) => (home ? configIn(home) : [])).find(existsSync);
-  return [existing ?? configIn(HOME || homedir())];
-}
 
 /** Whether the file is not for contexts: `/dev/null`, or the kubeconfig in a data directory, which its cluster rewrites. */
 export async function isReserved(path: string, env: NodeJS.ProcessEnv): Promise<boolean> {

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { X509Certificate } from 'node:crypto';
 import { type CertificateSigningRequest } from '#api';
-import { type ClosableObjectClient } from '#client';
+import { type ClosableObjectClient, loadKubeconfig } from '#client';
 import { ApiError, type KubernetesObject, unauthorized } from '#machinery';
 import {
   beginRotation,
@@ -15,7 +15,6 @@ import {
   isIssuedByAny,
   kubeconfig as kubeconfigOf,
   publicKeyPin,
-  readKubeconfig,
   signCertificateRequest,
   signDetached,
 } from '#pki';
@@ -293,8 +292,13 @@ describe('a rotation of the CA', () => {
     expect(await follow('drop')).toBe(true);
     await node.stop();
 
-    const expected = { server, caPem: next.certificatePem, credentials: node.current() };
-    expect(readKubeconfig(await fs.readFile(file, 'utf8'))).toEqual(expected);
+    const expected = {
+      server,
+      ca: next.certificatePem,
+      cert: node.current().certificatePem,
+      key: node.current().keyPem,
+    };
+    expect(await loadKubeconfig({ kubeconfig: file })).toMatchObject(expected);
     const restarted = await join({ caHash });
     expect([restarted.caPem, restarted.current()]).toEqual([next.certificatePem, node.current()]);
     await restarted.stop();

@@ -2,10 +2,11 @@ import { type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { createSecureContext } from 'node:tls';
 import { type buildConnector, type Dispatcher } from 'undici';
-import { getOrCreate } from '#machinery';
+import { isLoopback, proxyFor, systemCas } from '#client';
+import { errorMessage, getOrCreate } from '#machinery';
 import { type Endpoint } from './endpoints';
-import { isLoopback, proxyFor } from './proxy';
-import { hostCertificates, type HostCertificates, systemCas } from './trust';
+import { ContentError } from './registry-error';
+import { hostCertificates, type HostCertificates } from './trust';
 
 /** A request fails after this time without a byte from the server. */
 const silenceMs = 30_000;
@@ -44,7 +45,12 @@ export class Dispatchers {
   /** @param endpoint undefined for another host, to which the endpoint's TLS settings do not apply */
   async routeTo(url: URL, endpoint: Partial<Endpoint> | undefined): Promise<Route> {
     const { env = {}, certDirectories = [] } = this.network;
-    const proxy = proxyFor(url, env);
+    let proxy: URL | undefined;
+    try {
+      proxy = proxyFor(url, env);
+    } catch (error) {
+      throw new ContentError(errorMessage(error));
+    }
     const isHttps = url.protocol === 'https:';
     const trust: Trust = {
       ...(await hostCertificates(endpoint?.name ?? url.host, isHttps ? certDirectories : [])),

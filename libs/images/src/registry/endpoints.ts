@@ -1,5 +1,5 @@
 import { isInCidr } from '#network';
-import { isLoopback } from './proxy';
+import { isLoopback } from '#client';
 
 /** How to connect to a registry. */
 export interface RegistryConfig {

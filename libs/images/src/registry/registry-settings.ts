@@ -1,11 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { statSync } from 'node:fs';
+import { certificatesIn } from '#client';
 import { parseBlock } from '#network';
 import { SettingsError } from '#process';
 import { type RegistryNetwork } from './dispatchers';
 import { type RegistryConfig, type RegistryConfigs } from './endpoints';
 import { parseReference } from './reference';
-import { certificatesIn, standardCertDirectories } from './trust';
+import { standardCertDirectories } from './trust';
 
 /** The node agent's settings of these names. */
 export interface RegistrySettings {

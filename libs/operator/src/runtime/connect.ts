@@ -2,17 +2,14 @@ import { readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import {
-  type ClusterAccess,
   type Connection,
   HttpConnection,
   type HttpConnectionOptions,
+  KubeconfigConnection,
   KubeconfigError,
   loadKubeconfig,
-  type RawCall,
-  type Reply,
-  type WatchEvent,
 } from '#client';
-import { ApiError, type Clock, errorMessage, systemClock } from '#machinery';
+import { type Clock, errorMessage, systemClock } from '#machinery';
 
 export interface ConnectOptions {
   /** A path, or the text of a kubeconfig. Default: `KUBECONFIG`; without it a pod's ServiceAccount, or `~/.kube/config`. */
@@ -30,8 +27,6 @@ export interface ClusterConnection extends Connection {
 }
 
 const serviceAccountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** Bounds how often a credential plugin runs while the API refuses its results. */
-const reloadPauseMs = 10_000;
 
 /** Finds the cluster as controller-runtime does. Sends no request. @throws KubeconfigError */
 export async function connect(options: ConnectOptions = {}): Promise<ClusterConnection> {
@@ -42,9 +37,7 @@ export async function connect(options: ConnectOptions = {}): Promise<ClusterConn
   }
   const source = kubeconfig !== undefined && /[\n{]/.test(kubeconfig) ? { content: kubeconfig } : { kubeconfig };
   const access = await loadKubeconfig({ ...source, context, env });
-  // By the name of the context: the current one may have become another cluster.
-  const reload = (): Promise<ClusterAccess> => loadKubeconfig({ ...source, context: access.context, env });
-  return new KubeconfigConnection(access, { reload, userAgent, clock });
+  return new KubeconfigConnection(access, { userAgent, clock });
 }
 
 export function usesServiceAccount(env: NodeJS.ProcessEnv): boolean {
@@ -67,70 +60,4 @@ export function inClusterAccess(
   };
   const server = `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
   return { server, ca: read('ca.crt'), namespace: read('namespace'), token: () => read('token') };
-}
-
-interface Reloading {
-  readonly reload: () => Promise<ClusterAccess>;
-  readonly userAgent: string;
-  readonly clock: Clock;
-}
-
-/** Loads the kubeconfig again after a 401, since tokens in files and of plugins expire, and then repeats the request. */
-class KubeconfigConnection implements ClusterConnection {
-  readonly namespace: string | undefined;
-  private current: HttpConnection;
-  private lastReload: { readonly at: number; readonly done: Promise<void> } | undefined;
-  private isClosed = false;
-
-  constructor(
-    private access: ClusterAccess,
-    private readonly options: Reloading,
-  ) {
-    this.namespace = access.namespace;
-    this.current = this.open();
-  }
-
-  async call(call: RawCall): Promise<Reply> {
-    const used = this.access;
-    const reply = await this.current.call(call);
-    return reply.status === 401 && (await this.isRenewedSince(used)) ? this.current.call(call) : reply;
-  }
-
-  async watch(path: string, signal: AbortSignal): Promise<AsyncIterable<WatchEvent>> {
-    const used = this.access;
-    try {
-      return await this.current.watch(path, signal);
-    } catch (error) {
-      if (!(error instanceof ApiError && error.code === 401 && (await this.isRenewedSince(used)))) throw error;
-      return this.current.watch(path, signal);
-    }
-  }
-
-  close(): Promise<void> {
-    this.isClosed = true;
-    return this.current.close();
-  }
-
-  private open(): HttpConnection {
-    const token = this.access.token === undefined ? undefined : () => this.access.token ?? '';
-    return new HttpConnection({ ...this.access, token, userAgent: this.options.userAgent });
-  }
-
-  private async isRenewedSince(used: ClusterAccess): Promise<boolean> {
-    const at = this.options.clock.monotonic();
-    if (this.lastReload === undefined || at - this.lastReload.at >= reloadPauseMs) {
-      this.lastReload = { at, done: this.reload() };
-    }
-    await this.lastReload.done;
-    return this.access.token !== used.token || this.access.cert !== used.cert;
-  }
-
-  private async reload(): Promise<void> {
-    const [old, { cert }] = [this.current, this.access];
-    this.access = await this.options.reload();
-    // A token is sent with each request, a certificate only when connecting.
-    if (this.isClosed || this.access.cert === cert) return;
-    this.current = this.open();
-    await old.close();
-  }
 }

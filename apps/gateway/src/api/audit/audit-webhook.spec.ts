@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import http from 'node:http';
 import { type AddressInfo } from 'node:net';
+import { type ClusterAccess } from '#client';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
 import { type AuditWebhookOptions } from '../../config';
@@ -35,7 +36,12 @@ describe('AuditWebhook', () => {
   });
 
   const create = (clock: FakeClock, more: Partial<AuditWebhookOptions> = {}, url = server.url): AuditWebhook => {
-    const access = { server: url, caPem: Buffer.from(server.caBundle, 'base64').toString() };
+    const access: ClusterAccess = {
+      context: '',
+      reload: () => Promise.resolve(access),
+      server: url,
+      ca: Buffer.from(server.caBundle, 'base64').toString(),
+    };
     const options = { bufferSize: 10, maxBatchSize: 2, maxBatchWaitMs: 1000, initialBackoffMs: 1000, kubeconfig: '' };
     return new AuditWebhook(access, { ...options, ...more }, clock, silentLogger(), (events) => losses.push(events));
   };

@@ -1,5 +1,5 @@
-import { Agent, request } from 'undici';
-import { type ServerAccess } from '#pki';
+import { type Pool, request } from 'undici';
+import { type ClusterAccess, identityHeaders, openPool } from '#client';
 import { type Clock, delay, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type AuditWebhookOptions } from '../../config';
@@ -12,8 +12,7 @@ const prefix = '{"kind":"EventList","apiVersion":"audit.k8s.io/v1","metadata":{}
 
 /** Sends events to a webhook in batches. Never delays requests: events are dropped while too many wait. */
 export class AuditWebhook {
-  private readonly agent: Agent;
-  private readonly headers: Readonly<Record<string, string>>;
+  private pool: Pool | undefined;
   private waiting: string[] = [];
   private timer: Timer | undefined;
   private sending: Promise<void> | undefined;
@@ -21,28 +20,12 @@ export class AuditWebhook {
 
   /** @param onLost called with the number of events that are not delivered */
   constructor(
-    private readonly access: ServerAccess,
+    private access: ClusterAccess,
     private readonly options: AuditWebhookOptions,
     private readonly clock: Clock,
     private readonly logger: Logger,
     private readonly onLost: (events: number) => void,
-  ) {
-    const { caPem, credentials } = access;
-    const keyPair = credentials !== undefined && 'keyPem' in credentials ? credentials : undefined;
-    const token = credentials !== undefined && 'token' in credentials ? credentials.token : undefined;
-    this.agent = new Agent({
-      connect: {
-        ...(caPem === undefined ? {} : { ca: caPem }),
-        ...(keyPair === undefined ? {} : { cert: keyPair.certificatePem, key: keyPair.keyPem }),
-      },
-      headersTimeout: timeoutMs,
-      bodyTimeout: timeoutMs,
-    });
-    this.headers = {
-      'content-type': 'application/json',
-      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-    };
-  }
+  ) {}
 
   append(line: string): void {
     const { bufferSize, maxBatchSize, maxBatchWaitMs } = this.options;
@@ -57,7 +40,7 @@ export class AuditWebhook {
     this.stopped.abort();
     this.flush();
     while (this.sending !== undefined) await this.sending;
-    await this.agent.close();
+    await this.pool?.close();
   }
 
   private flush(): void {
@@ -98,9 +81,17 @@ export class AuditWebhook {
   }
 
   private async post(body: string): Promise<void> {
-    const { headers, agent: dispatcher } = this;
-    const response = await request(this.access.server, { method: 'POST', headers, body, dispatcher });
+    const dispatcher = (this.pool ??= await openPool(this.access, 1));
+    const headers = { 'content-type': 'application/json', ...identityHeaders(this.access) };
+    const limits = { headersTimeout: timeoutMs, bodyTimeout: timeoutMs };
+    const response = await request(this.access.server, { method: 'POST', headers, body, dispatcher, ...limits });
     await response.body.dump();
+    if (response.statusCode === 401) {
+      // Tokens in files and of plugins expire.
+      this.access = await this.access.reload();
+      this.pool = undefined;
+      await dispatcher.close();
+    }
     if (response.statusCode >= 300)
       throw new Error(`${this.access.server} responds with status ${response.statusCode}`);
   }

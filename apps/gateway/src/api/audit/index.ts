@@ -1,5 +1,5 @@
+import { loadKubeconfig } from '#client';
 import { type Clock } from '#machinery';
-import { readKubeconfigFile } from '#pki';
 import { type Logger } from '#telemetry';
 import { type Arrival, type Auditor } from '../../core/request/request-audit';
 import { AuditLog } from './audit-log';
@@ -30,7 +30,7 @@ export async function createAuditor(config: AuditConfig, clock: Clock, logger: L
   const webhook =
     config.webhook &&
     new AuditWebhook(
-      await readKubeconfigFile(config.webhook.kubeconfig),
+      await loadKubeconfig({ kubeconfig: config.webhook.kubeconfig }),
       config.webhook,
       clock,
       logger,

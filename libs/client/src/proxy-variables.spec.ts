@@ -1,4 +1,4 @@
-import { proxyFor } from './proxy';
+import { proxyFor } from './proxy-variables';
 
 test.each([
   ['*', 'https://r.example', false],

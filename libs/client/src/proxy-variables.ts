@@ -1,6 +1,4 @@
-import { isIP } from 'node:net';
-import { isInCidr } from '#network';
-import { ContentError } from './registry-error';
+import { BlockList, isIP } from 'node:net';
 
 /** `localhost` and loopback addresses. @param hostname as a URL has it */
 export function isLoopback(hostname: string): boolean {
@@ -8,11 +6,11 @@ export function isLoopback(hostname: string): boolean {
 }
 
 /**
- * The proxy for a URL by the rules of Go, and so of Docker and containerd: `HTTPS_PROXY` or `HTTP_PROXY` by its scheme, unless the
+ * The proxy for a URL by the rules of Go, and so of kubectl and Docker: `HTTPS_PROXY` or `HTTP_PROXY` by its scheme, unless the
  * host is in `NO_PROXY` or on the loopback interface. Variables in upper case take precedence.
- * @throws ContentError if the variable is no URL of a proxy
+ * @throws Error if the variable is no URL of a proxy
  */
-export function proxyFor(url: URL, env: NodeJS.ProcessEnv): URL | undefined {
+export function proxyFor(url: URL, env: NodeJS.ProcessEnv, schemes = /^https?:/i): URL | undefined {
   const read = (name: string): string => env[name] || env[name.toLowerCase()] || '';
   const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
   const text = read(name).trim();
@@ -20,9 +18,9 @@ export function proxyFor(url: URL, env: NodeJS.ProcessEnv): URL | undefined {
   const exceptions = read('NO_PROXY').toLowerCase().split(',');
   if (exceptions.some((entry) => covers(entry.trim(), url))) return undefined;
   const withScheme = text.includes('://') ? text : `http://${text}`;
-  if (/^https?:/i.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme);
+  if (schemes.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme);
   // The value may contain a password.
-  throw new ContentError(`${name} must be the URL of an HTTP or HTTPS proxy, like http://proxy.example:3128`);
+  throw new Error(`${name} must be the URL of an HTTP or HTTPS proxy, like http://proxy.example:3128`);
 }
 
 function covers(entry: string, url: URL): boolean {
@@ -37,4 +35,14 @@ function covers(entry: string, url: URL): boolean {
   // `.example.com` and `*.example.com` cover the subdomains, `example.com` itself as well.
   const domain = name.replace(/^\*\./, '.');
   return domain.startsWith('.') ? host.endsWith(domain) : `.${host}`.endsWith(`.${domain}`);
+}
+
+/** Not the function of `#network`, which every client would then load. */
+function isInCidr(host: string, cidr: string): boolean {
+  const [, base = '', bits] = /^(.*)\/(\d+)$/.exec(cidr) ?? [];
+  const version = isIP(base);
+  if (version === 0 || version !== isIP(host) || Number(bits) > (version === 4 ? 32 : 128)) return false;
+  const [block, family] = [new BlockList(), version === 4 ? 'ipv4' : 'ipv6'] as const;
+  block.addSubnet(base, Number(bits), family);
+  return block.check(host, family);
 }

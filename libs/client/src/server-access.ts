@@ -1,0 +1,93 @@
+import { type RequestOptions } from 'node:https';
+import { isIP } from 'node:net';
+import { checkServerIdentity, connect, type ConnectionOptions, createSecureContext } from 'node:tls';
+import { type buildConnector, type Pool } from 'undici';
+import { openTunnel } from './proxy-tunnel';
+import { systemCas } from './system-cas';
+
+/** How to reach a server, and as whom. */
+export interface ServerAccess {
+  /** `https://127.0.0.1:6443`. Behind a proxy such as Rancher it has a path. */
+  readonly server: string;
+  /** The CA certificate in PEM format. Default: the system's CAs. */
+  readonly ca?: string | Buffer;
+  /** The name to expect in the server's certificate. Default: the host of `server`. */
+  readonly servername?: string;
+  /** Accept any certificate, as a kubeconfig with `insecure-skip-tls-verify` asks. */
+  readonly isInsecure?: boolean;
+  /** The client certificate and its key in PEM format … */
+  readonly cert?: string | Buffer;
+  readonly key?: string | Buffer;
+  /** … or a bearer token, read before each request. */
+  readonly token?: string | (() => string);
+  /** … or `user:password`. */
+  readonly basicAuth?: string;
+  /** An HTTP, HTTPS or SOCKS5 proxy, with its login if it needs one. */
+  readonly proxyUrl?: string;
+  /** The `Impersonate-…` headers of each request. */
+  readonly impersonation?: Readonly<Record<string, string | string[]>>;
+}
+
+/** The headers that say who sends a request. */
+export function identityHeaders({ token, basicAuth, impersonation }: ServerAccess): Record<string, string | string[]> {
+  return {
+    ...impersonation,
+    ...(basicAuth !== undefined && { authorization: `Basic ${Buffer.from(basicAuth).toString('base64')}` }),
+    ...(token !== undefined && { authorization: `Bearer ${typeof token === 'function' ? token() : token}` }),
+  };
+}
+
+/** Its requests need `identityHeaders`. @param connections null for no limit */
+export async function openPool(access: ServerAccess, connections: number | null): Promise<Pool> {
+  // Loaded on demand, because components in one process never use HTTPS.
+  const undici = await import('undici');
+  const { server, proxyUrl } = access;
+  const { servername, secureContext, rejectUnauthorized, checkServerIdentity: check } = await tlsOptionsOf(access);
+  const start = undici.buildConnector({ secureContext, rejectUnauthorized, checkServerIdentity: check });
+  const direct: buildConnector.connector = (options, done) => start({ ...options, servername }, done);
+  return new undici.Pool(new URL(server).origin, {
+    connections,
+    connect: proxyUrl === undefined ? direct : throughProxy(proxyUrl, server, direct),
+  });
+}
+
+/** The options for one request with `node:https` or `ws`, such as a log or exec stream. Rejects if the proxy refuses. */
+export async function streamOptionsOf(access: ServerAccess): Promise<RequestOptions> {
+  const { server, proxyUrl } = access;
+  const [headers, tls] = [identityHeaders(access), await tlsOptionsOf(access)];
+  // The shared agent would reuse a connection that has another client certificate.
+  if (proxyUrl === undefined) return { ...tls, headers, agent: false };
+  const socket = await openTunnel(proxyUrl, server);
+  if (!server.startsWith('https:')) return { headers, createConnection: () => socket };
+  return { headers, defaultPort: 443, createConnection: () => connect({ ...tls, socket }) };
+}
+
+async function tlsOptionsOf({
+  server,
+  ca,
+  cert,
+  key,
+  servername,
+  isInsecure = false,
+}: ServerAccess): Promise<ConnectionOptions> {
+  const name = servername ?? new URL(server).hostname.replace(/^\[|]$/g, '');
+  const usesSystemCas = ca === undefined && !isInsecure && server.startsWith('https:');
+  return {
+    // Otherwise each connection, and so each watch, would parse the certificates and the key again.
+    secureContext: createSecureContext({ ca: usesSystemCas ? await systemCas(process.env) : ca, cert, key }),
+    rejectUnauthorized: !isInsecure,
+    // TLS does not allow an address as the server name, but the certificate is checked against it.
+    servername: isIP(name) === 0 ? name : undefined,
+    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+  };
+}
+
+function throughProxy(proxyUrl: string, server: string, startTls: buildConnector.connector): buildConnector.connector {
+  return (options, done) => {
+    openTunnel(proxyUrl, server)
+      .then((httpSocket) =>
+        options.protocol === 'https:' ? startTls({ ...options, httpSocket }, done) : done(null, httpSocket),
+      )
+      .catch((error: Error) => done(error, null));
+  };
+}
