@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { parse } from 'yaml';
 import { freePorts } from '../tools/free-ports';
 import { kubectlPath } from '../tools/kubernetes-clients';
+import { composeReference } from '../tools/requirements';
 
 const run = promisify(execFile);
 const root = join(__dirname, '../..');
@@ -37,10 +38,6 @@ export class ComposeProject {
     this.env = {
       ...process.env,
       ...bases,
-      // Use BuildKit of Debian's Docker CLI. The legacy builder takes twice as long.
-      PATH: `/usr/bin:${process.env['PATH']}`,
-      DOCKER_BUILDKIT: '1',
-      COMPOSE_DOCKER_CLI_BUILD: '1',
       NESTOR_BUILD_NETWORK: 'host',
       NESTOR_IMAGE: 'nestor:test',
       NESTOR_HOME: join(this.directory, 'identities'),
@@ -68,10 +65,10 @@ export class ComposeProject {
     writeFileSync(join(this.directory, name), text);
   }
 
-  /** Runs docker-compose. Resolves with its output; rejects if it fails. */
+  /** Runs Docker Compose. Resolves with its output; rejects if it fails. */
   async compose(...args: string[]): Promise<string> {
     const options = { cwd: root, env: this.env, maxBuffer: MAX_OUTPUT };
-    const { stdout } = await run('docker-compose', ['--project-name', this.name, ...args], options);
+    const { stdout } = await run(composeReference(), ['--project-name', this.name, ...args], options);
     return stdout;
   }
 
@@ -108,7 +105,7 @@ export class ComposeProject {
     return state;
   }
 
-  /** States by service. Calls Docker directly, because docker-compose takes seconds. */
+  /** States by service. */
   async states(): Promise<Map<string, ContainerState>> {
     const format = [
       '{{index .Config.Labels "com.docker.compose.service"}}',
@@ -157,8 +154,8 @@ export class ComposeProject {
     const { stdout } = await run('docker', ['stats', '--no-stream', '--format', format, ...(await this.containers())]);
     return stdout
       .split('\n')
-      .filter((line) => line !== '' && !line.includes('_pki_'))
-      .map((line) => line.replace(`${this.name}_`, '').replace(/_1 /, ' '))
+      .filter((line) => line !== '' && !line.includes('-pki-'))
+      .map((line) => line.replace(`${this.name}-`, '').replace(/-1 /, ' '))
       .sort();
   }
 

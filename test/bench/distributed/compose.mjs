@@ -9,11 +9,12 @@ import { Api } from './api.mjs';
 import { freePorts } from '../free-ports.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../../..');
+const program = process.env.NESTOR_TEST_COMPOSE ?? '/usr/libexec/docker/cli-plugins/docker-compose';
 const image = process.env.NESTOR_IMAGE ?? 'nestor:test';
 
 /** The reason if this machine cannot run the benchmark. */
 function obstacle() {
-  if (spawnSync('docker-compose', ['version']).status !== 0) return 'no docker-compose';
+  if (spawnSync(program, ['version']).status !== 0) return 'no Docker Compose: set NESTOR_TEST_COMPOSE';
   if (spawnSync('docker', ['image', 'inspect', image]).status !== 0) {
     return `no image ${image}: test/compose builds it, or name another in NESTOR_IMAGE`;
   }
@@ -53,7 +54,7 @@ export async function composeStart() {
     NESTOR_DNS_IP: '10.64.0.10',
   };
   const compose = (...args) =>
-    execFileSync('docker-compose', ['--project-name', `nestor-bench-${id}`, ...args], {
+    execFileSync(program, ['--project-name', `nestor-bench-${id}`, ...args], {
       cwd: root,
       env,
       stdio: 'pipe',
