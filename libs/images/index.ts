@@ -9,7 +9,7 @@ export {
   type ImageCredentials,
 } from './src/image-service';
 export { adoptImages, type ImageSelection, selectImages } from './src/image-transfer';
-export { ImageStore } from './src/image-store';
+export { ImageStore, readImageConfig } from './src/image-store';
 export { lowerFile, resolveLowerPath } from './src/layers/lower-layers';
 export { builtMarker } from './src/local/built-marker';
 export { dockerArchive, fileArchive, type ImageFile, type LocalImage } from './src/local/docker-archive';

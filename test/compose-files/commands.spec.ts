@@ -87,6 +87,90 @@ describe('nestor compose on simulated nodes', () => {
     expect(namespace.metadata?.deletionTimestamp).toBeUndefined();
   });
 
+  describe('with several files in one project', () => {
+    const db = `services: { db: { image: db, restart: always, volumes: ['data:/data', /cache], configs: [tuning] } }
+configs: { tuning: { content: fast } }
+volumes: { data: }`;
+    const test = 'services: { test: { image: test } }\nvolumes: { data: }';
+    const anonymous = expect.stringMatching(/^db-cache-/) as unknown;
+    const withFile = async (name: string, file: string, text: string, ...args: string[]): Promise<string> => {
+      writeFileSync(join(directory, file), text);
+      const { stdout, stderr } = await cli.nestor(
+        'compose',
+        '-p',
+        name,
+        '-f',
+        join(directory, file),
+        ...args,
+        '--kubeconfig',
+        kubeconfig,
+      );
+      return stdout + stderr;
+    };
+    const namesIn = async (
+      namespace: string,
+      kind: 'persistentVolumeClaims' | 'configMaps' | 'networkPolicies' | 'services' = 'persistentVolumeClaims',
+    ) =>
+      (await cluster.client.list<{ metadata?: { name?: string } }>(resources[kind], { namespace })).items.map(
+        ({ metadata }) => metadata?.name,
+      );
+
+    it('leaves the services of another file alone, and its volumes even with --remove-orphans', async () => {
+      await withFile('two', 'db.yaml', db, 'up');
+      const before = await podsIn('two');
+      expect(await withFile('two', 'test.yaml', test, 'up')).toContain('kept the services db of other files');
+      expect(await withFile('two', 'test.yaml', test, 'down', '-v')).toMatch(
+        /^Service test removed\nKept the services db .*\nKept the volumes data, db-cache-.*\n$/,
+      );
+      expect(await podsIn('two')).toEqual(before);
+      expect(await namesIn('two', 'services')).toEqual(['db']);
+      expect(await namesIn('two', 'configMaps')).toContain('tuning');
+      expect(await namesIn('two', 'networkPolicies')).toEqual(['network-default']);
+
+      const sharing = test.replace('image: test', "image: test, volumes: ['data:/data']");
+      expect(await withFile('two', 'test.yaml', sharing, 'down', '-v')).toContain(
+        'Kept the volume data, which deployment/db still uses',
+      );
+      await withFile('two', 'test.yaml', test, 'down', '-v', '--remove-orphans');
+      expect(await podsIn('two')).toEqual({});
+      expect(await namesIn('two')).toEqual(['data', anonymous]);
+      expect(await withFile('two', 'db.yaml', db, 'down', '-v')).toMatch(
+        /^Volume data removed\nVolume db-cache-.* removed\nNamespace two removed\n$/,
+      );
+    });
+
+    it.each([
+      [
+        'of an inactive profile',
+        'profile',
+        db.replace('image: db', 'image: db, profiles: [debug]'),
+        ['data', anonymous],
+      ],
+      ['of a removed service', 'removed', test, ['data', anonymous]],
+      ['that are no longer mounted', 'unmounted', db.replace("'data:/data', /cache", ''), ['data', anonymous]],
+      ['that have become external', 'external', db.replace('{ data: }', '{ data: { external: true } }'), ['data']],
+    ])('keeps volumes %s at down -v', async (_, name, changed, kept) => {
+      await withFile(name, 'db.yaml', db, 'up');
+      await withFile(name, 'db.yaml', changed, 'up');
+      await withFile(name, 'db.yaml', changed, 'down', '-v');
+      expect(await namesIn(name)).toEqual(kept);
+    });
+
+    it('finds a volume by its name after its key has changed', async () => {
+      await withFile('key', 'db.yaml', db, 'up');
+      const renamed = db.replace("'data:", "'rows:").replace('{ data: }', '{ rows: { name: key_data } }');
+      expect(await withFile('key', 'db.yaml', renamed, 'up')).toContain('Service db unchanged');
+    });
+
+    it('stops the services of a broken file, but deletes no volumes', async () => {
+      await withFile('broken', 'db.yaml', db, 'up');
+      await expect(withFile('broken', 'db.yaml', 'a: [', 'down', '-v')).rejects.toThrow('invalid YAML');
+      expect(await withFile('broken', 'test.yaml', 'a: [', 'down')).toContain('Kept the services db');
+      expect(await withFile('broken', 'db.yaml', 'a: [', 'down')).toContain('Service db removed');
+      expect(await namesIn('broken')).toEqual(['data', anonymous]);
+    });
+  });
+
   it('prints manifests that run without up', async () => {
     await cluster.apply(
       await compose('printed', project.replace(", '8081:80'", '').replace('8080', '9090'), 'convert'),

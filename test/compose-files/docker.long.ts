@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
+import { volumeImage } from './image-volumes';
 import { describeShop, serversImage, shopNeeds } from './shop';
 
 describeWith(['docker', ...shopNeeds], 'a Compose project of a member of the group docker', () => {
@@ -18,7 +19,7 @@ describeWith(['docker', ...shopNeeds], 'a Compose project of a member of the gro
   });
 
   afterAll(() => {
-    spawnSync('docker', ['image', 'rm', serversImage, 'nestor-test/built']);
+    spawnSync('docker', ['image', 'rm', serversImage, volumeImage, 'nestor-test/built']);
     user.remove();
   });
 });

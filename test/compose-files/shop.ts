@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { type NestorCluster } from '../tools/nestor';
 import { type Requirement } from '../tools/requirements';
+import { describeImageVolumes } from './image-volumes';
 
 export const shopNeeds: readonly Requirement[] = ['root', 'nft', 'ip', 'postgres', 'redis', 'nginx', 'busybox'];
 export const serversImage = 'nestor-test/servers';
@@ -67,6 +68,8 @@ export function describeShop(cluster: NestorCluster, addTests: (shop: Shop) => v
   it('prints the logs of all replicas', async () => {
     expect(await compose('logs', 'node_app')).toBe('node_app-1  | listening\nnode_app-2  | listening\n');
   });
+
+  describeImageVolumes(cluster, () => directory);
 
   addTests({
     compose,

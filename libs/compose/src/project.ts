@@ -9,6 +9,8 @@ export type Named<T> = Omit<T, 'name' | 'external'> & { readonly name: string; r
 export interface Project {
   readonly name: string;
   readonly directory: string;
+  /** Absolute paths, or `-` for standard input. Included and extended files are not listed. */
+  readonly files: readonly string[];
   /** All services, also those of inactive profiles. */
   readonly services: Dictionary<Service>;
   /** The services to run. Each comes after those that it depends on. */
@@ -54,4 +56,8 @@ export function networksOf(service: Service): string[] {
 
 export function replicasOf({ scale, deploy }: Service): number {
   return scale ?? deploy?.replicas ?? 1;
+}
+
+export function isReplicated(service: Service): boolean {
+  return replicasOf(service) > 1 || service.deploy?.mode === 'global';
 }

@@ -231,6 +231,14 @@ async function diskOf(directory: string): Promise<DiskUsage> {
   return { capacityBytes: bsize * blocks, availableBytes: bsize * bavail };
 }
 
+/** The configuration of an image in the store in `directory`. Writes nothing, so it also works outside the store's user namespace. */
+export async function readImageConfig(
+  { directory, mutex }: Pick<ImageStoreOptions, 'directory' | 'mutex'>,
+  image: string,
+): Promise<ImageRecord['config'] | undefined> {
+  return findImage(await new Catalog(directory, mutex).read(), image)?.config;
+}
+
 /** The status of an image, with its user as a UID or name. No user means root. */
 function statusOf({ id, tags, digests, sizeBytes, config }: ImageRecord): ImageStatus {
   const [user = ''] = (config.user ?? '').split(':');

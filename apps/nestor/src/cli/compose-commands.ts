@@ -66,19 +66,19 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .option('--build', 'also build the images that exist')
     .option('--no-build', 'build no images')
     .option('--force-recreate', 'also replace the containers that have not changed')
-    .option('--remove-orphans', 'remove services that the files no longer have, which is the default')
+    .option('--remove-orphans', "also remove the project's services that come from other files")
     .action(async (services: string[], _, command: Command) =>
       (await import('../compose/up.js')).up(services, optionsOf(command)),
     );
   onCluster('down')
     .description('remove the services and networks; volumes are kept')
-    .option('-v, --volumes', 'also delete the volumes, with their data')
+    .option('-v, --volumes', 'also delete the volumes of these services, with their data')
     .option(
       '-t, --timeout <seconds>',
       'time for containers to stop; default: their stop_grace_period',
       integer(0, 86_400),
     )
-    .option('--remove-orphans', 'also remove services that the files no longer have, which is the default')
+    .option('--remove-orphans', "also remove the project's services that come from other files")
     .action(async (_, command: Command) => (await import('../compose/down.js')).down(optionsOf(command)));
 }
 

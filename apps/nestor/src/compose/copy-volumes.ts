@@ -42,16 +42,21 @@ export class VolumeCopier {
       }),
     );
     if (claims.every(({ images }) => images.includes(image))) return;
-    await this.objects.apply(pod, pod);
-    try {
-      this.reportResult(service, await this.waitForEnd(service, pod));
-    } finally {
-      const live = await this.objects.find('Pod', pod.metadata.name);
-      await this.objects.remove(live === undefined ? [] : [live]);
-    }
+    this.reportResult(service, await this.run(service, pod));
     for (const { name, images } of claims) {
       const annotations = { [filledAnnotation]: [...images, image].slice(-REMEMBERED_IMAGES).join(',') };
       await client.patch(resources.persistentVolumeClaims, { namespace, name }, 'merge', { metadata: { annotations } });
+    }
+  }
+
+  /** Runs a pod of a service's image to its end, and removes it. @throws UserError if it cannot start */
+  async run(service: string, pod: VolumeCopy['pod']): Promise<LivePod> {
+    await this.objects.apply(pod, pod);
+    try {
+      return await this.waitForEnd(service, pod);
+    } finally {
+      const live = await this.objects.find('Pod', pod.metadata.name);
+      await this.objects.remove(live === undefined ? [] : [live]);
     }
   }
 

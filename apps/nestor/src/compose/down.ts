@@ -1,37 +1,65 @@
 import { resources } from '#api';
-import { labelValue } from '#compose';
+import { ComposeError, labelValue, loadProject, locateFiles, type Project, projectNameOf } from '#compose';
 import { ignoring } from '#machinery';
-import { UserError } from '../user-error';
-import { type ClusterOptions, withRunningProject } from './cluster';
+import { type ClusterOptions, withCluster } from './cluster';
 import { removeNamespaceIfEmpty } from './namespace';
-import { isClaim, isWorkload, type LiveObject, type ProjectObjects, serviceOf, shownName } from './project-objects';
+import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
+import { isClaim, isWorkload, type LiveObject, ProjectObjects, serviceOf, shownName } from './project-objects';
+import { formatServices, isDeclared, type Scope, selectClaims, selectRemovable, uses } from './removal';
 import { dependsOnAnnotation } from './revisions';
 
 export interface DownOptions extends ClusterOptions {
   readonly volumes?: boolean;
+  readonly removeOrphans?: boolean;
   /** Seconds. */
   readonly timeout?: number;
 }
 
-/** Removes what `up` has created, each service before those that it depends on. Volumes go only with `--volumes`. */
-export function down(options: DownOptions): Promise<void> {
-  return withRunningProject(options, async (objects) => {
+/** Removes the services of the files, each before those that it depends on. Volumes go only with `--volumes`. */
+export async function down(options: DownOptions): Promise<void> {
+  const { name, files, project } = await withProjectErrors(() => readProject(options));
+  await withCluster(options, async ({ client }) => {
+    const objects = new ProjectObjects(client, name, namespaceOf(name, options), files);
+    const scope = { objects, project, removesOrphans: options.removeOrphans === true || files === undefined };
     const owned = await objects.owned();
-    if (owned.length === 0) console.log(`Project ${objects.project} has nothing in the namespace ${objects.namespace}`);
-    for (let remaining = owned.filter(isWorkload); remaining.length > 0;) {
+    if (owned.length === 0) console.log(`Project ${name} has nothing in the namespace ${objects.namespace}`);
+    const removable = selectRemovable(scope, owned);
+    for (let remaining = removable.filter(isWorkload); remaining.length > 0;) {
       const next = withoutDependents(remaining);
       await stop(objects, next, options.timeout);
       remaining = remaining.filter((workload) => !next.includes(workload));
     }
-    await objects.remove(owned.filter((object) => !isWorkload(object) && !isClaim(object)));
-    const claims = owned.filter(isClaim);
-    if (options.volumes === true) await removeClaims(objects, claims);
-    else if (claims.length > 0)
-      return console.log(
-        `Kept the volumes ${claims.map(({ metadata }) => metadata?.name).join(', ')}; down --volumes deletes them`,
-      );
-    await removeNamespaceIfEmpty(objects);
+    await objects.remove(removable.filter((object) => !isWorkload(object)));
+    const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
+    reportKeptServices(staying, project);
+    await removeOrKeepClaims(scope, owned, staying, options);
+    if (await removeNamespaceIfEmpty(objects)) console.log(`Namespace ${objects.namespace} removed`);
   });
+}
+
+/** Without `files`, the whole project is meant: as in Docker, a name without a file selects everything that has this name. */
+function readProject(options: DownOptions): { name: string; files?: readonly string[]; project?: Project } {
+  const source = projectOptionsOf(options, () => undefined);
+  if (options.projectName && options.file === undefined) return { name: projectNameOf(source) };
+  let files: readonly string[] | undefined;
+  try {
+    files = locateFiles(source);
+    const project = loadProject(source, [], { readsEnvFiles: false });
+    return { name: project.name, files, project };
+  } catch (error) {
+    // A mistake in a file must not keep its services running. But only the file can tell which volumes are meant.
+    if (!(error instanceof ComposeError) || ((files ?? options.file) && options.volumes === true)) throw error;
+    const name = projectNameOf(source);
+    warningPrinter()(error.position, error.message);
+    return { name, files: files ?? options.file };
+  }
+}
+
+function reportKeptServices(workloads: readonly LiveObject[], project?: Project): void {
+  const inactive = formatServices(workloads.filter((workload) => isDeclared(workload, project)));
+  const orphans = formatServices(workloads.filter((workload) => !isDeclared(workload, project)));
+  if (inactive) console.log(`Kept the services ${inactive} of inactive profiles; --profile '*' removes them`);
+  if (orphans) console.log(`Kept the services ${orphans} of other files; --remove-orphans removes them`);
 }
 
 /** The workloads that no other one depends on. All of them, if updates of single services have left a cycle. */
@@ -63,15 +91,29 @@ async function stop(
   for (const service of services) console.log(`Service ${service} removed`);
 }
 
-async function removeClaims(objects: ProjectObjects, claims: readonly LiveObject[]): Promise<void> {
-  const { items: pods } = await objects.client.list(resources.pods, { namespace: objects.namespace });
-  for (const claim of claims) {
-    const user = pods.find(({ spec }) =>
-      spec?.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === claim.metadata?.name),
-    );
-    if (user !== undefined)
-      throw new UserError(`pod/${user.metadata?.name} still uses ${shownName(claim)}; delete the pod first`);
+async function removeOrKeepClaims(
+  { objects, project }: Scope,
+  owned: readonly LiveObject[],
+  staying: readonly LiveObject[],
+  { volumes: deletesVolumes = false }: DownOptions,
+): Promise<void> {
+  const { client, namespace } = objects;
+  const reportKept = (kept: readonly LiveObject[], reason: string): void => {
+    if (kept.length > 0)
+      console.log(`Kept the volumes ${kept.map(({ metadata }) => metadata?.name).join(', ')}${reason}`);
+  };
+  const claims = owned.filter(isClaim);
+  const selected = project === undefined ? claims : selectClaims(objects, project, owned);
+  reportKept(
+    claims.filter((claim) => !selected.includes(claim)),
+    `, which are external or not mounted by these services; kubectl -n ${namespace} delete pvc NAME deletes one`,
+  );
+  if (!deletesVolumes) return reportKept(selected, '; down --volumes deletes them');
+  const pods = (await client.list(resources.pods, { namespace })).items.map((pod) => ({ ...pod, kind: 'Pod' }));
+  for (const claim of selected) {
+    const user = [...staying, ...pods].find((one) => uses(one, claim));
+    if (user === undefined) await objects.remove([claim]);
+    const name = claim.metadata?.name;
+    console.log(user ? `Kept the volume ${name}, which ${shownName(user)} still uses` : `Volume ${name} removed`);
   }
-  await objects.remove(claims);
-  for (const { metadata } of claims) console.log(`Volume ${metadata?.name} removed`);
 }

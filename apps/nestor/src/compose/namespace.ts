@@ -24,17 +24,18 @@ export async function ensureNamespace({ client, namespace: name }: ProjectObject
     await ensure();
 }
 
-/** Deletes the namespace if `up` has created it, and if it is known to be empty. */
-export async function removeNamespaceIfEmpty(objects: ProjectObjects): Promise<void> {
+/** Deletes the namespace if `up` has created it, and if it is known to be empty. Resolves with whether it did. */
+export async function removeNamespaceIfEmpty(objects: ProjectObjects): Promise<boolean> {
   const { client, namespace: name, project } = objects;
   const key = { namespace: '', name };
   const namespace = await ignoring(client.get(resources.namespaces, key), 'NotFound', 'Forbidden');
-  if (namespace?.metadata?.labels?.[projectLabel] !== labelValue(project)) return;
-  if ((await ignoring(isEmpty(objects), 'Forbidden', 'NotFound')) !== true) return;
+  if (namespace?.metadata?.labels?.[projectLabel] !== labelValue(project)) return false;
+  if ((await ignoring(isEmpty(objects), 'Forbidden', 'NotFound')) !== true) return false;
   await ignoring(
     client.delete(resources.namespaces, key, { preconditions: { uid: namespace.metadata.uid } }),
     'NotFound',
   );
+  return true;
 }
 
 async function isEmpty({ client, namespace }: ProjectObjects): Promise<boolean> {

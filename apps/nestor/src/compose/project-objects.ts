@@ -9,6 +9,8 @@ export type Change = 'created' | 'updated' | 'unchanged';
 
 /** On each object: the digest of what `up` wrote. Objects without it are not Nestor's to change or delete. */
 const digestAnnotation = 'compose.nestor.dev/digest';
+/** On each object: digests of the paths of the Compose files that `up` was given, with commas between them. */
+const originAnnotation = 'compose.nestor.dev/declared-in';
 const REMOVAL_LIMIT_MS = 10 * 60_000;
 export const POLL_MS = 200;
 
@@ -35,6 +37,15 @@ export function serviceOf({ metadata }: DeepReadonly<KubernetesObject>): string 
   return metadata?.labels?.[serviceLabel];
 }
 
+/** The names of the claims among the objects, each with its volume: the name in Docker, or `SERVICE:PATH` for an anonymous one. */
+export function volumesByClaim(objects: readonly LiveObject[]): Map<string, string> {
+  return new Map(
+    objects
+      .filter(isClaim)
+      .map(({ metadata }) => [metadata?.name ?? '', metadata?.annotations?.[volumeAnnotation] ?? '']),
+  );
+}
+
 /** `deployment/web` */
 export function shownName(object: LiveObject): string {
   return `${object.kind.toLowerCase()}/${object.metadata?.name}`;
@@ -48,11 +59,22 @@ function resourceOf({ kind }: { readonly kind: string }): Resource<KubernetesObj
 
 /** The objects of one project in a cluster. */
 export class ProjectObjects {
+  private readonly origin: readonly string[];
+
   constructor(
     readonly client: ObjectClient,
     readonly project: string,
     readonly namespace: string,
-  ) {}
+    files: readonly string[] = [],
+  ) {
+    this.origin = files.map((file) => (file === '-' ? file : digestOf(file)));
+  }
+
+  /** Whether an `up` with only files of this command has declared the object. Standard input may be another file each time. */
+  isFromTheseFiles({ metadata }: LiveObject): boolean {
+    const origin = metadata?.annotations?.[originAnnotation]?.split(',');
+    return origin?.every((file) => file !== '-' && this.origin.includes(file)) === true;
+  }
 
   /** The objects of a kind that have the project's label. */
   async list<T extends KubernetesObject>(resource: Resource<T>): Promise<readonly DeepReadonly<T>[]> {
@@ -87,17 +109,22 @@ export class ProjectObjects {
   }
 
   /**
-   * Creates or replaces an object, unless it is as `up` has last written it. Claims are never changed. Server-side apply is of no use
+   * Creates or replaces an object, unless it is as `up` has last written it. Claims are never replaced. Server-side apply is of no use
    * here, because it refuses a port that is published twice.
    * @param forced what to write even if nothing has changed. Later calls still compare with `manifest`
    */
   async apply(manifest: Manifest, forced?: Manifest): Promise<Change> {
     const resource = resourceOf(manifest);
     const live = await this.findOwn(manifest);
-    if (live !== undefined && (isClaim(live) || (forced === undefined && isCurrent(live, manifest))))
+    const origin = { [originAnnotation]: this.origin.join() };
+    if (live !== undefined && (isClaim(live) || (forced === undefined && isCurrent(live, manifest)))) {
+      const key = { namespace: this.namespace, name: manifest.metadata.name };
+      if (!this.isFromTheseFiles(live))
+        await this.client.patch(resource, key, 'merge', { metadata: { annotations: origin } });
       return 'unchanged';
+    }
     const { metadata, ...rest } = forced ?? manifest;
-    const annotations = { ...metadata.annotations, [digestAnnotation]: digestOf(manifest) };
+    const annotations = { ...metadata.annotations, ...origin, [digestAnnotation]: digestOf(manifest) };
     const object = { ...rest, metadata: { ...metadata, annotations } };
     // The pods of a Job cannot be changed.
     const isImmutable = ['Job', 'Pod'].includes(manifest.kind);
@@ -145,7 +172,7 @@ export class ProjectObjects {
   }
 }
 
-function isCurrent(live: LiveObject, manifest: Manifest): boolean {
+export function isCurrent(live: LiveObject, manifest: Manifest): boolean {
   const replicasOf = (object: object): unknown => (object as { spec?: { replicas?: number } }).spec?.replicas;
   const isSame = live.metadata?.annotations?.[digestAnnotation] === digestOf(manifest);
   return isSame && replicasOf(live) === replicasOf(manifest);

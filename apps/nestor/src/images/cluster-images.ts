@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ImageProgress, ImageStore, type ImageStoreOptions } from '#images';
+import { type ImageProgress, ImageStore, type ImageStoreOptions, readImageConfig } from '#images';
 import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
-import { EngineImages, RuntimeError } from '#runtime';
+import { Engine, EngineImages, RuntimeError } from '#runtime';
 import { createLogger, type Logger } from '#telemetry';
 import { type ClusterConfig } from '../config/cluster-config';
 import { readContainerRecord } from '../container/container-record';
@@ -54,6 +54,27 @@ export async function withEngine<T>(directory: DataDirectory, work: (engine: Eng
     return await work(engine);
   } catch (error) {
     throw error instanceof RuntimeError ? new UserError(error.message) : error;
+  } finally {
+    engine.close();
+  }
+}
+
+/** The paths of an image's `VOLUME`s. Undefined if this machine does not have the image. */
+export async function readImageVolumes(
+  directory: DataDirectory,
+  runtime: ImageRuntime,
+  image: string,
+): Promise<readonly string[] | undefined> {
+  if (!isEngine(runtime))
+    return (await readImageConfig({ directory: directory.images, mutex: withHostMutex }, image))?.volumes;
+  const engine = new Engine((await readContainerRecord(directory))?.engine);
+  try {
+    const { Config: config } = await engine.call((docker) => docker.inspectImage(image), 'image-not-found');
+    return Object.keys(config?.Volumes ?? {});
+  } catch (error) {
+    if (!(error instanceof RuntimeError)) throw error;
+    if (['image-not-found', 'not-found', 'invalid-argument'].includes(error.code)) return undefined;
+    throw new UserError(`cannot inspect the image ${image}: ${error.message}`);
   } finally {
     engine.close();
   }

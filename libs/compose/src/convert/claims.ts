@@ -2,7 +2,7 @@ import { type PersistentVolumeClaim, type Pod, type PodSpec } from '#api';
 import { digestOf, labelValue, objectName, projectLabel, roleLabel, volumeAnnotation } from '../labels';
 import { type Mount } from '../load/keys';
 import { networkOwnerOf, type Project } from '../project';
-import { type Manifest, resourceMetadata, type ServiceContext, simulatedEndOf } from './context';
+import { type Manifest, resourceMetadata, type ServiceContext, simulatedEndOf, type Target } from './context';
 
 /** Most storage classes need a size. `local-path` does not enforce it. */
 const CLAIM_SIZE = '10Gi';
@@ -13,17 +13,27 @@ export interface ImageContent {
   readonly mountPath: string;
 }
 
-export function claimNameOf(project: Project, key: string): string {
-  const volume = project.volumes[key];
-  if (volume !== undefined && volume.name !== `${project.name}_${key}`) return objectName(volume.name);
-  return objectName(key, Object.keys(project.volumes));
+/** As in Docker, a volume keeps its data under a new key if its `name` is the old one. */
+export function claimNameOf(project: Project, key: string, existing: Target['claims'] = new Map()): string {
+  const defaultName = `${project.name}_${key}`;
+  const volume = project.volumes[key]?.name ?? defaultName;
+  const name = volume === defaultName ? objectName(key, Object.keys(project.volumes)) : objectName(volume);
+  if (existing.get(name) === volume) return name;
+  // A copy that someone has made of a claim has the same annotation, so only names that `up` gives count.
+  const earlierNames = [volume, volume.slice(project.name.length + 1)].map((one) => objectName(one));
+  return earlierNames.find((earlier) => existing.get(earlier) === volume) ?? name;
+}
+
+/** @param volume `SERVICE:PATH` */
+export function anonymousClaimName(volume: string): string {
+  return `${objectName(volume)}-${digestOf(volume, 6)}`;
 }
 
 /** The claim of a named volume, or of an anonymous one of `owner`. */
 export function claimOf(owner: ServiceContext, { source, target }: Mount): Manifest & PersistentVolumeClaim {
   const volume = source ? owner.project.volumes[source] : undefined;
   const anonymous = `${owner.name}:${target}`;
-  const name = source ? claimNameOf(owner.project, source) : `${objectName(anonymous)}-${digestOf(anonymous, 6)}`;
+  const name = source ? claimNameOf(owner.project, source, owner.target.claims) : anonymousClaimName(anonymous);
   const metadata = resourceMetadata(owner.parent, name, volume ?? {});
   return {
     apiVersion: 'v1',

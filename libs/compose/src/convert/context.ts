@@ -13,6 +13,10 @@ export interface Target {
   readonly isManaged: boolean;
   /** Whether the nodes only simulate containers. */
   readonly isSimulated?: boolean;
+  /** The project's existing claims by name, each with the name of its volume in Docker. */
+  readonly claims?: ReadonlyMap<string, string>;
+  /** By service: the `VOLUME`s of its image that become anonymous volumes. */
+  readonly imageVolumes?: ReadonlyMap<string, readonly string[]>;
   /** Only for a Nestor cluster on this machine. */
   readonly local?: {
     readonly podCidrs: readonly string[];

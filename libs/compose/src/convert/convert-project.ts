@@ -2,7 +2,6 @@ import { Document, isScalar, visit } from 'yaml';
 import { isObject, jsonEquals } from '#machinery';
 import { labelValue, projectLabel } from '../labels';
 import { ComposeError, positionOf } from '../problems';
-import { type Project } from '../project';
 import { claimNameOf } from './claims';
 import { type Manifest, type ProjectContext, ServiceContext } from './context';
 import { fileObjectName } from './file-objects';
@@ -47,7 +46,7 @@ export function convertProject(context: ProjectContext): Plan {
   const labels = { [projectLabel]: labelValue(project.name) };
   const fileIds = (kind: 'configs' | 'secrets', objectKind: string): string[] =>
     Object.keys(project[kind]).map((key) => `${objectKind}/${fileObjectName(project, kind, key)}`);
-  const externals = externalsOf(project, target.namespace);
+  const externals = externalsOf(context);
   if (!target.isManaged) for (const { error } of externals) context.warn(error.position, error.message);
   return {
     namespace: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: target.namespace, labels } },
@@ -85,7 +84,7 @@ function checkHostPorts(contexts: readonly ServiceContext[]): void {
     }
 }
 
-function externalsOf(project: Project, namespace: string): External[] {
+function externalsOf({ project, target: { namespace, claims } }: ProjectContext): External[] {
   const selected = project.selected.map((name) => project.services[name] ?? {});
   const kinds = { volumes: 'PersistentVolumeClaim', configs: 'ConfigMap', secrets: 'Secret' };
   return (['volumes', 'configs', 'secrets'] as const).flatMap((group) => {
@@ -93,7 +92,7 @@ function externalsOf(project: Project, namespace: string): External[] {
     return Object.entries<{ readonly external: boolean }>(project[group])
       .filter(([key, { external }]) => external && used.includes(key))
       .map(([key, resource]) => {
-        const name = group === 'volumes' ? claimNameOf(project, key) : fileObjectName(project, group, key);
+        const name = group === 'volumes' ? claimNameOf(project, key, claims) : fileObjectName(project, group, key);
         const needed = `the ${kinds[group]} ${name}${group === 'volumes' ? '' : ' with the key "content"'}`;
         const message = `${group}.${key} is external: create ${needed} in the namespace ${namespace}, or remove external`;
         return { kind: kinds[group], name, error: new ComposeError(positionOf(resource, 'external'), message) };

@@ -1,4 +1,4 @@
-import { type Pod, type PodSpec, type PodTemplateSpec } from '#api';
+import { type Container, type Pod, type PodSpec, type PodTemplateSpec } from '#api';
 import { digestOf, labelValue, unhealthyAfterAnnotation } from '../labels';
 import { type Dependency } from '../load/keys';
 import { dependenciesOf, replicasOf } from '../project';
@@ -26,9 +26,12 @@ export interface ServicePlan {
   readonly objects: readonly Manifest[];
   /** Only services that are selected. */
   readonly dependencies: readonly (Required<Dependency> & { readonly name: string })[];
+  readonly container: Container;
+  /** Makes a node pull the service's image, and ends. */
+  readonly pullPod: Manifest & Pod;
   readonly build?: Build;
-  /** The services that use its network, and so are containers in its pod. Only their builds and volume copies are left to do. */
-  readonly guests?: readonly Pick<ServicePlan, 'name' | 'build' | 'volumeCopy'>[];
+  /** The services that use its network, and so are containers in its pod. Only their images and volumes are left to prepare. */
+  readonly guests?: readonly Omit<ServicePlan, 'workload' | 'objects' | 'dependencies'>[];
   /** Must have run once for each of these claims before the service starts. */
   readonly volumeCopy?: { readonly pod: Manifest & Pod; readonly claimNames: readonly string[] };
 }
@@ -58,6 +61,8 @@ export function planService(context: ServiceContext): ServicePlan {
     workload: workloadOf(context, { metadata: podMetadataOf(context, pod, together), spec }),
     objects: [...pod.objects, ...nameServicesOf(context), ...confinementOf(context), ...publication.objects],
     dependencies: selectedDependenciesOf(context),
+    container,
+    pullPod: volumeCopyPodOf(context, spec, [], []),
     build: buildOf(context),
     ...(imageContents.length > 0 && {
       volumeCopy: { pod: copyPod(), claimNames: imageContents.map(({ claimName }) => claimName) },

@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import { type Mount, type Volume } from '../load/keys';
 import { parseBytes, resolvePath } from '../load/shapes';
 import { ComposeError, positionOf } from '../problems';
-import { type Named, replicasOf } from '../project';
+import { isReplicated, type Named } from '../project';
 import { claimOf, type ImageContent } from './claims';
 import { byteQuantity, ServiceContext } from './context';
 import { mountCopy, mountFiles } from './file-objects';
@@ -38,7 +38,7 @@ export function storageOf(context: ServiceContext): Storage {
   return { pod, imageContents };
 }
 
-/** The mounts of `volumes_from`, and the service's own, which win. */
+/** The `VOLUME`s of the image, the mounts of `volumes_from`, and the service's own. Later ones win. */
 function mountsOf(context: ServiceContext): { owner: ServiceContext; mount: Mount }[] {
   const inherited = (context.service.volumes_from ?? []).flatMap((entry) => {
     const [name = '', mode] = entry.split(':');
@@ -48,7 +48,11 @@ function mountsOf(context: ServiceContext): { owner: ServiceContext; mount: Moun
       .map(({ owner, mount }) => ({ owner, mount: mode === 'ro' ? { ...mount, read_only: true } : mount }));
   });
   const own = (context.service.volumes ?? []).map((mount) => ({ owner: context, mount }));
-  return [...new Map([...inherited, ...own].map((one) => [one.mount.target, one])).values()];
+  const ofImage = (context.target.imageVolumes?.get(context.name) ?? []).map((target) => ({
+    owner: context,
+    mount: { type: 'volume' as const, target },
+  }));
+  return [...new Map([...ofImage, ...inherited, ...own].map((one) => [one.mount.target, one])).values()];
 }
 
 function mountPointOf({ target, read_only, volume, image }: Mount) {
@@ -103,8 +107,7 @@ function propagationOf(context: ServiceContext, mount: Mount): string | undefine
 function mountVolume(owner: ServiceContext, pod: PodMounts, mount: Mount): ImageContent[] {
   const volume = mount.source ? owner.project.volumes[mount.source] : undefined;
   const mountPoint = mountPointOf(mount);
-  const isReplicated = replicasOf(owner.service) > 1 || owner.service.deploy?.mode === 'global';
-  if (volume === undefined && isReplicated) {
+  if (volume === undefined && isReplicated(owner.service)) {
     owner.warn('volumes', `${mount.target} starts empty in each replica, and ends with its pod`, mount);
     pod.add({ emptyDir: {} }, mountPoint);
     return [];

@@ -13,20 +13,28 @@ import { type Dictionary } from './shapes';
 /**
  * Reads a project as `docker compose` does. Warns about the keys of the selected services that have no effect.
  * @param named the services to run, with those that they depend on; default: all of the active profiles
+ * @param readsEnvFiles false for commands that start nothing, so that they work without the `env_file` of a service
  * @throws ComposeError
  */
-export function loadProject(options: ProjectOptions, named: readonly string[] = []): Project {
+export function loadProject(
+  options: ProjectOptions,
+  named: readonly string[] = [],
+  { readsEnvFiles = true } = {},
+): Project {
   const { warn } = options;
-  const { name, directory, documents, lookup } = locateProject(options);
+  const { name, directory, files, documents, lookup } = locateProject(options);
   const file = mergeDocuments(documents, { lookup, warn, directory, including: [] });
   const all = file.services ?? {};
   if (Object.keys(all).length === 0) throw new ComposeError(documents[0]?.position, 'the project has no services');
   const listedProfiles = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   const selected = selectServices(all, named, options.profiles?.length ? options.profiles : listedProfiles, warn);
-  const resolved = Object.fromEntries(selected.map((key) => [key, withVariables(all[key] ?? {}, { lookup, warn })]));
+  const resolved = Object.fromEntries(
+    (readsEnvFiles ? selected : []).map((key) => [key, withVariables(all[key] ?? {}, { lookup, warn })]),
+  );
   const project = {
     name,
     directory,
+    files,
     lookup,
     selected,
     services: { ...all, ...resolved },

@@ -21,6 +21,7 @@ export interface ProjectOptions {
 export interface ProjectSource {
   readonly name: string;
   readonly directory: string;
+  readonly files: readonly string[];
   /** The documents of all files, in the order in which they are merged. */
   readonly documents: readonly YamlNode[];
   /** The environment, and then `.env`. */
@@ -33,21 +34,33 @@ const overrideNames = ['compose', 'docker-compose'].flatMap((name) => [
   `${name}.override.yaml`,
 ]);
 
-/** Finds the files, the variables and the name of a project, as Docker does. @throws ComposeError */
-export function locateProject(options: ProjectOptions): ProjectSource {
+/** The paths of a project's files, which need not exist or be valid. @throws ComposeError */
+export function locateFiles(options: ProjectOptions, first = firstVariables(options)): string[] {
   const { cwd, warn } = options;
-  // `.env` may set COMPOSE_FILE, so it is read before the files are known, and again beside the first file.
-  const firstDirectory = directoryOf(options.files ?? [], options);
-  const first = firstVariables(options);
   const listed = first('COMPOSE_FILE')?.split(first('COMPOSE_PATH_SEPARATOR') || delimiter);
   const named = (options.files?.length ? options.files : (listed ?? [])).filter((file) => file !== '');
   const absolute = named.map((file) => (file === standardInput ? file : resolve(cwd, file)));
-  const files = absolute.length > 0 ? absolute : findDefaultFiles(firstDirectory, warn);
+  return absolute.length > 0 ? absolute : findDefaultFiles(directoryOf(options.files ?? [], options), warn);
+}
+
+/** Finds the files, the variables and the name of a project, as Docker does. @throws ComposeError */
+export function locateProject(options: ProjectOptions): ProjectSource {
+  const { warn } = options;
+  // `.env` may set COMPOSE_FILE, so it is read before the files are known, and again beside the first file.
+  const firstDirectory = directoryOf(options.files ?? [], options);
+  const first = firstVariables(options);
+  const files = locateFiles(options, first);
   const directory = directoryOf(files, options);
   const variables = directory === firstDirectory ? first : withEnvFiles(first, envFilesIn(directory, options), warn);
   const documents = files.flatMap((file) => parseYamlTrees(readText(file), file));
   const name = givenName(options, variables) ?? derivedName(documents, directory, variables, warn);
-  return { name, directory, documents, lookup: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : variables(key)) };
+  return {
+    name,
+    directory,
+    files,
+    documents,
+    lookup: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : variables(key)),
+  };
 }
 
 /** The project's name. Reads no more than it must, so that a mistake in a file does not keep a project from being removed. */

@@ -1,0 +1,78 @@
+import { posix } from 'node:path';
+import { type Container, resources } from '#api';
+import { isReplicated, labelValue, type Project, roleLabel, type ServicePlan, type Warn } from '#compose';
+import { type DeepReadonly } from '#machinery';
+import { type DataDirectory } from '../data-directory/data-directory';
+import { type ImageRuntime, isEngine, readImageVolumes, runtimeOf } from '../images/cluster-images';
+import { type VolumeCopier } from './copy-volumes';
+import { splitByService } from './pod-members';
+import { type ProjectObjects, serviceOf } from './project-objects';
+
+/** The paths of the images' `VOLUME`s on which the files mount nothing, by service. */
+export interface ImageVolumes {
+  /** These get claims. */
+  readonly claimed: Map<string, readonly string[]>;
+  /** A running container has these without a claim, so replacing it would delete their data. */
+  readonly inContainer: Map<string, readonly string[]>;
+}
+
+export interface ImageVolumesRequest {
+  readonly project: Project;
+  readonly objects: ProjectObjects;
+  readonly copier: VolumeCopier;
+  readonly warn: Warn;
+}
+
+/** Kubernetes deletes the data in a `VOLUME` with its container, and Docker Compose keeps it. Pulls missing images to find the paths. */
+export async function findImageVolumes(
+  services: readonly Pick<ServicePlan, 'name' | 'container' | 'pullPod'>[],
+  directory: DataDirectory,
+  { project, objects, copier, warn }: ImageVolumesRequest,
+): Promise<ImageVolumes> {
+  const runtime = await runtimeOf(directory);
+  const read = (image = '') => readImageVolumes(directory, runtime, image);
+  const running = (await objects.list(resources.pods))
+    .filter(({ metadata }) => metadata?.deletionTimestamp === undefined && !metadata?.labels?.[roleLabel])
+    .flatMap(splitByService)
+    .filter(({ status }) => status?.containerStatuses?.[0]?.state?.running !== undefined);
+  const findInContainer = async (name: string): Promise<string[]> => {
+    const [pod, ...replicas] = running.filter((one) => serviceOf(one) === labelValue(name));
+    if (pod === undefined || replicas.length > 0) return [];
+    return unmountedPaths(await read(pod.status?.containerStatuses?.[0]?.imageID), pod.spec?.containers[0], runtime);
+  };
+  const found: ImageVolumes = { claimed: new Map(), inContainer: new Map() };
+  const searches = services.map(async ({ name, container, pullPod }) => {
+    const all = (await read(container.image)) ?? (await copier.run(name, pullPod).then(() => read(container.image)));
+    if (all === undefined)
+      return warn(
+        undefined,
+        `the image of ${name} is on another machine; list its VOLUMEs under volumes to keep their data`,
+      );
+    const paths = unmountedPaths(all, container, runtime);
+    if (isReplicated(project.services[name] ?? {})) {
+      for (const path of paths)
+        warn(undefined, `${name} has replicas, so the data in its image's VOLUME ${path} ends with each container`);
+      return;
+    }
+    const inContainer = await findInContainer(name);
+    if (inContainer.length > 0) found.inContainer.set(name, inContainer);
+    else if (paths.length > 0) found.claimed.set(name, paths);
+  });
+  // Each search removes its pod before the first failure ends the command.
+  await Promise.allSettled(searches);
+  await Promise.all(searches);
+  return found;
+}
+
+/** Without an engine, a `VOLUME` below a mount has its data in that mount, where a claim would hide it. */
+function unmountedPaths(
+  volumes: readonly string[] | undefined,
+  container: DeepReadonly<Container> | undefined,
+  runtime: ImageRuntime,
+): string[] {
+  const mounts = (container?.volumeMounts ?? []).map(({ mountPath }) => mountPath);
+  const isMounted = (path: string): boolean =>
+    mounts.some((mount) => path === mount || (!isEngine(runtime) && path.startsWith(`${mount}/`)));
+  const paths = new Set(volumes?.map((path) => posix.resolve('/', path)));
+  return [...paths].filter((path) => path !== '/' && !isMounted(path)).sort();
+}

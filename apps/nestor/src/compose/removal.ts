@@ -1,0 +1,93 @@
+// Decides what `up` and `down` remove. Several sets of files may share a project, such as compose.yaml and compose.test.yaml.
+import { type NetworkPolicy, type PodTemplateSpec } from '#api';
+import { anonymousClaimName, claimNameOf, labelValue, type Project } from '#compose';
+import { type DeepReadonly, labelSelectorMatcher } from '#machinery';
+import {
+  isClaim,
+  isWorkload,
+  type LiveObject,
+  type ProjectObjects,
+  serviceOf,
+  volumesByClaim,
+} from './project-objects';
+
+export interface Scope {
+  readonly objects: ProjectObjects;
+  /** Undefined if no file was read. */
+  readonly project?: Project;
+  readonly removesOrphans: boolean;
+}
+
+/** Whether the object belongs to a service of the files, also to one of an inactive profile. */
+export function isDeclared(object: LiveObject, project?: Project): boolean {
+  return belongsTo(object, Object.keys(project?.services ?? {}));
+}
+
+/**
+ * The objects of the selected services, and those that these files no longer have. Never claims.
+ * @param isPlanned objects that stay in any case
+ */
+export function selectRemovable(
+  { objects, project, removesOrphans }: Scope,
+  existing: readonly LiveObject[],
+  isPlanned: (object: LiveObject) => boolean = () => false,
+): LiveObject[] {
+  const isInScope = (object: LiveObject): boolean =>
+    isDeclared(object, project)
+      ? belongsTo(object, project?.selected ?? [])
+      : removesOrphans || objects.isFromTheseFiles(object);
+  const staying = existing.filter((object) => isWorkload(object) && !isInScope(object));
+  return existing.filter((object) => {
+    if (isClaim(object) || isPlanned(object)) return false;
+    if (staying.some((workload) => serviceOf(workload) === serviceOf(object) || uses(workload, object))) return false;
+    // Networks, configs and secrets belong to no service, and go with their last user.
+    return serviceOf(object) === undefined || isInScope(object);
+  });
+}
+
+/** The claims that `down --volumes` is meant for. As in Docker, only volumes that the selected services mount, and no external ones. */
+export function selectClaims(objects: ProjectObjects, project: Project, existing: readonly LiveObject[]): LiveObject[] {
+  const volumes = volumesByClaim(existing);
+  const mounts = project.selected.flatMap((name) => project.services[name]?.volumes ?? []);
+  return existing.filter(isClaim).filter((claim) => {
+    const name = claim.metadata?.name ?? '';
+    const volume = volumes.get(name) ?? '';
+    if (name !== anonymousClaimName(volume))
+      return mounts.some(({ type, source = '' }) => {
+        const declared = type === 'volume' ? project.volumes[source] : undefined;
+        return declared?.name === volume && !declared.external && claimNameOf(project, source, volumes) === name;
+      });
+    const [service = ''] = volume.split(':');
+    if (!project.selected.includes(service)) return false;
+    const workloads = existing.filter((object) => isWorkload(object) && belongsTo(object, [service]));
+    // After a plain `down` no workload is left, but the next `up` of these files would mount the claim again.
+    return workloads.length === 0 ? objects.isFromTheseFiles(claim) : workloads.some((one) => uses(one, claim));
+  });
+}
+
+/** Whether a pod or workload mounts a claim, ConfigMap or Secret, or is selected by a NetworkPolicy. */
+export function uses(user: LiveObject, object: LiveObject): boolean {
+  const { metadata, spec }: DeepReadonly<PodTemplateSpec> =
+    (user as { spec?: { template?: PodTemplateSpec } }).spec?.template ?? user;
+  if (object.kind === 'NetworkPolicy')
+    return labelSelectorMatcher((object as DeepReadonly<NetworkPolicy>).spec?.podSelector).matches(
+      metadata?.labels ?? {},
+    );
+  return (spec?.volumes ?? []).some(({ persistentVolumeClaim: claim, configMap, secret }) => {
+    const names: Record<string, string | undefined> = {
+      PersistentVolumeClaim: claim?.claimName,
+      ConfigMap: configMap?.name,
+      Secret: secret?.secretName,
+    };
+    return names[object.kind] === object.metadata?.name;
+  });
+}
+
+/** `db, web` */
+export function formatServices(workloads: readonly LiveObject[]): string {
+  return [...new Set(workloads.map(serviceOf))].join(', ');
+}
+
+function belongsTo(object: LiveObject, services: readonly string[]): boolean {
+  return services.some((name) => labelValue(name) === serviceOf(object));
+}
