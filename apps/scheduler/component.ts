@@ -12,6 +12,7 @@ export const component = electedComponent({
       user: users.scheduler,
       rules: [rbac.rule('create patch', 'core', 'configmaps', 'fair-shares')],
     },
+    { name: 'nestor:fair-shares', user: users.scheduler, rules: [rbac.rule('list watch', 'apps', 'daemonsets')] },
   ],
   settings: {
     SCHEDULER_NAME: {

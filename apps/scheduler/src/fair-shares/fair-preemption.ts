@@ -15,6 +15,8 @@ export interface FairPreemptionContext {
   readonly ledger: TeamLedger;
   readonly budgets: DisruptionBudgets;
   readonly isEvicted: (uid: string) => boolean;
+  /** The UID of the DaemonSet with this name, unless it is missing or being deleted. */
+  readonly daemonSetUid: (namespace: string, name: string) => string | undefined;
   readonly random: () => number;
 }
 
@@ -102,15 +104,31 @@ export class FairPreemption {
   /** The lowest priority first, then the team with the largest share, then the youngest pod. */
   private evictable(node: NodeInfo, donors: ReadonlyMap<Team, number>): PodInfo[] {
     const limit = Math.min(priorityOf(this.pod), CRITICAL_PRIORITY - 1);
+    const tied = this.podsTiedTo(node);
     const ranked = [...node.pods.values()].flatMap((other) => {
       const share = donors.get(this.context.ledger.teamOf(other.namespace));
-      const isEligible = priorityOf(other) <= limit && this.context.ledger.has(other.uid) && !isTiedToNode(other);
+      const isEligible = priorityOf(other) <= limit && this.context.ledger.has(other.uid) && !tied.has(other);
       return share !== undefined && isEligible
         ? { other, share, start: Math.min(startOf(other), Number.MAX_VALUE) }
         : [];
     });
     ranked.sort((a, b) => priorityOf(a.other) - priorityOf(b.other) || b.share - a.share || b.start - a.start);
     return ranked.map(({ other }) => other);
+  }
+
+  /**
+   * The pods whose replacements could run on no other node. Anyone who creates a pod can name any owner, so a DaemonSet must exist
+   * and counts once, and static pods count only in kube-system.
+   */
+  private podsTiedTo(node: NodeInfo): Set<PodInfo> {
+    const tied = new Map<string, PodInfo>();
+    for (const other of node.pods.values()) {
+      const owner = other.isTerminating ? undefined : controllerOf(other.pod);
+      if (owner?.kind === 'Node' && other.namespace === 'kube-system') tied.set(other.uid, other);
+      if (owner?.kind === 'DaemonSet' && this.context.daemonSetUid(other.namespace, owner.name) === owner.uid)
+        tied.set(owner.uid, other);
+    }
+    return new Set(tied.values());
   }
 
   private mayAdd(other: PodInfo, victims: readonly PodInfo[]): boolean {
@@ -129,10 +147,4 @@ export class FairPreemption {
   private isLeaving(other: PodInfo): boolean {
     return this.context.isEvicted(other.uid) || (other.isTerminating && isBeingPreempted(other));
   }
-}
-
-/** Its replacement could run on no other node. */
-function isTiedToNode({ pod }: PodInfo): boolean {
-  const kind = controllerOf(pod)?.kind;
-  return kind === 'DaemonSet' || kind === 'Node';
 }

@@ -119,13 +119,18 @@ describe('fair shares', () => {
     expect(await teams.submit('a', 5, { cpu: 99, memory: 1 }).submit('b', 12).settled()).toEqual({ a: 0, b: 12 });
   });
 
-  it('preempts no pod with a higher priority, and none of a DaemonSet', async () => {
-    const owner = { apiVersion: 'apps/v1', kind: 'DaemonSet', name: 'agent', uid: 'agent', controller: true };
-    teams
-      .submit('a', 8, unit, priority(10))
-      .submit('a', 2, unit, ({ metadata }) => (metadata!.ownerReferences = [owner]));
-    await teams.submit('a', 2).settled();
-    expect(await teams.submit('b', 12).settled()).toEqual({ a: 10, b: 2 });
+  it.each([
+    ['one pod of a DaemonSet on a node', {}, 9],
+    ['no pod of a DaemonSet that does not exist', { name: 'made-up' }, 8],
+    ['no pod with the wrong UID of a DaemonSet', { uid: 'made-up' }, 8],
+    ['no pod of a team that names a Node as its owner', { apiVersion: 'v1', kind: 'Node', name: 'n1' }, 8],
+  ])('spares pods with a higher priority, and %s', async (_, changes, spared) => {
+    const type = { apiVersion: 'apps/v1', kind: 'DaemonSet' };
+    teams.cluster.add({ ...type, metadata: { namespace: 'a', name: 'agent', uid: 'agent' } });
+    const owner = { ...type, name: 'agent', uid: 'agent', controller: true, ...changes };
+    teams.submit('a', 8, unit, priority(10));
+    await teams.submit('a', 4, unit, ({ metadata }) => (metadata!.ownerReferences = [owner])).settled();
+    expect(await teams.submit('b', 12).settled()).toEqual({ a: spared, b: 12 - spared });
   });
 
   it('stays within a disruption budget whose status lags, and goes on when it allows more', async () => {

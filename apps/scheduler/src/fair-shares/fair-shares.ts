@@ -42,6 +42,8 @@ export class FairShares {
     private readonly reporter: ShareReporter,
   ) {
     this.recorder = deps.actionRecorder('fair-shares');
+    // So that it is synced before the first preemption.
+    deps.informers.informer(resources.daemonSets);
   }
 
   /** Call it before the cache is filled. Resolves after the signal has aborted. */
@@ -91,7 +93,12 @@ export class FairShares {
       pods: (namespace) => informers.informer(resources.pods).lister.list(namespace),
       isEvicted,
     });
-    return new FairPreemption(pod, filters, { ledger: this.ledger, budgets, isEvicted, random }).find(nodes, nominated);
+    const daemonSetUid = (namespace: string, name: string): string | undefined => {
+      const { metadata } = informers.informer(resources.daemonSets).lister.get(namespace, name) ?? {};
+      return metadata?.deletionTimestamp === undefined ? metadata?.uid : undefined;
+    };
+    const context = { ledger: this.ledger, budgets, isEvicted, daemonSetUid, random };
+    return new FairPreemption(pod, filters, context).find(nodes, nominated);
   };
 
   /**
