@@ -18,6 +18,7 @@ const options = {
   loader: { '.svg': 'copy' },
   bundle: true,
   platform: 'browser',
+  conditions: ['nestor-source', 'module'],
   target: ['chrome111', 'firefox113', 'safari16.4'],
   tsconfigRaw: { compilerOptions: { jsx: 'react-jsx' } },
   define: { 'process.env.NODE_ENV': '"production"' },

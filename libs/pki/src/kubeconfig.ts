@@ -1,4 +1,5 @@
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
+import { formatYaml } from '#yaml-printer';
 import { type KeyPair } from './certificate-types';
 
 /** The address of a cluster's API server, and the CA of its certificate. */
@@ -23,47 +24,38 @@ export interface KubeconfigOptions {
 /** A kubeconfig with one cluster, one user and one context, as YAML. */
 export function kubeconfig(options: KubeconfigOptions): string {
   const { server, caPem, credentials, name = 'nestor', namespace } = options;
-  return stringify(
-    {
-      apiVersion: 'v1',
-      kind: 'Config',
-      clusters: [
-        { name, cluster: { server, 'certificate-authority-data': caPem && base64(caPem), ...options.cluster } },
-      ],
-      users: [
-        {
-          name,
-          user:
-            'token' in credentials
-              ? { token: credentials.token }
-              : {
-                  'client-certificate-data': base64(credentials.certificatePem),
-                  'client-key-data': base64(credentials.keyPem),
-                },
-        },
-      ],
-      contexts: [{ name, context: { cluster: name, user: name, ...(namespace === undefined ? {} : { namespace }) } }],
-      'current-context': name,
-    },
-    // Folded base64 is valid YAML, but harder to copy and paste.
-    { lineWidth: 0 },
-  );
+  return formatYaml({
+    apiVersion: 'v1',
+    kind: 'Config',
+    clusters: [{ name, cluster: { server, 'certificate-authority-data': caPem && base64(caPem), ...options.cluster } }],
+    users: [
+      {
+        name,
+        user:
+          'token' in credentials
+            ? { token: credentials.token }
+            : {
+                'client-certificate-data': base64(credentials.certificatePem),
+                'client-key-data': base64(credentials.keyPem),
+              },
+      },
+    ],
+    contexts: [{ name, context: { cluster: name, user: name, ...(namespace === undefined ? {} : { namespace }) } }],
+    'current-context': name,
+  });
 }
 
 /** The kubeconfig for the ConfigMap `cluster-info`, in kubeadm's form: it has the server and the CA, but no user. */
 export function clusterInfoKubeconfig({ server, caPem }: ClusterInfo): string {
-  return stringify(
-    {
-      apiVersion: 'v1',
-      clusters: [{ cluster: { 'certificate-authority-data': base64(caPem), server }, name: '' }],
-      contexts: null,
-      'current-context': '',
-      kind: 'Config',
-      preferences: {},
-      users: null,
-    },
-    { lineWidth: 0 },
-  );
+  return formatYaml({
+    apiVersion: 'v1',
+    clusters: [{ cluster: { 'certificate-authority-data': base64(caPem), server }, name: '' }],
+    contexts: null,
+    'current-context': '',
+    kind: 'Config',
+    preferences: {},
+    users: null,
+  });
 }
 
 /** @returns undefined if the text is not such a kubeconfig */

@@ -1,5 +1,6 @@
-import { parse, stringify } from 'yaml';
+import { parse } from 'yaml';
 import { type DeepReadonly, encodeJson, type JsonValue } from '#machinery';
+import { formatYaml } from '#yaml-printer';
 import {
   type CommandOverrider,
   type FieldOverrider,
@@ -106,6 +107,6 @@ function textOperations(manifest: JsonValue, { fieldPath, json, yaml }: DeepRead
   const document = (json === undefined ? parse(text) : JSON.parse(text)) as JsonValue;
   const changed = patchJson(document, operations);
   return [
-    { path: fieldPath, operator: 'replace', value: json === undefined ? stringify(changed) : encodeJson(changed) },
+    { path: fieldPath, operator: 'replace', value: json === undefined ? formatYaml(changed) : encodeJson(changed) },
   ];
 }

@@ -2,6 +2,7 @@ import { dirname, resolve } from 'node:path';
 import { Document, isMap, isScalar, LineCounter, parseAllDocuments, visit } from 'yaml';
 import { errorMessage } from '#machinery';
 import { parsers, SettingsError } from '#process';
+import { formatYamlDocument } from '#yaml-printer';
 import { isList, type Value, type Values } from './keys';
 import { readValues } from './read-values';
 
@@ -67,7 +68,7 @@ function edit(document: Document, before: Values, values: Values): string {
     }
     document.setIn(parts, typed(value));
   }
-  return document.toString({ lineWidth: 0 });
+  return formatYamlDocument(document);
 }
 
 function isSame(a: Values, b: Values): boolean {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, isScalar, isSeq, parseDocument, type YAMLMap } from 'yaml';
+import { formatYamlDocument } from '#yaml-printer';
 import { UserError } from '../user-error';
 
 /** The lists of a kubeconfig, with the key under which an entry has its content. */
@@ -109,8 +110,8 @@ export class KubeconfigDocument {
   useContext(name: string): void {
     this.document.set('current-context', name);
     const node = this.document.get('current-context', true);
-    // Without quotes, an empty name would be null.
-    if (isScalar(node)) node.type = name === '' ? 'QUOTE_DOUBLE' : 'PLAIN';
+    // The quotes of the old name say nothing about the new one.
+    if (isScalar(node)) node.type = undefined;
   }
 
   /**
@@ -147,8 +148,7 @@ export class KubeconfigDocument {
       throw new UserError('other entries share values with those of this cluster, through YAML aliases');
     const text = this.isJson
       ? `${JSON.stringify(this.data(), null, 2)}\n`
-      : this.document.toString({
-          lineWidth: 0,
+      : formatYamlDocument(this.document, {
           flowCollectionPadding: false,
           indentSeq: /^clusters:\s*\n +-/m.test(this.text),
         });
@@ -180,7 +180,9 @@ export class KubeconfigDocument {
   }
 
   private mark(content: YAMLMap, others: readonly unknown[], dataDir: string): void {
-    content.set('extensions', this.document.createNode([...others, { name: extensionName, extension: { dataDir } }]));
+    const mark = { name: extensionName, extension: { dataDir } };
+    if (isSeq(content.get('extensions'))) content.addIn(['extensions'], this.document.createNode(mark));
+    else content.set('extensions', this.document.createNode([...others, mark]));
   }
 
   private data(): Readonly<Record<string, unknown>> {

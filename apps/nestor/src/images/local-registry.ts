@@ -1,10 +1,10 @@
-import { stringify } from 'yaml';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { RegistryServer, RegistryStorage } from '#images/server';
 import { errorMessage, ignoring } from '#machinery';
 import { type ComponentContext } from '#process';
 import { type Relay } from '#runtime';
+import { formatYaml } from '#yaml-printer';
 import { UserError } from '../user-error';
 
 const loopback = '127.0.0.1';
@@ -66,7 +66,7 @@ export async function startLocalRegistry(
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: { ...announcement, labels: { [managedBy]: 'nestor' } },
-    data: { 'localRegistryHosting.v1': stringify({ host }) },
+    data: { 'localRegistryHosting.v1': formatYaml({ host }) },
   };
   const notes: string[] = [];
   // A webhook of the user may refuse it, which must not keep the cluster from starting.

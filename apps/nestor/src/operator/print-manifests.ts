@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
-import { stringify } from 'yaml';
 import { errorMessage } from '#machinery';
+import { formatYaml } from '#yaml-printer';
 import { UserError } from '../user-error';
 
 /** The method that `@Operator` gives its class. So the project's own version of the framework writes the manifests. */
@@ -15,8 +15,7 @@ interface OperatorClass {
 export function printManifests(module: string | undefined, options: object): void {
   const operator = findOperator(module);
   const objects = asUserError(() => operator[MANIFESTS](options));
-  // Kubernetes reads YAML 1.1, in which strings such as `on` need quotes.
-  const documents = objects.map((object) => stringify(object, { version: '1.1', aliasDuplicateObjects: false }));
+  const documents = objects.map((object) => formatYaml(object));
   process.stdout.write(documents.join('---\n'));
 }
 

@@ -1,5 +1,6 @@
-import { Document, isScalar, visit } from 'yaml';
+import { isScalar, visit } from 'yaml';
 import { isObject, jsonEquals } from '#machinery';
+import { createYamlDocument, formatYamlDocument } from '#yaml-printer';
 import { labelValue, projectLabel } from '../labels';
 import { ComposeError, positionOf } from '../problems';
 import { claimNameOf } from './claims';
@@ -120,19 +121,17 @@ export function manifestsOf({ namespace, objects, services }: Plan): Manifest[] 
   return [namespace, ...objects, ...services.map(({ workload }) => workload)];
 }
 
-/** As YAML 1.1, which kubectl reads: `no` and `on` need quotes there. */
+/** As YAML, with the modes of files in octal. */
 export function formatManifests(manifests: readonly Manifest[]): string {
   const documents = manifests.map((manifest) => {
-    const document = new Document(manifest, { schema: 'yaml-1.1', aliasDuplicateObjects: false });
+    const document = createYamlDocument(manifest);
     visit(document, {
       Pair(_, { key, value }) {
         if (!isScalar(key) || !isScalar(value)) return;
         if (key.value === 'mode' && typeof value.value === 'number') value.format = 'OCT';
-        // go-yaml reads more forms as numbers, such as 0o17.
-        if (typeof value.value === 'string' && /^[-+.\d][\w.+-]*$/.test(value.value)) value.type = 'QUOTE_DOUBLE';
       },
     });
-    return document.toString({ lineWidth: 0 });
+    return formatYamlDocument(document);
   });
   return documents.join('---\n');
 }

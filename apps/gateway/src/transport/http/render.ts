@@ -1,4 +1,3 @@
-import { type Tags, stringify } from 'yaml';
 import {
   ApiError,
   type DeepReadonly,
@@ -9,6 +8,7 @@ import {
   goQuote,
   notAcceptable,
 } from '#machinery';
+import { formatYaml } from '#yaml-printer';
 import { protobufMediaType } from '../../core/request/media-types';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { type Representation, negotiate, offerOf, representation } from '../../core/request/accept';
@@ -244,18 +244,5 @@ function isWorthLayout(root: unknown, valueCost: number): boolean {
 
 /** YAML as Go's sigs.k8s.io/yaml writes it: keys sorted, sequences not indented, a single dot without quotes. */
 function toYaml(value: JsonValue): string {
-  return stringify(value, {
-    version: '1.1',
-    customTags: (tags) => tags.map(exceptDot),
-    sortMapEntries: true,
-    indentSeq: false,
-    lineWidth: 0,
-    aliasDuplicateObjects: false,
-  });
-}
-
-/** The library treats `.` as a YAML 1.1 number, and would quote it. */
-function exceptDot(tag: Tags[number]): Tags[number] {
-  if (typeof tag === 'string' || tag.collection !== undefined || tag.test?.test('.') !== true) return tag;
-  return { ...tag, test: new RegExp(`^(?!\\.$)(?:${tag.test.source})`) };
+  return formatYaml(value, { sortMapEntries: true, indentSeq: false });
 }

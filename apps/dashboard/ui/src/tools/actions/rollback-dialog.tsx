@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import { stringify } from 'yaml';
+import { formatYaml } from '#yaml-printer';
 import { Age, Notice, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { useCluster, useFeed } from '../../kubernetes-react';
@@ -93,8 +93,8 @@ export function RollbackDialog({ type, object, requests, onDone, onClose }: Acti
           <h3>{t.difference(selected.number)}</h3>
           <TextDiff
             label={t.difference(selected.number)}
-            before={stringify(current.template)}
-            after={stringify(selected.template)}
+            before={formatYaml(current.template)}
+            after={formatYaml(selected.template)}
           />
         </>
       )}

@@ -1,5 +1,5 @@
 import {
-  type Document,
+  Document,
   type DocumentOptions,
   isMap,
   isNode,
@@ -9,9 +9,8 @@ import {
   type ParseOptions,
   parseAllDocuments,
   type SchemaOptions,
-  stringify,
-  type ToStringOptions,
 } from 'yaml';
+import { formatYamlDocument } from '#yaml-printer';
 
 /**
  * kubectl reads YAML 1.1, in which `0644` is octal and `yes` is true, but without its dates, binary data and numbers of
@@ -95,15 +94,8 @@ function parseYaml(text: string): Manifest[] {
   });
 }
 
-/** Long lines stay as they are, and strings that need escapes stay on one line. */
-const style: ToStringOptions = { lineWidth: 0, doubleQuotedMinMultiLineLength: Infinity };
-
 export function toYaml(value: unknown): string {
-  return stringify(value, { ...dialect, ...style, aliasDuplicateObjects: false });
-}
-
-export function documentToYaml(document: Document): string {
-  return document.toString(style);
+  return formatYamlDocument(new Document(value, { ...dialect, aliasDuplicateObjects: false }));
 }
 
 /** Where a field stands: its key, or the item of a list. If it is not there, the closest parent that is. */

@@ -1,4 +1,5 @@
-import { documentToYaml, parseManifests } from './manifests';
+import { formatYamlDocument } from '#yaml-printer';
+import { parseManifests } from './manifests';
 import { mergeChanges, updateDocument } from './merge';
 
 const container = (name: string, image: string) => ({ name, image });
@@ -45,7 +46,7 @@ list:
   const document = parseManifests(text)[0]!.document;
   const list = [container('z', '1'), container('a', '9')];
   updateDocument(document, { data: { b: '2', mode: 0o644, new: 'yes' }, kind: 'ConfigMap', list });
-  expect(documentToYaml(document)).toBe(`# of the shop
+  expect(formatYamlDocument(document)).toBe(`# of the shop
 kind: ConfigMap
 data:
   # settings

@@ -1,4 +1,5 @@
 import { useRef, useState } from 'react';
+import { formatYamlDocument } from '#yaml-printer';
 import { Button, Dialog, formatAge, Notice, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { ApiError, type ResourceType } from '../../kubernetes';
@@ -8,7 +9,7 @@ import { useLoaded } from '../common/use-loaded';
 import { TextDiff } from '../diff/text-diff';
 import { CodeArea, type CodeAreaHandle } from './code-area';
 import { type Conflict, Edit, type Fields, type Review } from './edit';
-import { documentToYaml, parseManifests, toYaml } from './manifests';
+import { parseManifests, toYaml } from './manifests';
 import { updateDocument } from './merge';
 import { type Refusal, refusalsOf } from './refusal';
 import { RefusalList } from './refusal-list';
@@ -123,7 +124,7 @@ export function ObjectEditor({ type, namespace, name, onSaved }: ObjectEditorPro
     const manifest = parseManifests(area.current?.text() ?? '')[0];
     if (manifest === undefined) return;
     updateDocument(manifest.document, value);
-    area.current?.setText(documentToYaml(manifest.document));
+    area.current?.setText(formatYamlDocument(manifest.document));
   };
   const merge = (conflict: Conflict): void => {
     edit.accept(conflict);
