@@ -389,12 +389,15 @@ describe('a cluster of simulated nodes', () => {
         kind: 'Event',
         metadata,
         involvedObject: { namespace: 'default' },
-        message: 'saw planted-secret and planted-variable',
+        message: 'saw planted-secret and planted-variable in planted-argument; Readiness probe failed: planted-output',
       },
     ];
     await kubectlWith({ apiVersion: 'v1', kind: 'List', items }, 'apply -f -');
     const key = readFileSync(join(cluster.home, 'pki/ca.key'), 'utf8');
-    appendFileSync(join(cluster.home, 'nestor.log'), `postgres://me:planted-password@db planted-secret ${key}`);
+    appendFileSync(
+      join(cluster.home, 'nestor.log'),
+      `postgres://me:planted-password@db planted-secret ${key}command 'planted-hook' timed out\n`,
+    );
     const file = join(cluster.home, 'bundle.tar.gz');
     await cluster.nestor('support-bundle', '--output', file);
     const { stdout } = await run('tar', ['-xzOf', file], { maxBuffer: 64 << 20 });

@@ -1,4 +1,4 @@
-import { type CoreEvent, type Node, type Pod, type Resource, resources } from '#api';
+import { type Container, type CoreEvent, type Node, type Pod, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
 import { type Redactor } from './redactor';
@@ -31,12 +31,12 @@ export class ClusterObjects {
     });
   }
 
-  /** Also tells the redactor the values of environment variables. */
+  /** Also tells the redactor the values of environment variables, arguments and headers. */
   pods(): Promise<Excerpt<unknown>> {
     return this.list(resources.pods, (pod) => {
       const { containers = [], initContainers = [], ephemeralContainers = [] } = pod.spec ?? {};
-      for (const { env = [] } of [...containers, ...initContainers, ...ephemeralContainers])
-        for (const { value = '' } of env) this.redactor.add(value);
+      for (const value of [...containers, ...initContainers, ...ephemeralContainers].flatMap(privateValues))
+        this.redactor.add(value);
       return podState(pod);
     });
   }
@@ -62,6 +62,19 @@ export class ClusterObjects {
     } while (next && items.length < MAX_OBJECTS);
     return { isComplete: !next, items };
   }
+}
+
+function privateValues(container: DeepReadonly<Container>): string[] {
+  const { env = [], command = [], args = [], livenessProbe, readinessProbe, startupProbe, lifecycle } = container;
+  const handlers = [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop];
+  const headers = handlers.flatMap((handler) => handler?.httpGet?.httpHeaders ?? []);
+  const words = [...command, ...args, ...handlers.flatMap((handler) => handler?.exec?.command ?? [])];
+  return [
+    ...[...env, ...headers].map(({ value = '' }) => value),
+    ...handlers.flatMap((handler) => handler?.httpGet?.path?.split('?').slice(1) ?? []),
+    // Plain words, such as `server`, occur in any log.
+    ...words.filter((word) => !/^[a-z/]*$/.test(word)),
+  ];
 }
 
 function identity({ metadata = {} }: DeepReadonly<KubernetesObject>): object {

@@ -1,13 +1,15 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseDocument, stringify } from 'yaml';
+import { parseDocument } from 'yaml';
 import { errorMessage, unlessAborted } from '#machinery';
+import { formatYaml } from '#yaml-printer';
 import { asAdministrator } from '../client/administrator';
 import { packageRoot } from '../installation';
 import { isServerDirectory, type ServerDirectory } from '../server/server-directory';
 import { ClusterObjects } from './cluster-objects';
 import { hostFacts, outputOf, tailOf } from './host-facts';
 import { Redactor } from './redactor';
+import { logWithoutCommands, withoutCommands } from './without-commands';
 
 export interface Bundle {
   /** Text without secrets, by path in the archive. */
@@ -83,11 +85,15 @@ function withoutComments(yaml: string): string {
   const [error] = document.errors;
   // The parser's message quotes the file.
   if (error !== undefined) throw new Error(`invalid YAML in line ${error.linePos?.[0].line}`);
-  return stringify(document.toJS(), { lineWidth: 0 });
+  return formatYaml(document.toJS());
 }
 
 function render(content: unknown, redactor: Redactor): string {
-  const clean = (_: string, value: unknown): unknown => (typeof value === 'string' ? redactor.redact(value) : value);
-  const text = typeof content === 'string' ? redactor.redact(content) : `${JSON.stringify(content, clean, 1)}\n`;
+  const clean = (_: string, value: unknown): unknown =>
+    typeof value === 'string' ? redactor.redact(withoutCommands(value)) : value;
+  const text =
+    typeof content === 'string'
+      ? redactor.redact(logWithoutCommands(content))
+      : `${JSON.stringify(content, clean, 1)}\n`;
   return text.length > MAX_FILE_CHARACTERS ? `${text.slice(0, MAX_FILE_CHARACTERS)}\n(the rest is left out)\n` : text;
 }
