@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { Cluster } from 'nestor/testing';
-import { deployment, object, service } from './manifests';
+import { deployment, job, object, service } from './manifests';
 
 const root = join(__dirname, '../..');
 
@@ -101,6 +101,13 @@ items:
       unchecked: [],
     });
   }, 60_000);
+
+  it('simulates only a few pods of a large Job, but validates its real numbers', async () => {
+    const check = (spec: object) => nestor('check -f -', JSON.stringify(job('sleep 999', spec)));
+    expect(await check({ parallelism: 100_000 })).toMatchObject({ code: 0 });
+    const { stdout } = await check({ parallelism: 100_001, completions: 5, completionMode: 'Indexed' });
+    expect(stdout).toContain('spec.parallelism: Invalid value: 100001');
+  }, 120_000);
 
   it('finds nothing in the examples', async () => {
     expect(await nestor('check -R -f examples')).toMatchObject({

@@ -31,21 +31,13 @@ export async function runCli(argv: readonly string[]): Promise<number> {
     return 0;
   } catch (error) {
     if (error instanceof CommanderError || error instanceof ChildExit) return error.exitCode;
-    if (error instanceof UserError || isPathError(error)) {
+    if (error instanceof UserError) {
       console.error(`nestor: ${error.message}`);
       return 1;
     }
-    console.error(error);
+    console.error((await import('./describe-failure.js')).describeFailure(error));
     return 1;
   }
-}
-
-/** A file that the user has named cannot be used. Node's message has the reason and the path. */
-function isPathError(error: unknown): error is Error {
-  const { code = '', path } = (error ?? {}) as NodeJS.ErrnoException;
-  return (
-    path !== undefined && ['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'ELOOP', 'ENAMETOOLONG'].includes(code)
-  );
 }
 
 const kubeconfigHelp = "the administrator's kubeconfig; default: that in the data directory";

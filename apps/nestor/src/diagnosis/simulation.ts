@@ -1,7 +1,15 @@
 import { allResources, formatGroupVersion, parseGroupVersion, type Resource, resources } from '#api';
 import { collectionPath, type ObjectClient, withQuery } from '#client';
 import { type Field, likelyName, type ObjectRef, refOf } from '#diagnosis';
-import { ApiError, type DeepReadonly, hasReason, ignoring, isObject, type KubernetesObject } from '#machinery';
+import {
+  ApiError,
+  type DeepReadonly,
+  hasReason,
+  ignoring,
+  isObject,
+  jsonEquals,
+  type KubernetesObject,
+} from '#machinery';
 import { Discovery } from '../../testing/discovery';
 import { type ClusterInMemory } from '../../testing/in-memory-cluster';
 import { type Manifest } from './manifests';
@@ -35,6 +43,7 @@ const podKinds = new Set([
   'Job',
   'CronJob',
 ]);
+const scalingKinds = new Set([...podKinds, 'HorizontalPodAutoscaler']);
 const foundationKinds = new Set(['Namespace', 'CustomResourceDefinition', 'StorageClass', 'PriorityClass']);
 
 /** Controllers collect changes for about this long before they act. */
@@ -107,10 +116,13 @@ export class Simulation {
     if (resource === undefined) return;
     const namespace = resource.namespaced ? manifest.object.metadata?.namespace || this.defaultNamespace : undefined;
     const object = this.prepared(manifest.object, namespace);
+    const scaled = scalingKinds.has(resource.kind) ? scaledDown(object, this.replicaLimit) : object;
     // The second attempt drops unknown fields, so that the other mistakes of the object are found, too.
     for (const fieldValidation of ['Strict', 'Ignore']) {
       try {
-        const stored = await this.write(resource, object, fieldValidation);
+        // The numbers of the manifest may be invalid although the smaller ones are valid.
+        if (!jsonEquals(scaled, object)) await this.write(resource, object, fieldValidation, true);
+        const stored = await this.write(resource, scaled, fieldValidation);
         if (withheldKinds.has(resource.kind)) this.applied.withheld.push(stored);
         this.applied.accepted.push({ manifest, ref: refOf(stored) });
         return;
@@ -125,11 +137,6 @@ export class Simulation {
 
   private prepared(object: KubernetesObject, namespace: string | undefined): KubernetesObject {
     const { spec } = object as { spec?: unknown };
-    const isScaledDown =
-      podKinds.has(object.kind ?? '') &&
-      isObject(spec) &&
-      typeof spec['replicas'] === 'number' &&
-      spec['replicas'] > this.replicaLimit;
     // The output of `kubectl get` has fields that a new object must not have.
     const metadata = {
       ...object.metadata,
@@ -143,7 +150,6 @@ export class Simulation {
       ...object,
       metadata,
       ...schemas,
-      ...(isScaledDown ? { spec: { ...spec, replicas: this.replicaLimit } } : {}),
     };
   }
 
@@ -151,9 +157,10 @@ export class Simulation {
     resource: Resource<KubernetesObject>,
     body: KubernetesObject,
     fieldValidation: string,
+    isDryRun = withheldKinds.has(resource.kind),
   ): Promise<DeepReadonly<KubernetesObject>> {
     const { namespace = '', name = '' } = body.metadata ?? {};
-    const query = { fieldValidation, dryRun: withheldKinds.has(resource.kind) ? 'All' : undefined };
+    const query = { fieldValidation, dryRun: isDryRun ? 'All' : undefined };
     try {
       return (await this.client.raw({
         method: 'POST',
@@ -162,7 +169,7 @@ export class Simulation {
       })) as KubernetesObject;
     } catch (error) {
       if (!hasReason(error, 'AlreadyExists')) throw error;
-      return this.client.patch(resource, { namespace, name }, 'merge', body);
+      return this.client.patch(resource, { namespace, name }, 'merge', body, { dryRun: isDryRun });
     }
   }
 
@@ -198,6 +205,17 @@ export class Simulation {
     });
     return undefined;
   }
+}
+
+/** Limits each field that says how many pods run at once. */
+function scaledDown<T>(object: T, limit: number): T {
+  if (!isObject(object)) return object;
+  const entries = Object.entries(object).map(([key, value]) => {
+    if (key === 'jobTemplate' || key === 'spec') return [key, scaledDown(value, limit)];
+    const isCount = ['replicas', 'parallelism', 'minReplicas'].includes(key) && typeof value === 'number';
+    return [key, isCount ? Math.min(value, limit) : value];
+  });
+  return Object.fromEntries(entries) as T;
 }
 
 /** Descriptions are most of a large CRD, and validate nothing. */

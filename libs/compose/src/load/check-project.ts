@@ -3,6 +3,8 @@ import { dependenciesOf, networkOwnerOf, networksOf, type Project, replicasOf } 
 import { type ComposeFile, fileShape, type Service } from './keys';
 import { type Shape, suggestion } from './shapes';
 
+const MAX_DEPENDENCY_CHAIN = 100;
+
 /** Checks what the selected services refer to, and keys that exclude each other. @throws ComposeError */
 export function checkProject(project: Project): void {
   for (const kind of ['services', 'networks', 'volumes', 'configs', 'secrets'] as const) {
@@ -72,6 +74,11 @@ export function selectServices(
   const visit = (name: string, path: readonly string[]): void => {
     if (order.has(name)) return;
     const service = services[name] ?? {};
+    if (path.length > MAX_DEPENDENCY_CHAIN)
+      throw new ComposeError(
+        positionOf(service),
+        `dependencies are nested more than ${MAX_DEPENDENCY_CHAIN} levels deep`,
+      );
     for (const [other, { required = true }] of Object.entries(dependenciesOf(service))) {
       const position = positionOf(service.depends_on, other) ?? positionOf(service);
       if (path.includes(other))

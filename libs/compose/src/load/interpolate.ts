@@ -8,8 +8,14 @@ export interface Interpolation {
   readonly warn: Warn;
 }
 
+const MAX_NESTING = 100;
+/** Variables of an env file that each repeat the previous one grow exponentially. */
+const MAX_GROWTH = 1024 * 1024;
+
 /** Replaces `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME:+other}`, `${NAME:?error}` and `$$`. @throws ComposeError */
-export function interpolate(text: string, position: Position, context: Interpolation): string {
+export function interpolate(text: string, position: Position, context: Interpolation, depth = 0): string {
+  if (depth > MAX_NESTING)
+    throw new ComposeError(position, `variables are nested more than ${MAX_NESTING} levels deep`);
   const reference = /\$(?:(\$)|([A-Za-z_]\w*)|\{)/g;
   let result = '';
   let done = 0;
@@ -17,14 +23,16 @@ export function interpolate(text: string, position: Position, context: Interpola
     const [, dollar, name] = match;
     result += text.slice(done, match.index);
     if (dollar !== undefined) result += dollar;
-    else if (name !== undefined) result += evaluate(name, position, context);
+    else if (name !== undefined) result += evaluate(name, position, context, depth);
     else {
       const end = closingBrace(text, reference.lastIndex);
       if (end === -1) throw new ComposeError(position, '${ is not closed; write $$ for a dollar sign');
-      result += evaluate(text.slice(reference.lastIndex, end), position, context);
+      result += evaluate(text.slice(reference.lastIndex, end), position, context, depth);
       reference.lastIndex = end + 1;
     }
     done = reference.lastIndex;
+    if (result.length > done + MAX_GROWTH)
+      throw new ComposeError(position, 'variables add more than 1 MiB to this value');
   }
   return result + text.slice(done);
 }
@@ -40,7 +48,7 @@ function closingBrace(text: string, start: number): number {
   return last < start ? -1 : last;
 }
 
-function evaluate(expression: string, position: Position, context: Interpolation): string {
+function evaluate(expression: string, position: Position, context: Interpolation, depth: number): string {
   const [, name, colon, operator, operand = ''] = /^([A-Za-z_]\w*)(?:(:?)([-+?])(.*))?$/s.exec(expression) ?? [];
   if (name === undefined)
     throw new ComposeError(position, `\${${expression}} is no valid variable; write $$ for a dollar sign`);
@@ -50,9 +58,9 @@ function evaluate(expression: string, position: Position, context: Interpolation
     return value ?? '';
   }
   const isSet = value !== undefined && (colon === '' || value !== '');
-  if (operator === '+') return isSet ? interpolate(operand, position, context) : '';
+  if (operator === '+') return isSet ? interpolate(operand, position, context, depth + 1) : '';
   if (isSet) return value;
-  const text = interpolate(operand, position, context);
+  const text = interpolate(operand, position, context, depth + 1);
   if (operator === '-') return text;
   throw new ComposeError(
     position,

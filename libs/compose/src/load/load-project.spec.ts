@@ -94,3 +94,19 @@ describe('selection', () => {
 it('gives the line of an option of the short syntax that has no effect', () => {
   expect(load(web('volumes:', '  - ./a:/a:Z')).warnings).toEqual([expect.stringMatching(/^compose.yaml:5: .*selinux/)]);
 });
+
+describe('limits', () => {
+  const lines = (line: (index: number) => string): string =>
+    Array.from({ length: 200 }, (_, index) => line(index)).join('\n');
+  const chain = (key: (next: string) => string): string =>
+    `services:\n${lines((n) => `  s${n}: { image: a, ${key(`s${n + 1}`)} }`)}\n  s200: { image: a }`;
+
+  it.each([
+    ['variables are nested more than 100', web(`user: ${'${X:-'.repeat(10_000)}a${'}'.repeat(10_000)}`)],
+    ['variables add more than 1 MiB', { 'compose.yaml': web(), '.env': `A=a\n${lines(() => 'A=$A$A')}` }],
+    ['extends is nested more than 100', chain((next) => `extends: ${next}`)],
+    ['dependencies are nested more than 100', chain((next) => `depends_on: [${next}]`)],
+  ])('reports that %s', (message, files) => {
+    expect(() => load(files)).toThrow(message);
+  });
+});

@@ -7,6 +7,8 @@ import { withEnvFiles } from './locate';
 import { type Shape, suggestion } from './shapes';
 import { parseYamlTrees, type YamlNode } from './yaml-tree';
 
+const MAX_CHAIN = 100;
+
 interface Scope extends Interpolation {
   readonly directory: string;
   /** The files that are being included, outermost first. */
@@ -52,6 +54,8 @@ function loadIncluded(entry: NonNullable<ComposeFile['include']>[number], scope:
   const position = positionOf(entry);
   const [main = ''] = entry.path;
   if (scope.including.includes(main)) throw new ComposeError(position, `${main} includes itself`);
+  if (scope.including.length === MAX_CHAIN)
+    throw new ComposeError(position, `include is nested more than ${MAX_CHAIN} levels deep`);
   const directory = entry.project_directory ?? dirname(main);
   const envFiles = entry.env_file ?? [join(directory, '.env')].filter(isReadableAsFile);
   const lookup = withEnvFiles(scope.lookup, envFiles, scope.warn);
@@ -70,6 +74,8 @@ function extended(file: ComposeFile, name: string, scope: Scope, visited: readon
   const position = positionOf(own, 'extends');
   const step = `${position?.file}:${name}`;
   if (visited.includes(step)) throw new ComposeError(position, `the service ${name} extends itself`);
+  if (visited.length === MAX_CHAIN)
+    throw new ComposeError(position, `extends is nested more than ${MAX_CHAIN} levels deep`);
   const baseFile = base.file === undefined ? file : loadBase(base.file, position, scope);
   const known = Object.keys(baseFile.services ?? {});
   if (!known.includes(base.service)) {
