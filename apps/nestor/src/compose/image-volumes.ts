@@ -31,13 +31,13 @@ export async function findImageVolumes(
 ): Promise<ImageVolumes> {
   const runtime = await runtimeOf(directory);
   const read = (image = '') => readImageVolumes(directory, runtime, image);
-  const running = (await objects.list(resources.pods))
+  const pods = (await objects.list(resources.pods))
     .filter(({ metadata }) => metadata?.deletionTimestamp === undefined && !metadata?.labels?.[roleLabel])
-    .flatMap(splitByService)
-    .filter(({ status }) => status?.containerStatuses?.[0]?.state?.running !== undefined);
+    .filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
+    .flatMap(splitByService);
   const findInContainer = async (name: string): Promise<string[]> => {
-    const [pod, ...replicas] = running.filter((one) => serviceOf(one) === labelValue(name));
-    if (pod === undefined || replicas.length > 0) return [];
+    const [pod, ...replicas] = pods.filter((one) => serviceOf(one) === labelValue(name));
+    if (pod?.status?.containerStatuses?.[0]?.state?.running === undefined || replicas.length > 0) return [];
     return unmountedPaths(await read(pod.status?.containerStatuses?.[0]?.imageID), pod.spec?.containers[0], runtime);
   };
   const found: ImageVolumes = { claimed: new Map(), inContainer: new Map() };
@@ -49,14 +49,12 @@ export async function findImageVolumes(
         `the image of ${name} is on another machine; list its VOLUMEs under volumes to keep their data`,
       );
     const paths = unmountedPaths(all, container, runtime);
-    if (isReplicated(project.services[name] ?? {})) {
-      for (const path of paths)
-        warn(undefined, `${name} has replicas, so the data in its image's VOLUME ${path} ends with each container`);
-      return;
-    }
-    const inContainer = await findInContainer(name);
+    const service = project.services[name] ?? {};
+    const inContainer = service.deploy?.mode === 'global' ? [] : await findInContainer(name);
     if (inContainer.length > 0) found.inContainer.set(name, inContainer);
-    else if (paths.length > 0) found.claimed.set(name, paths);
+    else if (paths.length === 0) return;
+    else if (!isReplicated(service)) found.claimed.set(name, paths);
+    else warn(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
   });
   // Each search removes its pod before the first failure ends the command.
   await Promise.allSettled(searches);
