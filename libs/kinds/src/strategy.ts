@@ -112,6 +112,8 @@ export interface RemoteConversion {
    * @throws ApiError
    */
   convert(objects: readonly DeepReadonly<KubernetesObject>[], apiVersion: string): Promise<readonly KubernetesObject[]>;
+  /** As `convert`, but neither sets defaults before nor prunes unknown fields afterwards. */
+  readonly unpruned: Pick<RemoteConversion, 'convert'>;
 }
 
 /**

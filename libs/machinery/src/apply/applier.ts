@@ -106,6 +106,22 @@ function* mergeAndTrack(
   yield;
   const bare = withManagers(live, undefined);
   const merged = mergeTyped(bare as JsonValue, config as JsonValue, schema) as JsonObject;
+  requireConvertible(live, managers.values(), options, () => '');
+  if (last !== undefined) {
+    requireConvertible(
+      merged,
+      [last],
+      options,
+      () => 'failed to prune fields: failed to convert merged object to last applied version: ',
+    );
+    requireConvertible(
+      merged,
+      managers.values(),
+      options,
+      (version) =>
+        `failed to prune fields: failed add back owned items: failed to convert merged object at version ${version}: `,
+    );
+  }
   let pruned = merged;
   if (last !== undefined && (!hasSameFields || hasUntrackedPart(merged, schema))) {
     // For pruning, the manager also owns the fields whose ownership is not recorded, such as `metadata.name`.
@@ -113,6 +129,8 @@ function* mergeAndTrack(
     pruned = yield* prune(merged, last.fields, holding, schema);
   }
   yield;
+  if (last === undefined)
+    requireConvertible(merged, managers.values(), options, () => 'failed to convert new object: ');
   const object = options.normalize(pruned);
 
   // Compare the values as sent: applying `500m` to a field with the equal value `0.5` is a change, and so is null.
@@ -134,6 +152,28 @@ function* mergeAndTrack(
   const same = jsonEquals(pruned, bare) || (unchanged && jsonEquals(withManagers(object, undefined), bare));
   if (!same && released.has(id)) released.set(id, { ...applier, time: options.now, fields });
   return { object, managers: capManagers(released) };
+}
+
+/** Upstream converts an object to the version of each manager, and fails if the result does not match that version's schema. */
+function requireConvertible(
+  object: DeepReadonly<Managed>,
+  managers: Iterable<FieldManager>,
+  { apiVersion: own, versions }: ApplyOptions,
+  prefixOf: (apiVersion: string) => string,
+): void {
+  const checked = [own];
+  for (const { apiVersion } of managers) {
+    if (checked.includes(apiVersion)) continue;
+    checked.push(apiVersion);
+    const view = versions?.(apiVersion);
+    if (view?.convertUnpruned === undefined) continue;
+    const problem = validateTyped(
+      withManagers(view.convertUnpruned(object), undefined) as JsonValue,
+      view.schema,
+      true,
+    );
+    if (problem !== undefined) throw unknownError(prefixOf(apiVersion) + problem);
+  }
 }
 
 function managersEqual(a: FieldManagers, b: FieldManagers): boolean {

@@ -29,6 +29,8 @@ export interface VersionView {
   readonly schema: StructSchema;
   /** Converts an object to that version. Must not change its argument. */
   readonly convert: (object: DeepReadonly<Managed>) => DeepReadonly<Managed>;
+  /** For custom resources: as `convert`, but keeps the fields that the version does not declare. */
+  readonly convertUnpruned?: VersionView['convert'];
 }
 
 /** Information about the request that writes. */

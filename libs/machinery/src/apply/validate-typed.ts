@@ -7,16 +7,16 @@ import { childSchema } from './typed';
 
 /**
  * Validates a configuration against its schema. Returns the message of structured-merge-diff, or undefined if it is valid.
- * Associative lists must not have duplicates.
+ * @param allowsDuplicates in associative lists, as stored objects may have them
  */
-export function validateTyped(value: JsonValue, schema: Schema): string | undefined {
+export function validateTyped(value: JsonValue, schema: Schema, allowsDuplicates = false): string | undefined {
   const errors: string[] = [];
-  visit(value, schema, [], errors);
+  visit(value, schema, [], errors, allowsDuplicates);
   return errors.length <= 1 ? errors[0] : ['errors:', ...errors.map((error) => `  ${error}`)].join('\n');
 }
 
 /** @param path the elements that lead to the value. One array serves for the whole walk */
-function visit(value: JsonValue, schema: Schema, path: string[], errors: string[]): void {
+function visit(value: JsonValue, schema: Schema, path: string[], errors: string[], allowsDuplicates: boolean): void {
   if (value === null) return;
   const report = (text: string): void => {
     errors.push(path.length === 0 ? text : `${formatPath(path)}: ${text}`);
@@ -32,13 +32,13 @@ function visit(value: JsonValue, schema: Schema, path: string[], errors: string[
         const declared = childSchema(schema, key);
         path.push(`f:${key}`);
         if (declared === undefined) report('field not declared in schema');
-        else visit(child, declared, path, errors);
+        else visit(child, declared, path, errors, allowsDuplicates);
         path.pop();
       }
       return;
     case 'list':
       if (!Array.isArray(value)) return report(`expected list, got ${pointer(value)}`);
-      return visitElements(value, schema, path, errors, report);
+      return visitElements(value, schema, path, errors, allowsDuplicates, report);
     case 'string':
       if (typeof value !== 'string') report(`expected string, got &value.valueUnstructured{Value:${goSyntax(value)}}`);
       return;
@@ -61,6 +61,7 @@ function visitElements(
   schema: ListSchema,
   path: string[],
   errors: string[],
+  allowsDuplicates: boolean,
   report: (text: string) => void,
 ): void {
   const shared = schema.listType === 'map' || schema.listType === 'set';
@@ -74,11 +75,11 @@ function visitElements(
         if (!(error instanceof ListElementError)) throw error;
         return report(`element ${index}: ${error.message}`);
       }
-      if (seen.has(element)) report(`duplicate entries for key ${formatElement(element)}`);
+      if (!allowsDuplicates && seen.has(element)) report(`duplicate entries for key ${formatElement(element)}`);
       seen.add(element);
     }
     path.push(element);
-    visit(item, schema.items, path, errors);
+    visit(item, schema.items, path, errors, allowsDuplicates);
     path.pop();
   });
 }

@@ -172,8 +172,14 @@ export class ServedResource {
     const sibling = this.siblings.find((candidate) => candidate.apiVersion === apiVersion);
     if (sibling === undefined) return undefined;
     const webhook = this.strategy.conversion?.webhook;
+    const convertUnpruned: VersionView['convert'] = (object) => {
+      if (webhook === undefined) return { ...object, apiVersion };
+      const convert = () => convertOne(webhook.unpruned, object, apiVersion);
+      return converted.get(object, `${apiVersion} unpruned`, convert) as typeof object;
+    };
     return {
       schema: sibling.schema,
+      convertUnpruned: this.isCustom ? convertUnpruned : undefined,
       convert: (object) => {
         if (webhook === undefined) return this.translate(sibling, object);
         // The state before a creation.
@@ -198,7 +204,7 @@ export class ServedResource {
 }
 
 async function convertOne(
-  webhook: RemoteConversion,
+  webhook: Pick<RemoteConversion, 'convert'>,
   object: DeepReadonly<KubernetesObject>,
   apiVersion: string,
 ): Promise<KubernetesObject> {

@@ -48,6 +48,7 @@ export class VersionConversion {
       },
       ...(webhook && {
         webhook: {
+          unpruned: webhook,
           convert: async (objects, apiVersion) => {
             const converted = await webhook.convert(
               objects.map((object) => this.complete(object)),
