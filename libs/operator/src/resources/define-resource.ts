@@ -2,6 +2,7 @@ import { allVerbs, type CustomResourceDefinitionVersion, type Resource, type Res
 import { isDns1035Label, isDns1123Subdomain, type ObjectMeta, type Stored as StoredObject } from '#machinery';
 import { checkOptions, DefinitionError } from '../definition-error';
 import { crdVersion, type VersionOptions, versionOptions } from './crd-version';
+import { type StandardSchema } from './standard-schema';
 import { type CommonStatus } from './status-schema';
 
 /** The type of a resource's objects: `ObjectOf<typeof Site>`. Any other type stands for itself. */
@@ -32,6 +33,7 @@ export interface CustomObject<Spec, Status> {
 /** One version of a resource whose CRD the operator owns. */
 export interface CustomResource<T = unknown, Namespaced extends boolean = boolean> extends Resource<T, Namespaced> {
   readonly crdVersion: CustomResourceDefinitionVersion;
+  readonly statusSchema?: StandardSchema;
   /** The version that is stored. Absent if it is this one. */
   readonly hub?: CustomResource;
 }
@@ -66,19 +68,37 @@ export function defineResource<Spec, Status = object, S extends Scope = 'Namespa
     throw new DefinitionError(`${resource.kind}: the group "${resource.group}" must be a domain, such as example.com`);
   }
   const namespaced = resource.namespaced as IsNamespaced<S>;
-  return { ...resource, namespaced, crdVersion: crdVersion(resource.kind, options, true) };
+  return {
+    ...resource,
+    namespaced,
+    statusSchema: options.status,
+    crdVersion: crdVersion(resource.kind, options, true),
+  };
 }
 
-/** Defines a further version of a resource. If its schemas differ, it needs a `@ConversionWebhook` in each direction. */
-export function defineVersion<Spec, Status = object, Namespaced extends boolean = boolean>(
-  hub: CustomResource<unknown, Namespaced>,
+type StatusOf<T> = T extends { status?: infer Status } ? NonNullable<Status> : object;
+type VersionObject<Spec, Status, Hub> = CustomObject<Spec, [Status] extends [never] ? StatusOf<Hub> : Status>;
+
+/**
+ * Defines a further version of a resource. Without `status` it inherits the status schema. If its schemas differ, it needs a
+ * `@ConversionWebhook` in each direction.
+ */
+export function defineVersion<Spec, Status = never, Namespaced extends boolean = boolean, Hub = unknown>(
+  hub: CustomResource<Hub, Namespaced>,
   options: VersionOptions<Spec, Status>,
-): CustomResource<CustomObject<Spec, Status>, Namespaced> {
+): CustomResource<NoInfer<VersionObject<Spec, Status, Hub>>, Namespaced> {
   checkOptions('defineVersion', options, versionOptions);
   const { group, kind, plural, shortNames, categories, namespaced } = hub;
   const names = { group, kind, plural, shortNames, categories, version: options.version };
-  const resource = existingResource<CustomObject<Spec, Status>>({ ...names, scope: scopeOf(hub) });
-  return { ...resource, namespaced, hub: hub.hub ?? hub, crdVersion: crdVersion(kind, options, false) };
+  const resource = existingResource<VersionObject<Spec, Status, Hub>>({ ...names, scope: scopeOf(hub) });
+  const status = options.status ?? hub.statusSchema;
+  return {
+    ...resource,
+    namespaced,
+    hub: hub.hub ?? hub,
+    statusSchema: status,
+    crdVersion: crdVersion(kind, { ...options, status }, false),
+  };
 }
 
 /** A resource whose CRD somebody else installs. `nestor operator types` writes these calls. */
