@@ -3,7 +3,7 @@ import http from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { resources } from '#api';
 import { systemClock } from '#machinery';
-import { createHttpClient } from '../index';
+import { createHttpClient, HttpConnection } from '../index';
 
 const key = { namespace: 'default', name: 'a' };
 
@@ -62,6 +62,26 @@ describe('createHttpClient', () => {
     await expect(client.get(resources.pods, key)).rejects.toMatchObject(error);
     expect(calls).toBe(2);
     await client.close();
+  });
+
+  it('reads a response for longer than the deadline while data arrives', async () => {
+    jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'queueMicrotask'] });
+    const connection = new HttpConnection({ server: url, userAgent: 'test' });
+    const responding = new Promise<http.ServerResponse>((resolve) => (handler = (_, response) => resolve(response)));
+    try {
+      const reply = connection.call({ method: 'GET', path: '/' });
+      const response = await responding;
+      for (let count = 0; count < 2; count++) {
+        // More than the sockets buffer, so the client has read some of it when the write completes.
+        await new Promise((resolve) => response.write(Buffer.alloc(48 << 20, ' '), resolve));
+        jest.advanceTimersByTime(9000);
+      }
+      response.end('1');
+      expect(await reply).toEqual({ status: 200, body: 1 });
+    } finally {
+      jest.useRealTimers();
+      await connection.close();
+    }
   });
 
   it('rejects with Timeout if there is no response', async () => {

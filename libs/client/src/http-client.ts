@@ -9,8 +9,10 @@ import { type ClosableObjectClient, createTransportClient } from './transport-cl
 import { type Body, type Reply, TransportError } from './transport';
 
 export interface HttpClientOptions extends ServerAccess {
-  /** Time limit for each attempt. Default 10 s. */
+  /** Time limit for each attempt. For a GET it starts again whenever data arrives. Default 10 s. */
   readonly deadlineMs?: number;
+  /** Takes its place for the pages of lists, which then do not count towards `connections`. */
+  readonly listDeadlineMs?: number;
   readonly clock: Clock;
   readonly random: () => number;
   readonly userAgent: string;
@@ -28,6 +30,10 @@ const unsent: ReadonlySet<string> = new Set([
   'EHOSTUNREACH',
   'UND_ERR_CONNECT_TIMEOUT',
 ]);
+
+/** Bounds a response that never ends. */
+const longestReadMs = 30 * 60_000;
+const largestResponseBytes = 2 ** 29;
 
 export type HttpConnectionOptions = Omit<HttpClientOptions, 'clock' | 'random' | 'fence'>;
 
@@ -49,11 +55,25 @@ export class HttpConnection implements Connection {
 
   async call(call: RawCall): Promise<Reply> {
     const request = this.requestOf(call);
+    const { listDeadlineMs, connections = 8 } = this.options;
+    const isList = listDeadlineMs !== undefined && /[?&]limit=/.test(call.path);
+    const limitMs = isList ? listDeadlineMs : this.deadlineMs;
+    const timeout = new AbortController();
+    let timer: NodeJS.Timeout | undefined;
     try {
-      const pool = await (this.pools.calls ??= openPool(this.options, this.options.connections ?? 8));
-      return await replyOf(await pool.request({ ...request, signal: AbortSignal.timeout(this.deadlineMs) }));
+      // Slow lists must not hold up the renewal of a Lease.
+      const pool = await (isList
+        ? (this.pools.watches ??= openPool(this.options, null))
+        : (this.pools.calls ??= openPool(this.options, connections)));
+      timer = setTimeout(() => timeout.abort(new Error(`no response within ${limitMs} ms`)), limitMs);
+      const extendsUntil = call.method === 'GET' ? performance.now() + longestReadMs : 0;
+      return await replyOf(await pool.request({ ...request, signal: timeout.signal }), () => {
+        if (performance.now() < extendsUntil) timer?.refresh();
+      });
     } catch (error) {
       throw this.noResponse(call, error);
+    } finally {
+      clearTimeout(timer);
     }
   }
 
@@ -97,14 +117,20 @@ export class HttpConnection implements Connection {
   }
 
   private noResponse({ method, path }: RawCall, error: unknown): TransportError {
-    const { code = '', message = String(error), name } = error as Partial<NodeJS.ErrnoException>;
-    const text = name === 'TimeoutError' ? `no response within ${this.deadlineMs} ms` : message;
-    return new TransportError(`${method} ${this.options.server}${path}: ${text}`, unsent.has(code));
+    const { code = '', message = String(error) } = error as Partial<NodeJS.ErrnoException>;
+    return new TransportError(`${method} ${this.options.server}${path}: ${message}`, unsent.has(code));
   }
 }
 
-async function replyOf({ statusCode, headers, body }: Dispatcher.ResponseData): Promise<Reply> {
-  return { status: statusCode, body: withRetryAfter(parse(await body.text()), headers['retry-after']) };
+async function replyOf({ statusCode, headers, body }: Dispatcher.ResponseData, onData?: () => void): Promise<Reply> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of body as AsyncIterable<Buffer>) {
+    if ((bytes += chunk.length) > largestResponseBytes) throw new Error('the response has more than 512 MiB');
+    chunks.push(chunk);
+    onData?.();
+  }
+  return { status: statusCode, body: withRetryAfter(parse(Buffer.concat(chunks).toString()), headers['retry-after']) };
 }
 
 /** Parses JSON. Returns other responses as text. */

@@ -27,17 +27,19 @@ export interface ClusterConnection extends Connection {
 }
 
 const serviceAccountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount';
+/** An API server gives itself a minute for a list. */
+const listDeadlineMs = 65_000;
 
 /** Finds the cluster as controller-runtime does. Sends no request. @throws KubeconfigError */
 export async function connect(options: ConnectOptions = {}): Promise<ClusterConnection> {
   const { kubeconfig, context, env = process.env, userAgent = 'nestor-operator', clock = systemClock } = options;
   if (kubeconfig === undefined && context === undefined && usesServiceAccount(env)) {
     const { namespace, ...access } = inClusterAccess(env, serviceAccountDirectory);
-    return Object.assign(new HttpConnection({ ...access, userAgent }), { namespace });
+    return Object.assign(new HttpConnection({ ...access, userAgent, listDeadlineMs }), { namespace });
   }
   const source = kubeconfig !== undefined && /[\n{]/.test(kubeconfig) ? { content: kubeconfig } : { kubeconfig };
   const access = await loadKubeconfig({ ...source, context, env });
-  return new KubeconfigConnection(access, { userAgent, clock });
+  return new KubeconfigConnection(access, { userAgent, clock, listDeadlineMs });
 }
 
 export function usesServiceAccount(env: NodeJS.ProcessEnv): boolean {
