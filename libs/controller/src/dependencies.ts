@@ -24,4 +24,6 @@ export interface ControllerDependencies {
   readonly metrics: Registry;
   /** How often in a row `Conflict` and `NotFound` are taken for a stale cache, and retried without a warning. Default: always. */
   readonly quietRetries?: number;
+  /** For reconcilers without `timeoutMs`. Default: no limit. */
+  readonly reconcileTimeoutMs?: number;
 }

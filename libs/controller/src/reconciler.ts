@@ -4,7 +4,8 @@ import { type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { type KubernetesObject, type Stored, hasFinalizer, keyOf, parseKey } from '#machinery';
 import { addFinalizer, removeFinalizer } from './finalizers';
-import { type InformerFactory } from './informer';
+import { type InformerFactory, type Lister } from './informer';
+import { throwIfTimedOut } from './reconcile-timeouts';
 import { type KeySink, type UpdateFilter, Watches } from './watches';
 
 /** The result of a successful `reconcile`. */
@@ -28,7 +29,7 @@ export interface Reconciler<T> {
    * @param signal aborts when the term ends
    */
   lead?(signal: AbortSignal): void;
-  /** @param object from the cache: frozen, and possibly out of date @param signal aborts when the term ends */
+  /** @param object from the cache: frozen, and possibly out of date @param signal aborts when the term ends, or after `timeoutMs` */
   reconcile(object: Stored<T>, signal: AbortSignal): Promise<ReconcileResult | void>;
   /**
    * With the option `finalizer`: called in place of `reconcile` for an object that is being deleted. The finalizer is removed when
@@ -55,6 +56,8 @@ export interface QueueOptions {
   readonly workers?: number;
   /** Delay of the first retry after an error, which doubles with each further one. Default 5 ms. */
   readonly retryDelayMs?: number;
+  /** After this time a call has failed: its signal aborts, and its worker takes other keys. Default: ten minutes in operators. */
+  readonly timeoutMs?: number;
 }
 
 /** `name` defaults to the kind in lower case. */
@@ -104,6 +107,7 @@ export class ReconcilerBinding {
   readonly options: Options;
   /** Has the relations of the decorator. The reconciler's constructor may add more. */
   readonly watches: Watches;
+  private lister: Lister<KubernetesObject> | undefined;
 
   constructor(
     type: { readonly name: string },
@@ -121,6 +125,14 @@ export class ReconcilerBinding {
     for (const owned of owns) this.watches.owned(owned, resource);
   }
 
+  /** Whether the key stands for a cached object, or is one of the fixed `keys`. */
+  exists(key: string): boolean {
+    const { for: resource, keys = [] } = this.options;
+    if (resource === undefined) return keys.includes(key);
+    const { namespace, name } = parseKey(key);
+    return this.lister?.get(namespace, name) !== undefined;
+  }
+
   /** Starts the watches. @returns the reconciler as the workers call it */
   start(instance: unknown, client: ObjectClient): Required<KeyReconciler> {
     const { for: resource, only, finalizer, keys = [] } = this.options;
@@ -129,7 +141,7 @@ export class ReconcilerBinding {
       resource === undefined || finalizer === undefined
         ? (object, signal) => reconciler.reconcile(object, signal)
         : finalizing(reconciler, client, resource, finalizer);
-    const lister = resource && this.informers.informer(resource).lister;
+    const lister = (this.lister = resource && this.informers.informer(resource).lister);
     this.watches.start();
     return {
       lead: (signal) => {
@@ -181,6 +193,7 @@ function finalizing<T extends KubernetesObject>(
     }
     if (!hasFinalizer(object, finalizer)) return;
     const result = await reconciler.finalize?.(object, signal);
+    throwIfTimedOut(signal);
     if (result?.requeueAfterMs === undefined) await removeFinalizer<T>(client, resource, object, finalizer);
     return result;
   };

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { hasReason } from '#machinery';
 import { type Logger } from '#telemetry';
+import { type ReconcileTimeouts, throwIfTimedOut } from './reconcile-timeouts';
 import { type KeyReconciler, TerminalError } from './reconciler';
 import { type WorkQueue } from './work-queue';
 
@@ -9,6 +10,7 @@ export interface ReconcilerRun {
   readonly queue: WorkQueue;
   readonly workers: number;
   readonly logger: Logger;
+  readonly timeouts?: ReconcileTimeouts;
   /** See `ControllerDependencies`. */
   readonly quietRetries?: number;
 }
@@ -18,13 +20,16 @@ export async function runReconciler(run: ReconcilerRun, signal: AbortSignal): Pr
   // Each waiting worker adds a listener, which Node would report as a leak.
   setMaxListeners(0, signal);
   await Promise.all(Array.from({ length: run.workers }, () => work(run, signal)));
+  if (run.timeouts) await run.timeouts.returned();
 }
 
 async function work(run: ReconcilerRun, signal: AbortSignal): Promise<void> {
   for (;;) {
     const key = await run.queue.take(signal);
     if (key === undefined) return;
-    await reconcileOnce(run, key, signal);
+    const done = (): void => run.queue.done(key);
+    if (run.timeouts) await run.timeouts.run(key, (limited) => reconcileOnce(run, key, limited), done);
+    else await reconcileOnce(run, key, signal).finally(done);
   }
 }
 
@@ -32,6 +37,7 @@ async function reconcileOnce(run: ReconcilerRun, key: string, signal: AbortSigna
   const { queue, reconciler, logger, quietRetries = Infinity } = run;
   try {
     const result = await reconciler.reconcile(key, signal);
+    throwIfTimedOut(signal);
     queue.forget(key);
     if (result?.requeueAfterMs !== undefined) queue.addAfter(key, result.requeueAfterMs);
   } catch (error) {
@@ -44,7 +50,5 @@ async function reconcileOnce(run: ReconcilerRun, key: string, signal: AbortSigna
     else if (!signal.aborted)
       logger.warn({ key, err: error, failures: queue.failuresOf(key) + 1 }, 'reconciling failed');
     queue.addRateLimited(key);
-  } finally {
-    queue.done(key);
   }
 }

@@ -7,6 +7,7 @@ import { type RunningComponent } from '#telemetry';
 import { type ControllerDependencies } from './dependencies';
 import { type Informer, type InformerFactory } from './informer';
 import { ControllerModule } from './injection';
+import { ReconcileTimeouts } from './reconcile-timeouts';
 import { type KeyReconciler, ReconcilerBinding, reconcilerOptions } from './reconciler';
 import { runReconciler } from './run-reconciler';
 import { Supervisor } from './supervisor';
@@ -124,15 +125,17 @@ class ControlLoop {
 
   /** Runs until the signal aborts and the last call has returned. Each term starts with the keys of all objects, as after a process start. */
   async lead(reconciler: Required<KeyReconciler>, signal: AbortSignal): Promise<void> {
-    const { clock, random, quietRetries } = this.dependencies;
-    const { name, workers = 8, retryDelayMs } = this.binding.options;
+    const { clock, random, metrics, quietRetries, reconcileTimeoutMs = Infinity } = this.dependencies;
+    const { name, workers = 8, retryDelayMs, timeoutMs = reconcileTimeoutMs } = this.binding.options;
     // A run that has thrown leaves its queue.
     this.close();
     const queue = (this.queue = new WorkQueue({ clock, random, metrics: this.metrics, baseDelayMs: retryDelayMs }));
     reconciler.lead(signal);
     this.binding.watches.replay();
     const logger = this.dependencies.logger.child({ controller: name });
-    await runReconciler({ reconciler, queue, workers, logger, quietRetries }, signal);
+    const limit = { name, timeoutMs, clock, logger, metrics, exists: (key: string) => this.binding.exists(key) };
+    const timeouts = timeoutMs === Infinity ? undefined : new ReconcileTimeouts(limit, signal);
+    await runReconciler({ reconciler, queue, workers, logger, quietRetries, timeouts }, signal);
     this.close();
   }
 

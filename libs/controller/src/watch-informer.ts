@@ -19,7 +19,22 @@ import { type Logger } from '#telemetry';
 import { type Informer, type InformerHandler, type Selection } from './informer';
 import { ObjectCache } from './object-cache';
 
+/** Restricts the caches of one resource, in all of its versions. The API does the selecting. */
+export interface CacheSelector {
+  readonly for: Resource<KubernetesObject>;
+  readonly labelSelector?: string;
+  readonly fieldSelector?: string;
+}
+
+export function cacheSelectorOf(
+  selectors: readonly CacheSelector[],
+  { group, plural }: Resource<unknown>,
+): CacheSelector | undefined {
+  return selectors.find((selector) => selector.for.group === group && selector.for.plural === plural);
+}
+
 export interface WatchInformerOptions {
+  readonly selectors?: readonly CacheSelector[];
   readonly client: ObjectClient;
   readonly connection: Pick<Connection, 'watch'>;
   /** Restricts namespaced resources to this namespace. Default: all. */
@@ -48,15 +63,18 @@ export class WatchInformer<T extends KubernetesObject> implements Informer<T> {
   private waiters: { revision: number; resolve: () => void; reject: (error: Error) => void }[] = [];
   /** Undefined before the first list. */
   private resourceVersion: string | undefined;
+  private readonly selection: Omit<CacheSelector, 'for'>;
   private needsList = true;
   private shortWatches = 0;
   private failure: string | undefined;
 
   constructor(
     readonly resource: Resource<T>,
-    private readonly fieldSelector: string,
+    fieldSelector: string,
     private readonly options: WatchInformerOptions,
   ) {
+    const { labelSelector, fieldSelector: fields } = cacheSelectorOf(options.selectors ?? [], resource) ?? {};
+    this.selection = { labelSelector, fieldSelector: [fieldSelector, fields].filter(Boolean).join(',') };
     this.lister = new ObjectCache<T>((error) => options.logger.error({ err: error }, 'informer handler failed'));
     this.running = this.run();
   }
@@ -130,7 +148,7 @@ export class WatchInformer<T extends KubernetesObject> implements Informer<T> {
     const { client, namespace } = this.options;
     const keep = (item: DeepReadonly<T>): DeepReadonly<T> => this.complete(item);
     const list = await unlessAborted(this.stopping.signal, () =>
-      client.list(this.resource, { namespace, fieldSelector: this.fieldSelector, keep }),
+      client.list(this.resource, { namespace, ...this.selection, keep }),
     );
     this.needsList = false;
     this.reach(list.metadata.resourceVersion);
@@ -175,7 +193,7 @@ export class WatchInformer<T extends KubernetesObject> implements Informer<T> {
       watch: 'true',
       allowWatchBookmarks: 'true',
       resourceVersion: this.resourceVersion,
-      fieldSelector: this.fieldSelector,
+      ...this.selection,
       timeoutSeconds: Math.floor(watchSeconds * (1 + random())),
     });
   }
