@@ -45,8 +45,11 @@ export interface KubeClientOptions {
   readonly clock: Clock;
   /** The operator's name in `metadata.managedFields`. */
   readonly fieldManager: string;
-  /** The cached object, if a reconciler owns its resource. */
-  readonly cached: (resource: Resource<unknown>, key: ObjectKey) => DeepReadonly<KubernetesObject> | undefined;
+  /** The existing object, if a reconciler owns its resource. */
+  readonly findOwned: (
+    resource: Resource<unknown>,
+    key: ObjectKey,
+  ) => Promise<DeepReadonly<KubernetesObject> | undefined>;
 }
 
 interface WithStatus {
@@ -113,13 +116,8 @@ export class KubeClient {
   ): Promise<StoredIn<T, Namespaced>> {
     const body = complete(resource, object as KubernetesObject, owner);
     if (!body.metadata?.name) throw new TerminalError(`cannot apply a ${resource.kind} without metadata.name`);
-    const existing = this.options.cached(resource, objectKey(body));
-    if (
-      owner !== undefined &&
-      existing !== undefined &&
-      !adopt &&
-      controllerOf(existing)?.uid !== owner.metadata?.uid
-    ) {
+    const existing = owner && !adopt ? await this.options.findOwned(resource, objectKey(body)) : undefined;
+    if (owner && existing && controllerOf(existing)?.uid !== owner.metadata?.uid) {
       throw new Error(
         `the ${resource.kind} ${body.metadata.name} exists, and does not belong to the ${owner.kind} ${owner.metadata?.name}; ` +
           'delete it, choose another name, or pass adopt: true',

@@ -1,7 +1,21 @@
 import { type Type } from '@nestjs/common';
 import { type Resource, type ResourceDefinition, resources, type ValidatingWebhookConfiguration } from '#api';
-import { classesOf, deepEqualSemantic, injectionsOf, reconcilerOptions } from '#controller';
-import { groupBy, isQualifiedName, type KubernetesObject } from '#machinery';
+import {
+  type CacheSelector,
+  cacheSelectorOf,
+  classesOf,
+  deepEqualSemantic,
+  injectionsOf,
+  reconcilerOptions,
+} from '#controller';
+import {
+  errorMessage,
+  groupBy,
+  isQualifiedName,
+  type KubernetesObject,
+  parseFieldSelector,
+  parseLabelSelector,
+} from '#machinery';
 import { checkOptions, DefinitionError } from './definition-error';
 import { type Permission, permissionsOf } from './permissions';
 import { crdNameOf, type CustomResource, isCustomResource } from './resources/define-resource';
@@ -15,6 +29,9 @@ export interface OperatorDefinition {
   readonly hooks: readonly Hook[];
   /** The `owns` of all reconcilers, whose objects are in the caches. */
   readonly owned: readonly Resource<KubernetesObject>[];
+  readonly caches: readonly CacheSelector[];
+  /** The `finalizer` of all reconcilers. */
+  readonly finalizers: readonly string[];
   /** What its reconcilers and other providers need. */
   readonly permissions: readonly Permission[];
 }
@@ -31,6 +48,7 @@ const reconcilerOptionNames = [
   'name',
   'workers',
   'retryDelayMs',
+  'timeoutMs',
   'keys',
 ];
 
@@ -39,6 +57,7 @@ export function readDefinition(
   name: string,
   module: Type<unknown>,
   declared: readonly CustomResource[],
+  caches: readonly CacheSelector[],
 ): OperatorDefinition {
   const classes = [...classesOf(module)];
   for (const type of classes) checkClass(type);
@@ -54,7 +73,9 @@ export function readDefinition(
   for (const each of crds.values()) checkVersions(each, hooks);
   checkHookIds(hooks);
   const owned = classes.flatMap((type) => reconcilerOptions(type)?.owns ?? []);
-  return { name, crds, hooks, owned, permissions };
+  checkCaches(caches, classes);
+  const finalizers = classes.flatMap((type) => reconcilerOptions(type)?.finalizer ?? []);
+  return { name, crds, hooks, owned, caches, finalizers, permissions };
 }
 
 /** The kinds of webhook configuration that the operator has. Each is named as the operator. */
@@ -97,6 +118,27 @@ function impliedPermissions(type: Type<unknown>): Permission[] {
   return permissions;
 }
 
+function checkCaches(caches: readonly CacheSelector[], classes: readonly Type<unknown>[]): void {
+  for (const cache of caches) {
+    checkOptions('an entry of caches', cache, ['for', 'labelSelector', 'fieldSelector']);
+    const { for: resource, labelSelector = '', fieldSelector = '' } = cache;
+    if (cacheSelectorOf(caches, resource) !== cache) throw new DefinitionError(`caches has ${resource.plural} twice`);
+    try {
+      parseLabelSelector(labelSelector);
+      parseFieldSelector(fieldSelector);
+    } catch (error) {
+      throw new DefinitionError(`caches has an invalid selector for ${resource.plural}: ${errorMessage(error)}`);
+    }
+  }
+  for (const type of classes) {
+    const { for: resource, finalizer } = reconcilerOptions(type) ?? {};
+    if (resource && finalizer && cacheSelectorOf(caches, resource))
+      throw new DefinitionError(
+        `${type.name} could not finalize ${resource.plural} that leave the selection in caches: use the option only`,
+      );
+  }
+}
+
 function checkClass(type: Type<unknown>): void {
   const options = reconcilerOptions(type);
   if (options === undefined && hooksOf(type).length === 0) return;
@@ -104,7 +146,9 @@ function checkClass(type: Type<unknown>): void {
   if (options === undefined) return;
   checkOptions(`the reconciler ${type.name}`, options, reconcilerOptionNames);
   const methods = type.prototype as object;
-  const { finalizer } = options;
+  const { finalizer, timeoutMs = Infinity } = options;
+  if (timeoutMs !== Infinity && !(timeoutMs > 0 && timeoutMs < 2 ** 31))
+    throw new DefinitionError(`${type.name}: timeoutMs must be between 1 ms and 24 days, or Infinity`);
   if (finalizer === undefined && 'finalize' in methods) {
     throw new DefinitionError(`${type.name}.finalize is never called: give @Reconciler the option finalizer`);
   }

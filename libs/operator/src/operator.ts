@@ -1,4 +1,5 @@
 import { Module, type ModuleMetadata, type Type } from '@nestjs/common';
+import { type CacheSelector } from '#controller';
 import { isDns1035Label, type KubernetesObject } from '#machinery';
 import { checkOptions, DefinitionError } from './definition-error';
 import { type ManifestOptions, operatorManifests } from './manifests/operator-manifests';
@@ -10,6 +11,8 @@ export interface OperatorOptions extends Omit<ModuleMetadata, 'controllers'> {
   readonly name: string;
   /** Further resources and versions for its CRDs. Those that a reconciler or a webhook names are included anyway. */
   readonly resources?: readonly CustomResource[];
+  /** Only the selected objects of these resources are listed, watched and cached. */
+  readonly caches?: readonly CacheSelector[];
 }
 
 const DEFINITION = Symbol('operator');
@@ -20,8 +23,8 @@ const maxNameLength = 55;
 
 /** Marks the root module of an operator. It takes `imports`, `providers` and `exports` as Nest's `@Module` does. */
 export function Operator(options: OperatorOptions): ClassDecorator {
-  checkOptions('@Operator', options, ['name', 'resources', 'imports', 'providers', 'exports']);
-  const { name, resources = [], ...metadata } = options;
+  checkOptions('@Operator', options, ['name', 'resources', 'caches', 'imports', 'providers', 'exports']);
+  const { name, resources = [], caches = [], ...metadata } = options;
   if (typeof name !== 'string' || name.length > maxNameLength || isDns1035Label(name).length > 0) {
     throw new DefinitionError(
       `the name "${name}" must have at most ${maxNameLength} lower-case letters, digits and dashes`,
@@ -31,7 +34,7 @@ export function Operator(options: OperatorOptions): ClassDecorator {
     const module = target as unknown as Type<unknown>;
     Module(metadata)(target);
     // Read on demand, when all decorators have run and forward references can be resolved.
-    Reflect.defineMetadata(DEFINITION, () => readDefinition(name, module, resources), target);
+    Reflect.defineMetadata(DEFINITION, () => readDefinition(name, module, resources, caches), target);
     Object.defineProperty(target, MANIFESTS, { value: (given: ManifestOptions) => manifestsOf(module, given) });
   };
 }

@@ -28,7 +28,7 @@ export function operatorManifests(operator: OperatorDefinition, options: Manifes
     if (problem !== undefined) throw new DefinitionError(`the namespace "${each}" is invalid: ${problem}`);
   }
   const webhook = { name: webhookName(operator), namespace };
-  const clientConfigOf: ClientConfigOf = (path) => ({ service: { ...webhook, path } });
+  const clientConfigOf = deployedClientConfig(operator, namespace);
   // The operator fills the Secret. Since it exists, the operator needs no permission to create Secrets.
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: webhook };
   return [
@@ -41,6 +41,11 @@ export function operatorManifests(operator: OperatorDefinition, options: Manifes
     deployment(operator, namespace, options),
     ...webhookConfigurations(operator, clientConfigOf, { namespace, watchNamespace }),
   ];
+}
+
+/** With `url: null`, `kubectl apply` removes the URL that an operator with `install` has registered, even if it was killed. */
+export function deployedClientConfig(operator: OperatorDefinition, namespace = operator.name): ClientConfigOf {
+  return (path) => ({ service: { name: webhookName(operator), namespace, path }, url: null as never });
 }
 
 function labelsOf({ name }: OperatorDefinition): Record<string, string> {

@@ -1,8 +1,19 @@
-import { findKind, parseGroupVersion, resources } from '#api';
+import { type CustomResourceDefinition, findKind, parseGroupVersion, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, findCondition, ignoring, type KubernetesObject, objectKey } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  delay,
+  findCondition,
+  ignoring,
+  type KubernetesObject,
+  objectKey,
+} from '#machinery';
 import { type ClientConfigOf, crdManifests, webhookConfigurations } from '../manifests/api-extensions';
-import { configurationResources, type OperatorDefinition } from '../operator-definition';
+import { deployedClientConfig } from '../manifests/operator-manifests';
+import { configurationResources, convertedCrds, type OperatorDefinition } from '../operator-definition';
+import { conversionPath } from '../webhooks/reviews';
+import { loopback } from './serve-webhooks';
 
 export interface InstallOptions {
   readonly client: ObjectClient;
@@ -22,6 +33,9 @@ export async function install(operator: OperatorDefinition, options: InstallOpti
     ...webhookConfigurations(operator, clientConfigOf, { watchNamespace }),
   ];
   await refuseIfDeployed(operator, client);
+  // Server-side apply would keep the Service beside the URL.
+  for (const crd of await crdsWithConversion(operator, client))
+    await redirectConversion(client, crd, { ...clientConfigOf(conversionPath), service: null });
   for (const object of objects) {
     const { group, version } = parseGroupVersion(object.apiVersion ?? '');
     const resource = findKind(group, version, object.kind ?? '')!;
@@ -30,14 +44,39 @@ export async function install(operator: OperatorDefinition, options: InstallOpti
   for (const name of operator.crds.keys()) await untilEstablished(name, options);
 }
 
-/** Removes the webhook configurations, which would refuse all requests once their server is gone. CRDs stay, with their objects. */
-export async function uninstall(operator: OperatorDefinition, client: ObjectClient): Promise<void> {
+/**
+ * Removes the webhook configurations, which would refuse all requests once their server is gone. CRDs stay, with their objects, and
+ * their conversion points to the Service of the manifests. Without a conversion webhook, the API would store objects unconverted.
+ * @param url only what still points there is changed: a deployment or another process may have taken over
+ */
+export async function uninstall(operator: OperatorDefinition, client: ObjectClient, url: string): Promise<void> {
+  const key = { namespace: '', name: operator.name };
   for (const resource of configurationResources(operator)) {
-    await ignoring(client.delete(resource, { namespace: '', name: operator.name }), 'NotFound');
+    const existing = await ignoring(client.get(resource, key), 'NotFound');
+    if (existing?.webhooks?.some(({ clientConfig }) => clientConfig.url?.startsWith(url)))
+      await ignoring(client.delete(resource, key), 'NotFound');
+  }
+  for (const crd of await crdsWithConversion(operator, client)) {
+    if (crd.spec.conversion?.webhook?.clientConfig?.url?.startsWith(url))
+      await redirectConversion(client, crd, deployedClientConfig(operator)(conversionPath));
   }
 }
 
-/** `uninstall` must not delete the configurations of an operator that runs in the cluster. */
+type Crd = DeepReadonly<CustomResourceDefinition>;
+
+async function crdsWithConversion(operator: OperatorDefinition, client: ObjectClient): Promise<Crd[]> {
+  const find = (name: string) =>
+    ignoring(client.get(resources.customResourceDefinitions, { namespace: '', name }), 'NotFound');
+  const found = await Promise.all(convertedCrds(operator).map(find));
+  return found.flatMap((crd) => (crd?.spec.conversion?.webhook === undefined ? [] : [crd]));
+}
+
+async function redirectConversion(client: ObjectClient, crd: Crd, clientConfig: object): Promise<void> {
+  const patch = { spec: { conversion: { webhook: { clientConfig } } } };
+  await client.patch(resources.customResourceDefinitions, objectKey(crd), 'merge', patch);
+}
+
+/** `install` must not take the webhooks away from an operator that runs in the cluster. */
 async function refuseIfDeployed(operator: OperatorDefinition, client: ObjectClient): Promise<void> {
   const { name } = operator;
   for (const resource of configurationResources(operator)) {
@@ -45,6 +84,17 @@ async function refuseIfDeployed(operator: OperatorDefinition, client: ObjectClie
     if (existing?.webhooks?.some(({ clientConfig }) => clientConfig.service !== undefined)) {
       throw new Error(`${name} is deployed in this cluster: delete its ${resource.kind}, or start it without install`);
     }
+  }
+  for (const { metadata, spec } of await crdsWithConversion(operator, client)) {
+    const { service, url } = spec.conversion?.webhook?.clientConfig ?? {};
+    const isServed = service
+      ? await ignoring(client.get(resources.services, service), 'NotFound')
+      : !url?.startsWith(`https://${loopback}:`);
+    if (!isServed) continue;
+    const target = service ? `the Service ${service.namespace}/${service.name}` : url;
+    throw new Error(
+      `${name} is deployed in this cluster, and ${target} converts ${metadata?.name}: remove it, or start without install`,
+    );
   }
 }
 

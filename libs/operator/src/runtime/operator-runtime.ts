@@ -5,6 +5,7 @@ import { ModuleRef } from '@nestjs/core';
 import { type Connection, createTransportClient, type ObjectClient } from '#client';
 import {
   alwaysLeader,
+  cacheSelectorOf,
   type ControllerDependencies,
   createActionRecorder,
   createEventRecorder,
@@ -13,7 +14,7 @@ import {
   leaseElector,
   startController,
 } from '#controller';
-import { errorMessage, systemClock, unlessAborted } from '#machinery';
+import { errorMessage, ignoring, systemClock, unlessAborted } from '#machinery';
 import { startHealthServer } from '#process';
 import { createLogger, type Logger, Registry, type RunningComponent } from '#telemetry';
 import { KubeClient, type KubeClientOptions } from '../kube-client';
@@ -57,7 +58,8 @@ export class OperatorRuntime {
   private controller: RunningComponent | undefined;
   private certificates: CertificateSync | undefined;
   private providers: ModuleRef | undefined;
-  private isInstalled = false;
+  /** Where `install` has registered the webhooks. */
+  private localUrl: string | undefined;
   private started: Promise<void> | undefined;
   private stopped: Promise<void> | undefined;
 
@@ -75,7 +77,13 @@ export class OperatorRuntime {
     this.ownClient = createTransportClient(connection, effects);
     this.leadership = new Leadership(this.createElector(), operator.name, metrics);
     const client = (this.client = createTransportClient(this.leadership.fenced(connection), effects));
-    this.informers = createWatchInformerFactory({ ...effects, client, connection, namespace: options.watchNamespace });
+    this.informers = createWatchInformerFactory({
+      ...effects,
+      client,
+      connection,
+      namespace: options.watchNamespace,
+      selectors: operator.caches,
+    });
   }
 
   /** After a failure, `stop` releases what has started. */
@@ -134,7 +142,7 @@ export class OperatorRuntime {
 
   private async shutDown(): Promise<void> {
     try {
-      if (this.isInstalled) await this.uninstallLocally();
+      if (this.localUrl !== undefined) await this.uninstallLocally(this.localUrl);
       await this.controller?.stop();
     } finally {
       this.effects.clock.close();
@@ -162,6 +170,7 @@ export class OperatorRuntime {
       elector: this.leadership,
       // About two seconds. After that, an object that a reconciler reads is more likely missing than late.
       quietRetries: 9,
+      reconcileTimeoutMs: 10 * 60_000,
       recorder: (component) => createEventRecorder({ ...writer, component }),
       actionRecorder: (component) => createActionRecorder({ ...writer, component, host: hostname() }),
     };
@@ -169,15 +178,18 @@ export class OperatorRuntime {
 
   /** The operator's module, with `KubeClient` for all of its providers. */
   private rootModule(module: Type<unknown>, dependencies: ControllerDependencies): DynamicModule {
-    const { name, owned } = this.operator;
+    const { name, owned, caches } = this.operator;
     const { client, clock, informers } = dependencies;
-    const cached: KubeClientOptions['cached'] = ({ group, plural }, key) => {
+    const findOwned: KubeClientOptions['findOwned'] = async ({ group, plural }, key) => {
       const resource = owned.find((each) => each.group === group && each.plural === plural);
-      return resource && informers.informer(resource).lister.get(key.namespace, key.name);
+      if (resource === undefined) return undefined;
+      const cached = informers.informer(resource).lister.get(key.namespace, key.name);
+      // A selector hides the objects of others from the cache.
+      return cached ?? (cacheSelectorOf(caches, resource) && ignoring(client.get(resource, key), 'NotFound'));
     };
     const useFactory = (providers: ModuleRef): KubeClient => {
       this.providers = providers;
-      return new KubeClient({ client, clock, recorder: dependencies.recorder(name), fieldManager: name, cached });
+      return new KubeClient({ client, clock, recorder: dependencies.recorder(name), fieldManager: name, findOwned });
     };
     const provider = { provide: KubeClient, inject: [ModuleRef], useFactory };
     return {
@@ -218,7 +230,7 @@ export class OperatorRuntime {
       await this.started;
       return this.get(type as Type<Record<string, (...given: unknown[]) => unknown>>)[method]!(...parameters);
     };
-    const reviewers = reviewersOf(this.operator.hooks, invoke, logger);
+    const reviewers = reviewersOf(this.operator.hooks, invoke, logger, this.operator.finalizers);
     const server = await startWebhookServer({ host, port, reviewers, logger });
     this.servers.push(server);
     return server;
@@ -236,15 +248,16 @@ export class OperatorRuntime {
     const { webhookPort = 0, watchNamespace } = this.options;
     const clientConfigOf: ClientConfigOf =
       operator.hooks.length === 0 ? () => ({}) : await certifyLocally(await this.serveWebhooks(webhookPort, loopback));
+    // Before `install`, which may fail halfway.
+    this.localUrl = clientConfigOf('/').url;
     await install(operator, { client, clock: effects.clock, clientConfigOf, watchNamespace });
-    this.isInstalled = true;
   }
 
-  private async uninstallLocally(): Promise<void> {
+  private async uninstallLocally(url: string): Promise<void> {
     const { signal } = this.killing;
     // In real time: the cluster of a test may have stopped, and its clock with it.
     const client = createTransportClient(this.connection, { ...this.effects, clock: systemClock });
-    await unlessAborted(signal, () => uninstall(this.operator, client)).catch((error: unknown) => {
+    await unlessAborted(signal, () => uninstall(this.operator, client, url)).catch((error: unknown) => {
       if (!signal.aborted) this.effects.logger.warn(`the webhook configurations remain: ${errorMessage(error)}`);
     });
   }

@@ -1,9 +1,9 @@
 import { type Type } from '@nestjs/common';
 import { resources } from '#api';
 import { type Connection, type RawCall, type Reply, TransportError } from '#client';
-import { Reconciler } from '#controller';
+import { InjectRegistry, Reconciler } from '#controller';
 import { forbidden, notFound } from '#machinery';
-import { createLogger } from '#telemetry';
+import { createLogger, type Registry } from '#telemetry';
 import { FakeClock, settle } from '#testing';
 import { z } from 'zod';
 import { KubeClient } from '../kube-client';
@@ -168,4 +168,34 @@ test('writes nothing after it has lost its Lease', async () => {
   proceed();
   await clock.advance(3000);
   expect([operator.isLeader(), writes(), logged('lost leadership').length]).toEqual([false, [], 1]);
+});
+
+test('goes on with other objects when a call hangs, and retries it only after it has returned', async () => {
+  const calls: { name: string; signal: AbortSignal }[] = [];
+  let release!: () => void;
+  const hanging = new Promise<void>((resolve) => (release = resolve));
+  @Reconciler({ for: Site, workers: 1 })
+  class Hanging {
+    constructor(@InjectRegistry() readonly registry: Registry) {}
+
+    async reconcile({ metadata: { name } }: Stored<typeof Site>, signal: AbortSignal): Promise<void> {
+      if (calls.push({ name, signal }) === 1) await hanging;
+    }
+  }
+  @Operator({ name: 'hanging', providers: [Hanging] })
+  class HangingSites {}
+
+  const items = [site, { ...site, metadata: { ...site.metadata, name: 'wiki' } }];
+  const list = { status: 200, body: { metadata: { resourceVersion: '1' }, items } };
+  const { operator, clock, logged } = await start(() => list, {}, HangingSites);
+  const seen = () => calls.map(({ name, signal }) => (signal.aborted ? `${name} aborted` : name));
+  await clock.advance(11 * 60_000);
+  expect([seen(), logged('timed out after 10m').length]).toEqual([['shop aborted', 'wiki'], 1]);
+  expect(await operator.get(Hanging).registry.metrics()).toContain('reconcile_timeouts_total{controller="site"} 1');
+  release();
+  await settle();
+  await clock.advance(1000);
+  expect(seen()).toEqual(['shop aborted', 'wiki', 'shop']);
+  await operator.stop();
+  expect(seen()).toEqual(['shop aborted', 'wiki aborted', 'shop aborted']);
 });

@@ -1,7 +1,7 @@
 import { formatGroupVersion, type UserInfo } from '#api';
-import { decodeJson, encodeJson, errorMessage, type JsonValue, type KubernetesObject } from '#machinery';
+import { decodeJson, encodeJson, errorMessage, jsonEquals, type JsonValue, type KubernetesObject } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type CustomResource } from '../resources/define-resource';
+import { type CustomResource, isCustomResource } from '../resources/define-resource';
 import {
   type Admission,
   type AdmissionHook,
@@ -39,15 +39,47 @@ export function admissionPath(hook: AdmissionHook): string {
   return `/${hook.role}/${hookId(hook)}`;
 }
 
-/** The reviewers by the path at which they are served. */
-export function reviewersOf(hooks: readonly Hook[], invoke: Invoke, logger: Logger): Map<string, Reviewer> {
+/** The reviewers by the path at which they are served. @param finalizers the finalizers of the operator's reconcilers */
+export function reviewersOf(
+  hooks: readonly Hook[],
+  invoke: Invoke,
+  logger: Logger,
+  finalizers: readonly string[] = [],
+): Map<string, Reviewer> {
   const conversions = hooks.filter((hook) => hook.role === 'convert');
   const reviewers = new Map<string, Reviewer>();
   reviewers.set(conversionPath, (request) => convertAll(conversions, request as ConversionRequest, invoke, logger));
   for (const hook of hooks.filter((each) => each.role !== 'convert')) {
-    reviewers.set(admissionPath(hook), (request) => admit(hook, request as AdmissionRequest, invoke, logger));
+    reviewers.set(admissionPath(hook), async (request) =>
+      isFinalizerUpdate(hook, request as AdmissionRequest, finalizers)
+        ? { allowed: true }
+        : admit(hook, request as AdmissionRequest, invoke, logger),
+    );
   }
   return reviewers;
+}
+
+/**
+ * Whether an update only adds the operator's finalizers, or only removes them from an object that is being deleted. An object that
+ * was stored before a rule existed could otherwise never be deleted. On the operator's own resources, any finalizer may be removed so.
+ */
+function isFinalizerUpdate(
+  hook: AdmissionHook,
+  { object, oldObject }: AdmissionRequest,
+  own: readonly string[],
+): boolean {
+  if (!object || !oldObject) return false;
+  const [before, after] = [oldObject.metadata?.finalizers ?? [], object.metadata?.finalizers ?? []];
+  const isDeleting = oldObject.metadata?.deletionTimestamp !== undefined;
+  const [fewer, more] = isDeleting ? [after, before] : [before, after];
+  const changed = more.filter((name) => !fewer.includes(name));
+  if (changed.length === 0 || fewer.some((name) => !more.includes(name))) return false;
+  const isExempt = (isDeleting && isCustomResource(hook.for)) || changed.every((name) => own.includes(name));
+  const rest = (each: KubernetesObject) => ({
+    ...each,
+    metadata: { ...each.metadata, finalizers: [], managedFields: [] },
+  });
+  return isExempt && jsonEquals(rest(object), rest(oldObject));
 }
 
 async function admit(hook: AdmissionHook, request: AdmissionRequest, invoke: Invoke, logger: Logger): Promise<object> {
