@@ -1,22 +1,40 @@
-import { type Type } from '@nestjs/common';
+import { execFile } from 'node:child_process';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Injectable, type Type } from '@nestjs/common';
 import { findKind, parseGroupVersion } from '#api';
 import { createTransportClient, loadKubeconfig, type ObjectClient } from '#client';
 import { type KubernetesObject, objectKey, systemClock } from '#machinery';
 import {
   connect,
+  ConversionWebhook,
   createLogger,
+  defineResource,
+  defineVersion,
+  Denied,
+  InjectLister,
   isConditionTrue,
+  KubeClient,
+  type Lister,
   manifestsOf,
+  type ObjectOf,
+  Operator,
   resources,
   type RunningOperator,
   startOperator,
   type StartOptions,
+  ValidatingWebhook,
 } from '#operator';
 import { kubeconfig as kubeconfigText } from '#pki';
+import { z } from 'zod';
 import { SiteOperator } from '../../examples/operator/src/operator';
 import { Site } from '../../examples/operator/src/site';
 import { eventually } from '../tools/eventually';
+import { kubectlPath } from '../tools/kubernetes-clients';
 import { Backup, BackupOperator, BackupV1alpha1 } from './backup-operator';
+import { documentedExamples } from './documented-examples';
 
 const key = (name: string) => ({ namespace: 'default', name });
 
@@ -41,6 +59,14 @@ export function describeOperators(kubeconfigOf: () => string): void {
       const resource = findKind(group, version, object.kind!)!;
       await admin.patch(resource, objectKey(object), 'apply', object, { fieldManager: 'test', force: true });
     }
+  }
+
+  async function kubectl(command: string, items: readonly KubernetesObject[]): Promise<void> {
+    const cwd = await mkdtemp(join(tmpdir(), 'nestor-operator-'));
+    await writeFile(join(cwd, 'config'), kubeconfigOf());
+    await writeFile(join(cwd, 'list.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+    const args = `${command} -f list.json --kubeconfig config --cache-dir cache`.split(' ');
+    await promisify(execFile)(await kubectlPath('v36'), args, { cwd }).finally(() => rm(cwd, { recursive: true }));
   }
 
   async function asServiceAccount(namespace: string, name: string): Promise<string> {
@@ -123,6 +149,84 @@ export function describeOperators(kubeconfigOf: () => string): void {
     await expect(admin.get(resources.configMaps, key('weekly'))).rejects.toThrow('not found');
   });
 
+  it('lets an object be deleted that its own webhook would refuse today', async () => {
+    @Injectable()
+    class Strict {
+      @ValidatingWebhook({ for: Backup, operations: ['UPDATE'] })
+      check(): void {
+        throw new Denied('a new rule');
+      }
+    }
+    @Operator({ name: 'backup-operator', imports: [BackupOperator], providers: [Strict] })
+    class StrictOperator {}
+
+    await start(StrictOperator, { install: true });
+    const held = ['example.com/other'];
+    await admin.create(Backup, { metadata: { ...key('old'), finalizers: held }, spec: { keepHours: 1 } });
+    await eventually(() => admin.get(resources.configMaps, key('old')));
+    const release = (spec: object, dryRun: boolean) =>
+      admin.patch(Backup, key('old'), 'merge', { metadata: { finalizers: [] }, spec }, { dryRun });
+    await eventually(() => expect(release({}, true)).rejects.toThrow('a new rule'));
+    await admin.delete(Backup, key('old'));
+    await eventually(async () => expect((await admin.get(Backup, key('old'))).metadata?.finalizers).toEqual(held));
+    await expect(release({ keepHours: 2 }, true)).rejects.toThrow('a new rule');
+    await release({}, false);
+  });
+
+  it.each(['Webhook', 'None'])(
+    "refuses to apply a field that another manager's version lacks, with conversion %s",
+    async (kind) => {
+      const spec = z.object({ a: z.int().optional() });
+      const New = defineResource({
+        group: 'example.com',
+        version: 'v2',
+        kind,
+        spec: spec.extend({ b: z.int().optional() }),
+      });
+      const Old = defineVersion(New, { version: 'v1', spec });
+      @Injectable()
+      class Versions {
+        @ConversionWebhook({ from: New, to: Old })
+        down(object: ObjectOf<typeof New>) {
+          return object;
+        }
+
+        @ConversionWebhook({ from: Old, to: New })
+        up(object: ObjectOf<typeof Old>) {
+          return object;
+        }
+      }
+      @Operator({ name: 'careless', providers: [Versions] })
+      class Careless {}
+
+      if (kind === 'Webhook') await start(Careless, { install: true });
+      else {
+        const crd = manifestsOf(Careless).find((each) => each.kind === 'CustomResourceDefinition') as { spec: object };
+        await apply([{ ...crd, spec: { ...crd.spec, conversion: undefined } } as KubernetesObject]);
+      }
+      await eventually(() => admin.create(Old, { metadata: key('a'), spec: { a: 1 } }));
+      const applyNew = (fields: object) =>
+        admin.patch(
+          New,
+          key('a'),
+          'apply',
+          { apiVersion: 'example.com/v2', kind, metadata: key('a'), spec: fields },
+          { fieldManager: 'new' },
+        );
+      const refusal = (prefix: string) => ({
+        status: { code: 500, message: `${prefix}.spec.b: field not declared in schema` },
+      });
+      await expect(applyNew({ b: 1 })).rejects.toMatchObject(refusal('failed to convert new object: '));
+      await applyNew({ a: 1 });
+      await expect(applyNew({ b: 1 })).rejects.toMatchObject(
+        refusal(
+          'failed to prune fields: failed add back owned items: failed to convert merged object at version example.com/v1: ',
+        ),
+      );
+      expect((await admin.patch(New, key('a'), 'merge', { spec: { b: 1 } })).spec).toEqual({ a: 1, b: 1 });
+    },
+  );
+
   it('names a missing permission, and works with the generated roles in one namespace', async () => {
     const manifests = manifestsOf(SiteOperator, { watchNamespace: 'default' });
     const ofKinds = (kinds: RegExp) => manifests.filter(({ kind = '' }) => kinds.test(kind));
@@ -168,5 +272,86 @@ export function describeOperators(kubeconfigOf: () => string): void {
     for (const resource of [resources.mutatingWebhookConfigurations, resources.validatingWebhookConfigurations]) {
       await admin.delete(resource, { namespace: '', name: 'site-operator' });
     }
+  });
+
+  describe('the examples in the docs', () => {
+    const docs = documentedExamples();
+    const objectsOf = (module: Type<unknown>, kind: RegExp) =>
+      manifestsOf(module).filter((each) => kind.test(each.kind!));
+
+    it('Read it: publishes the page of a Site, and can be deployed after a crash', async () => {
+      const operator = await start(docs.SiteOperator, { install: true });
+      await eventually(() => admin.create(docs.Site, { metadata: key('hello'), spec: { html: 'Hello' } }));
+      await eventually(async () =>
+        expect(isConditionTrue((await admin.get(Site, key('hello'))).status, 'Ready')).toBe(true),
+      );
+      expect((await admin.get(resources.configMaps, key('hello'))).data).toEqual({ 'index.html': 'Hello' });
+      await operator.kill();
+      await kubectl('apply', manifestsOf(docs.SiteOperator));
+      await kubectl('delete', objectsOf(docs.SiteOperator, /WebhookConfiguration/));
+    });
+
+    it('Versions and Permissions: applies the status of an old object, and alternates with a deployment', async () => {
+      @Operator({ name: 'versions', providers: [docs.BackupVersions, docs.Permitted] })
+      class Versions {}
+      const target = async () =>
+        (await admin.get(resources.customResourceDefinitions, { namespace: '', name: 'backups.backups.example.com' }))
+          .spec.conversion?.webhook?.clientConfig;
+
+      const operator = await start(Versions, { install: true });
+      await eventually(() => admin.create(docs.BackupV1alpha1, { metadata: key('a'), spec: { keepDays: 2 } }));
+      const client = operator.get(KubeClient);
+      await client.applyStatus(docs.Backup, (await client.find(docs.Backup, key('a')))!, { archive: 'x' });
+      expect(await admin.get(docs.BackupV1alpha1, key('a'))).toMatchObject({
+        spec: { keepDays: 2 },
+        status: { archive: 'x' },
+      });
+      await operator.stop();
+      expect(await target()).not.toHaveProperty('url');
+
+      await kubectl('apply --server-side', manifestsOf(Versions));
+      await expect(start(Versions, { install: true })).rejects.toThrow('versions is deployed in this cluster');
+      await kubectl('delete', objectsOf(Versions, /^Service$/));
+      const again = await start(Versions, { install: true });
+      await kubectl('apply', manifestsOf(Versions, { namespace: 'default' }));
+      await again.stop();
+      expect(await target()).toMatchObject({ service: { namespace: 'default' } });
+    });
+
+    it('Caches: does not take over an object that the selector hides', async () => {
+      await admin.create(resources.configMaps, { metadata: { ...key('taken'), labels: { owner: 'helm' } } });
+      await start(docs.SmallOperator, { install: true });
+      await eventually(() => admin.create(docs.Site, { metadata: key('taken'), spec: { html: '' } }));
+      await eventually(() => expect(log.join()).toContain('the ConfigMap taken exists'));
+    });
+  });
+
+  it('lists and watches only the objects that caches selects', async () => {
+    @Injectable()
+    class Reader {
+      constructor(@InjectLister(resources.secrets) readonly secrets: Lister<KubernetesObject>) {}
+    }
+    @Operator({
+      name: 'reader',
+      providers: [Reader],
+      caches: [{ for: resources.secrets, labelSelector: 'a', fieldSelector: 'type=x' }],
+    })
+    class Reading {}
+    const createThree = async (name: string) => {
+      await admin.create(resources.secrets, { metadata: key(`${name}-1`), type: 'x' });
+      await admin.create(resources.secrets, { metadata: { ...key(`${name}-2`), labels: { a: '' } } });
+      await admin.create(resources.secrets, { metadata: { ...key(name), labels: { a: '' } }, type: 'x' });
+    };
+
+    await createThree('listed');
+    const { secrets } = (await start(Reading, {})).get(Reader);
+    const names = () =>
+      secrets
+        .list()
+        .map(({ metadata }) => metadata.name)
+        .sort();
+    await eventually(() => expect(names()).toEqual(['listed']));
+    await createThree('watched');
+    await eventually(() => expect(names()).toEqual(['listed', 'watched']));
   });
 }
