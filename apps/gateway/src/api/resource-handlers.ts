@@ -13,11 +13,13 @@ import {
   goQuote,
   unsupportedMediaType,
 } from '#machinery';
+import { type Logger } from '#telemetry';
 import { CacheFeed } from '../core/cache/cache-feed';
 import { type VersionedObject } from '../core/cache/versioned-object';
 import { decodeBody, decodeObject, decodeProtobufOptions, mediaTypeOf } from '../core/codec/decode-body';
 import { parseAhead } from '../core/codec/parse-text';
 import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
+import { GatewayMetrics } from '../core/metrics/gateway-metrics';
 import { type ApiRequest } from '../core/request/api-request';
 import { type ApiResult, type ListResult, type ObjectResult, type WatchResult } from '../core/request/api-result';
 import { knownMediaTypes, protobufMediaType } from '../core/request/media-types';
@@ -25,13 +27,14 @@ import { parseListOptions, parseRevision, parseWriteOptions, type WriteOptions }
 import { isTrue, type RequestInfo } from '../core/request/request-info';
 import { type WriteContext, managerFromUserAgent } from '../core/request/write-context';
 import { type ServedResource } from '../core/resources/served-resource';
-import { CLOCK, RANDOM } from '../core/tokens';
+import { CLOCK, LOGGER, RANDOM } from '../core/tokens';
 import { type DeleteOptions, validateDeleteOptions } from '../storage/registry/deletion';
 import { Freshness } from '../storage/registry/freshness';
 import { recordUpdate } from '../storage/registry/ownership';
 import { uidMismatch } from '../storage/registry/preconditions';
 import { Reader } from '../storage/registry/reader';
 import { parseSelection } from '../storage/registry/selection';
+import { WatchBacklogs } from '../storage/registry/watch-backlogs';
 import { Watcher } from '../storage/registry/watcher';
 import { type UpdateSource, Writer } from '../storage/registry/writer';
 import { applyMediaType, Patcher, requirePatchType } from './patcher';
@@ -50,6 +53,8 @@ const maximumWarnings = 500;
 /** Implements the verbs for objects of any resource. */
 @Injectable()
 export class ResourceHandlers {
+  private readonly backlogs = new WatchBacklogs();
+
   constructor(
     private readonly feed: CacheFeed,
     private readonly freshness: Freshness,
@@ -58,6 +63,8 @@ export class ResourceHandlers {
     private readonly patcher: Patcher,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RANDOM) private readonly random: () => number,
+    @Inject(LOGGER) private readonly logger: Logger,
+    private readonly metrics: GatewayMetrics,
   ) {}
 
   async get(request: ApiRequest, info: RequestInfo, resource: ServedResource): Promise<ApiResult> {
@@ -100,11 +107,20 @@ export class ResourceHandlers {
       after: revision,
       bookmarks: options.allowWatchBookmarks,
       timeoutMs,
+      onTooSlow: () => {
+        const labels = { group: resource.definition.group, resource: resource.definition.plural };
+        this.metrics.terminatedWatchers.inc(labels);
+        const client = { user: request.user.name, userAgent: request.header('user-agent') };
+        this.logger.warn(
+          { ...labels, namespace: info.namespace, ...client },
+          'ending a watch whose client is too slow',
+        );
+      },
     };
     return {
       type: 'watch',
       resource,
-      start: (sink) => new Watcher(plan, sink, clock, () => feed.revision).start(),
+      start: (sink) => new Watcher(plan, sink, clock, () => feed.revision, this.backlogs).start(),
     };
   }
 

@@ -49,6 +49,17 @@ export class GatewayMetrics {
   private readonly running = { readOnly: 0, mutating: 0 };
   /** Other parts of the gateway add their metrics. */
   readonly registry = new Registry();
+  readonly terminatedWatchers = new Counter({
+    name: 'apiserver_terminated_watchers_total',
+    help: 'Number of watches that were ended because their clients read too slowly.',
+    labelNames: ['group', 'resource'] as const,
+    registers: [this.registry],
+  });
+  readonly cancellingConnections = new Counter({
+    name: 'nestor_gateway_http2_cancellation_limit_total',
+    help: 'Number of HTTP/2 connections that got GOAWAY because their clients cancelled too many requests.',
+    registers: [this.registry],
+  });
   private readonly terminations = new Counter({
     name: 'apiserver_request_terminations_total',
     help: 'Number of requests which apiserver terminated in self-defense.',

@@ -47,11 +47,11 @@ export interface WatchEvent {
 }
 
 export interface WatchSink {
-  /** Must not throw. Returns false if the watcher is too slow and must be closed. */
+  /** Must not throw. Returns false if the response has ended. */
   send(event: WatchEvent): boolean;
   /**
-   * Undefined if more events are welcome. Otherwise resolves when the client has received earlier ones, or has disconnected. Only
-   * the initial state and past events wait for this.
+   * Undefined if more events are welcome. Otherwise resolves when the client has received earlier ones, or the response has ended.
+   * Senders must wait for it, because `send` buffers without a limit.
    */
   drained?(): Promise<void> | undefined;
   /** Called at the regular end of the watch. */

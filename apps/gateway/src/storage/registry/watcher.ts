@@ -13,7 +13,13 @@ import { type WatchEvent, type WatchSink } from '../../core/request/api-result';
 import { type VersionedObject } from '../../core/cache/versioned-object';
 import { type Selection } from './selection';
 import { type ServedResource } from '../../core/resources/served-resource';
+import { type BacklogOwner, type WatchBacklogs } from './watch-backlogs';
 
+/** A client is too slow if more than this waits for it, and it has not emptied its buffer for `stalledSeconds`. */
+const stalledBytes = 8 * 1024 * 1024;
+const stalledSeconds = 5;
+/** Waiting batches whose objects a webhook converts in one call. */
+const batchesPerStep = 32;
 const bookmarkEveryMs = 60_000;
 /** Time between the last bookmark and the end of the watch. */
 const bookmarkBeforeEndMs = 2000;
@@ -35,26 +41,33 @@ export interface WatchPlan {
   readonly after: number;
   readonly bookmarks: boolean;
   readonly timeoutMs: number;
+  /** Called if the watch is ended because its client is too slow. */
+  readonly onTooSlow: () => void;
 }
 
 /**
  * One watch. It sends the initial state or history, then live events. Events are translated for the selector: an object
- * that begins to match is ADDED, one that ceases to match is DELETED.
+ * that begins to match is ADDED, one that ceases to match is DELETED. Events are sent no faster than the client
+ * receives them; the others wait in a backlog.
  */
-export class Watcher implements CacheSubscriber {
+export class Watcher implements CacheSubscriber, BacklogOwner {
   private readonly timers: Timer[] = [];
   private unsubscribe: (() => void) | undefined;
   private ended = false;
-  /** Revision up to which events have been sent. */
+  /** Only events after this revision are sent. */
   private position = 0;
-  /** The last step that waits for a conversion webhook. */
-  private waiting: Promise<void> | undefined;
+  /** New events are sent at once only while `live`. */
+  private phase: 'initial state' | 'behind' | 'live' = 'behind';
+  /** The watch ends when its backlog has been sent. */
+  private isEnding = false;
+  private stallTimer: Timer | undefined;
 
   constructor(
     private readonly plan: WatchPlan,
     private readonly sink: WatchSink,
     private readonly clock: Clock,
     private readonly revision: () => number,
+    private readonly backlogs: WatchBacklogs,
   ) {}
 
   start(): () => void {
@@ -64,7 +77,35 @@ export class Watcher implements CacheSubscriber {
   }
 
   onEvents(events: readonly CacheEvent[]): void {
-    this.afterConversion(this.objectsToConvert(events), () => this.deliver(events));
+    if (this.phase !== 'live') return this.enqueue(events);
+    this.contain(() => {
+      let pending: Promise<unknown> | undefined = this.plan.resource.prepare(this.objectsToConvert(events));
+      let sent = 0;
+      while (pending === undefined && sent < events.length) pending = this.deliver(events[sent++]!);
+      if (pending === undefined) return;
+      this.advance(this.sendBacklog(pending));
+      this.enqueue(events.slice(sent));
+    });
+  }
+
+  /** Ends the watch of a slow client, which then continues from its last event. */
+  terminate(): void {
+    this.plan.onTooSlow();
+    // The initial state is not in the order of revisions, so the client has to start over.
+    if (this.phase === 'initial state') this.fail(expiredStatus('the client read the initial state too slowly'));
+    else this.end();
+  }
+
+  private enqueue(events: readonly CacheEvent[]): void {
+    if (!this.ended)
+      this.backlogs.push(
+        this,
+        events.filter((event) => this.concerns(event)),
+      );
+  }
+
+  private concerns({ revision, object }: CacheEvent): boolean {
+    return revision > this.position && object.key.startsWith(this.plan.keyPrefix);
   }
 
   /** Runs the steps, synchronously until one has to wait. */
@@ -82,83 +123,81 @@ export class Watcher implements CacheSubscriber {
     });
   }
 
-  /**
-   * Sends the initial state and past events no faster than the client receives them, and then subscribes. Nothing is queued meanwhile:
-   * new events are read from the cache's history.
-   */
+  /** Subscribes, and sends the initial state or past events. */
   private *catchUp(): Steps {
     const { resource, after, withInitialState } = this.plan;
     const { cache } = resource;
     this.position = withInitialState ? this.revision() : after;
-    if (withInitialState) yield* this.sendState();
-    for (;;) {
-      const missed = cache.eventsAfter(this.position);
-      if (missed === undefined) {
-        return this.fail(expiredStatus(`too old resource version: ${this.position} (${cache.oldestRevision})`));
-      }
-      const last = missed.at(-1);
-      if (last === undefined) break;
-      yield resource.prepare(this.objectsToConvert(missed));
-      for (const event of missed) {
-        this.deliver([event]);
-        yield this.sink.drained?.();
-      }
-      this.position = last.revision;
+    if (this.position < cache.oldestRevision) {
+      return this.fail(expiredStatus(`too old resource version: ${this.position} (${cache.oldestRevision})`));
     }
     this.unsubscribe = cache.subscribe(this);
+    this.enqueue(cache.eventsAfter(this.position) ?? []);
+    if (withInitialState) yield* this.sendState();
+    yield* this.sendBacklog();
+  }
+
+  private *sendBacklog(after?: Promise<unknown>): Steps {
+    this.phase = 'behind';
+    yield after;
+    while (this.backlogs.bytesOf(this) > 0) {
+      const batches = this.backlogs.peek(this, batchesPerStep);
+      const events = batches.flat();
+      yield this.plan.resource.prepare(this.objectsToConvert(events));
+      for (const event of events) yield this.deliver(event);
+      this.backlogs.release(this, batches.length);
+    }
+    this.phase = 'live';
+    if (this.isEnding) this.end();
+  }
+
+  /** Undefined if the client is ready for more events. */
+  private waitForClient(): Promise<void> | undefined {
+    const drained = this.ended ? undefined : this.sink.drained?.();
+    if (drained !== undefined) this.checkStall(1);
+    return drained?.then(() => this.stallTimer?.cancel());
+  }
+
+  /** Counts single seconds, so that a pause of this process is not blamed on the client. */
+  private checkStall(seconds: number): void {
+    this.stallTimer = this.clock.setTimer(1000, () => {
+      if (seconds >= stalledSeconds && this.backlogs.bytesOf(this) > stalledBytes) this.terminate();
+      else this.checkStall(seconds + 1);
+    });
   }
 
   private *sendState(): Steps {
     const { resource, keyPrefix, selection, withInitialEventsEnd } = this.plan;
+    this.phase = 'initial state';
     const objects = resource.cache.range(keyPrefix);
     yield resource.prepare(objects);
     for (const stored of objects) {
       const served = resource.serve(stored);
       if (!selection.matches(served.object)) continue;
       this.send({ type: 'ADDED', object: served });
-      yield this.sink.drained?.();
+      yield this.waitForClient();
     }
     if (!withInitialEventsEnd) return;
     const object = bookmarkObject(resource, this.position, { 'k8s.io/initial-events-end': 'true' });
     this.send({ type: 'BOOKMARK', object });
-    // Sending may have ended the watch.
-    yield undefined;
   }
 
   private objectsToConvert(events: readonly CacheEvent[]): readonly VersionedObject[] {
-    const { resource, keyPrefix, selection } = this.plan;
+    const { resource, selection } = this.plan;
     if (resource.strategy.conversion?.webhook === undefined) return noObjects;
     return events
-      .filter(({ revision, object }) => revision > this.position && object.key.startsWith(keyPrefix))
+      .filter((event) => this.concerns(event))
       .flatMap(({ object, previous }) =>
         previous === undefined || selection.isEverything ? [object] : [object, previous],
       );
   }
 
-  private deliver(events: readonly CacheEvent[]): void {
-    for (const event of events) {
-      if (this.ended) return;
-      if (event.revision <= this.position || !event.object.key.startsWith(this.plan.keyPrefix)) continue;
-      const translated = this.translate(event);
-      if (translated !== undefined) this.send(translated);
-    }
-  }
-
-  /** Runs a step when its objects can be served, and after all earlier steps. Synchronous unless a webhook converts objects. */
-  private afterConversion(objects: readonly VersionedObject[], step: () => void): void {
-    const conversion = this.plan.resource.prepare(objects);
-    if (conversion === undefined && this.waiting === undefined) {
-      this.contain(step);
-      return;
-    }
-    const waiting: Promise<void> = Promise.all([this.waiting, conversion]).then(
-      () => {
-        if (this.waiting === waiting) this.waiting = undefined;
-        if (!this.ended) this.contain(step);
-      },
-      (error: unknown) => this.fail(statusOf(error)),
-    );
-    this.waiting = waiting;
+  /** @returns a promise if the next event has to wait */
+  private deliver(event: CacheEvent): Promise<void> | undefined {
+    const translated = !this.ended && this.concerns(event) ? this.translate(event) : undefined;
+    if (translated === undefined) return undefined;
+    this.send(translated);
+    return this.waitForClient();
   }
 
   /** An exception ends this watch with an error event, after which clients list again. */
@@ -171,7 +210,9 @@ export class Watcher implements CacheSubscriber {
   }
 
   onReset(): void {
-    this.end();
+    this.unsubscribe?.();
+    this.isEnding = true;
+    if (this.phase === 'live') this.end();
   }
 
   private translate(event: CacheEvent): WatchEvent | undefined {
@@ -196,9 +237,9 @@ export class Watcher implements CacheSubscriber {
 
   private bookmark(): void {
     // A watch that is catching up has not reached the current revision.
-    if (this.unsubscribe === undefined) return;
+    if (this.phase !== 'live') return;
     const object = bookmarkObject(this.plan.resource, this.revision());
-    this.afterConversion([], () => this.send({ type: 'BOOKMARK', object }));
+    this.contain(() => this.send({ type: 'BOOKMARK', object }));
   }
 
   private schedule(): void {
@@ -234,6 +275,8 @@ export class Watcher implements CacheSubscriber {
   private close(): void {
     this.ended = true;
     this.unsubscribe?.();
+    this.backlogs.release(this);
+    this.stallTimer?.cancel();
     for (const timer of this.timers) timer.cancel();
   }
 }

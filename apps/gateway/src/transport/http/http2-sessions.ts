@@ -1,5 +1,11 @@
 import { METHODS } from 'node:http';
-import { createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
+import {
+  constants,
+  createServer,
+  type IncomingHttpHeaders,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import { type Socket } from 'node:net';
 import { type Clock, type Timer } from '#machinery';
 import { type Exchange } from './exchange';
@@ -12,6 +18,11 @@ export const maximumStreams = 100;
 const windowBytes = 256 * 1024;
 /** A longer header would make nghttp2 close the connection. Clients that know the limit fail only that request. */
 const maximumHeaderBytes = 64 * 1024;
+/**
+ * The token bucket for cancelled requests. It is smaller than nghttp2's, which has 1,000 tokens, and then sends GOAWAY with
+ * INTERNAL_ERROR without telling this process.
+ */
+const cancellations = { burst: 800, perSecond: 33 };
 /** The methods that the HTTP/1.1 server passes on. */
 const methods = new Set(METHODS.filter((method) => method !== 'CONNECT'));
 
@@ -35,6 +46,7 @@ export class Http2Sessions {
   constructor(
     private readonly clock: Clock,
     private readonly onRequest: (exchange: Exchange) => void,
+    private readonly onTooManyCancellations: (socket: Socket) => void,
   ) {}
 
   serve(socket: Socket): void {
@@ -49,7 +61,7 @@ export class Http2Sessions {
   }
 
   private accept(session: ServerHttp2Session, socket: Socket): void {
-    const tracked = new Session(session, socket, this.clock);
+    const tracked = new Session(session, socket, this.clock, this.onTooManyCancellations);
     this.sessions.add(tracked);
     socket.once('close', () => this.sessions.delete(tracked));
     session.setLocalWindowSize(maximumStreams * windowBytes);
@@ -57,7 +69,10 @@ export class Http2Sessions {
       'stream',
       (stream: ServerHttp2Stream, headers: IncomingHttpHeaders, _flags: number, rawHeaders: string[]) => {
         // The stream was reset, or its connection failed, between the arrival of its headers and this event.
-        if (stream.destroyed) return void stream.on('error', () => undefined);
+        if (stream.destroyed) {
+          stream.on('error', () => undefined);
+          return tracked.countCancellation();
+        }
         tracked.count(stream);
         const exchange = new Http2Exchange(stream, headers, rawHeaders, socket);
         if (methods.has(exchange.method)) this.onRequest(exchange);
@@ -67,17 +82,20 @@ export class Http2Sessions {
   }
 }
 
-/** Closes a connection that has no requests. Pings do not keep it open. */
+/** Closes a connection that has no requests, or too many cancelled ones. Pings do not keep it open. */
 class Session {
   private streams = 0;
   /** On the monotonic clock. It applies while there are no streams. */
   private deadline = 0;
+  /** Cancellations that have not been paid off at `cancellations.perSecond`, as of `at`. */
+  private cancelled = { count: 0, at: 0 };
   private timer: Timer | undefined;
 
   constructor(
     private readonly session: ServerHttp2Session,
     private readonly socket: Socket,
     private readonly clock: Clock,
+    private readonly onTooManyCancellations: (socket: Socket) => void,
   ) {
     this.expireIn(headersMs);
     socket.once('close', () => this.timer?.cancel());
@@ -86,7 +104,17 @@ class Session {
 
   count(stream: ServerHttp2Stream): void {
     this.streams++;
-    stream.on('close', this.onStreamClosed);
+    stream.on('close', () => this.onStreamClosed(stream));
+  }
+
+  countCancellation(): void {
+    if (this.session.closed || this.session.destroyed) return;
+    const at = this.clock.monotonic();
+    const paidOff = ((at - this.cancelled.at) / 1000) * cancellations.perSecond;
+    this.cancelled = { count: Math.max(0, this.cancelled.count - paidOff) + 1, at };
+    if (this.cancelled.count <= cancellations.burst) return;
+    this.onTooManyCancellations(this.socket);
+    this.retire();
   }
 
   retire(): void {
@@ -94,10 +122,11 @@ class Session {
   }
 
   /** Only moves the deadline, which is cheaper than a timer for each request. */
-  private readonly onStreamClosed = (): void => {
+  private onStreamClosed({ aborted, rstCode }: ServerHttp2Stream): void {
+    if (aborted || rstCode === constants.NGHTTP2_CANCEL) this.countCancellation();
     this.streams--;
     if (!this.session.destroyed) this.deadline = this.clock.monotonic() + idleMs;
-  };
+  }
 
   private expireIn(ms: number): void {
     if (this.socket.destroyed) return;

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type ClientHttp2Stream, constants, type SecureClientSessionOptions } from 'node:http2';
+import { createInterface } from 'node:readline';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { systemClock } from '#machinery';
@@ -122,16 +123,44 @@ describe('HTTP/2', () => {
     expect(new Set(statuses)).toEqual(new Set([200, 405]));
   });
 
-  it('resets only the stream of a watcher that does not read', async () => {
+  it('sends a burst to a watcher that reads, and cleanly ends only the watch that is not read', async () => {
     const client = connect();
-    const slow = await watch(client, 'growing');
-    const failed = once(slow, 'error');
-    await client.call('POST', configMaps, configMap('growing'));
-    for (let count = 0; count < 11; count++) {
-      const body = { metadata: { name: 'growing' }, data: { largeValue, count: String(count) } };
-      expect((await client.call('PUT', `${configMaps}/growing`, body)).status).toBe(200);
-    }
-    expect(await failed).toMatchObject([{ message: expect.stringContaining('NGHTTP2_INTERNAL_ERROR') }]);
+    const names = Array.from({ length: 20 }, (_, index) => `burst-${10 + index}`);
+    for (const name of names)
+      await client.call('POST', configMaps, { metadata: { name, labels: { burst: 'yes' } }, data: { largeValue } });
+    const burst = `${configMaps}?labelSelector=burst`;
+    const revision = /"resourceVersion":"(\d+)"/.exec((await harness.call('GET', `${burst}&limit=1`)).text)?.[1];
+    const clock = new FakeClock();
+    const setTimer = systemClock.setTimer.bind(systemClock);
+    jest
+      .spyOn(systemClock, 'setTimer')
+      .mockImplementation((ms, callback) => (ms === 1000 ? clock.setTimer(ms, callback) : setTimer(ms, callback)));
+    const open = async (query: string): Promise<ClientHttp2Stream> => {
+      const stream = client.open('GET', `${burst}&watch=1${query}`);
+      await once(stream, 'response');
+      return stream;
+    };
+    const read = async (stream: ClientHttp2Stream): Promise<unknown[]> => {
+      const received: unknown[] = [];
+      for await (const line of createInterface(stream)) {
+        const { object } = JSON.parse(line) as { object: { code?: number; metadata: { name: string } } };
+        if (received.push(object.code ?? object.metadata.name) === names.length) break;
+      }
+      return received;
+    };
+    const [fast, slow, slowWithState] = await Promise.all([
+      open(`&resourceVersion=${revision}`),
+      open(`&resourceVersion=${revision}`),
+      open(''),
+    ]);
+    await harness.call('DELETE', burst);
+    expect(await read(fast)).toEqual(names);
+    await clock.advance(5000);
+    expect(await read(slow)).toEqual([names[0]]);
+    expect(await read(slowWithState)).toEqual([names[0], 410]);
+    expect((await harness.call('GET', '/metrics')).text).toContain(
+      'apiserver_terminated_watchers_total{group="",resource="configmaps"} 2',
+    );
   });
 
   it('aborts a large response that the client does not read within a minute', async () => {

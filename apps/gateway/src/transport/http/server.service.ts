@@ -10,9 +10,11 @@ import {
 import { HttpAdapterHost } from '@nestjs/core';
 import { type FastifyInstance } from 'fastify';
 import { type Clock, delay } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type GatewayConfig } from '../../config';
 import { GatewayStatus } from '../../core/gateway-status';
-import { CLOCK, CONFIG } from '../../core/tokens';
+import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
+import { CLOCK, CONFIG, LOGGER } from '../../core/tokens';
 import { UpgradeProxy } from '../streams/upgrade-proxy';
 import { HttpAdapter } from './http-adapter';
 import { Listener } from './server';
@@ -34,6 +36,8 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
     private readonly status: GatewayStatus,
     private readonly http: HttpAdapter,
     private readonly upgrades: UpgradeProxy,
+    private readonly metrics: GatewayMetrics,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   get port(): number {
@@ -49,6 +53,13 @@ export class ServerService implements OnApplicationBootstrap, OnModuleDestroy, B
     const listener = new Listener(server, this.clock, {
       request: (exchange) => void this.http.handle(exchange),
       upgrade: (request, socket, head) => this.upgrades.handle(this.http, request, socket, head),
+      tooManyCancellations: ({ remoteAddress }) => {
+        this.metrics.cancellingConnections.inc();
+        this.logger.warn(
+          { remoteAddress },
+          'closing an HTTP/2 connection whose client has cancelled too many requests',
+        );
+      },
     });
     if (shared === undefined) {
       await httpAdapter.listen(port, host);

@@ -49,6 +49,8 @@ export function createAdapter(config: GatewayConfig): FastifyAdapter {
 export interface Handlers {
   request(exchange: Exchange): void;
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+  /** An HTTP/2 connection is about to get GOAWAY. */
+  readonly tooManyCancellations: (socket: Socket) => void;
 }
 
 /** Manages the listening socket and its connections. Clients choose HTTP/2 or HTTP/1.1 by ALPN. */
@@ -63,7 +65,7 @@ export class Listener {
     clock: Clock,
     private readonly handlers: Handlers,
   ) {
-    this.http2 = new Http2Sessions(clock, (exchange) => this.handle(exchange));
+    this.http2 = new Http2Sessions(clock, (exchange) => this.handle(exchange), handlers.tooManyCancellations);
     this.divideByProtocol();
     bufferPausedConnections(server);
     server.on('request', (request: IncomingMessage, response: ServerResponse) => {

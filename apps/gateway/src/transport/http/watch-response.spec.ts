@@ -58,19 +58,6 @@ test('sends the initial state and later events as lines', async () => {
   stop();
 });
 
-test('disconnects a client that does not read its events', async () => {
-  const results: boolean[] = [];
-  const { ended, stop } = await watch((sink) => {
-    setImmediate(() => {
-      do results.push(sink.send(event('later', 1 << 20)));
-      while (results.at(-1) === true && results.length < 200);
-    });
-  });
-  await ended;
-  expect(results).toEqual([...Array<boolean>(8).fill(true), false]);
-  stop();
-});
-
 test('sends a state of any size to a client that reads, if the sender waits for it', async () => {
   const sendState = async (sink: WatchSink): Promise<void> => {
     for (let count = 0; count < 20; count++) {

@@ -3,25 +3,11 @@ import { type Writable } from 'node:stream';
 import { type Representation } from '../../core/request/accept';
 import { type WatchResult, type WatchSink } from '../../core/request/api-result';
 import { type RenderOptions, renderWatchEvent } from './render';
+import { idleMs } from './server-limits';
 import { writeEvent } from './write-event';
 
-/** Bytes buffered for a slow client. */
-const maximumBacklog = 8 * 1024 * 1024;
-/** A client with a larger backlog counts as slow, and gets no more of the initial state for now. */
-const slowBacklog = 512 * 1024;
-/** Bytes buffered for all slow clients together. */
-const maximumTotalBacklog = 256 * 1024 * 1024;
-/** The backlog of each slow client, as of its last event. */
-const backlogs = new Map<Writable, number>();
-let totalBacklog = 0;
-
-function recordBacklog(response: Writable, bytes: number): void {
-  if (bytes <= slowBacklog && backlogs.size === 0) return;
-  totalBacklog -= backlogs.get(response) ?? 0;
-  if (bytes <= slowBacklog) return void backlogs.delete(response);
-  backlogs.set(response, bytes);
-  totalBacklog += bytes;
-}
+/** A client with more unsent bytes gets no more events for now. */
+const bufferBytes = 512 * 1024;
 
 /** The length before each Protobuf event. */
 export const frameHeaderBytes = 4;
@@ -49,13 +35,35 @@ export function streamWatch(
   let isFirst = true;
   let isOver = false;
   let stop: () => void = () => undefined;
+  let wake: (() => void) | undefined;
   const over = (): void => {
     if (isOver) return;
     isOver = true;
-    recordBacklog(response, 0);
+    wake?.();
     stop();
     onEnd();
   };
+  const end = (): void => {
+    if (isOver) return;
+    if (response.writableLength > 0) {
+      // A client that never reads the rest must not keep it in memory.
+      const timer = setTimeout(() => response.destroy(new Error('the client does not read its watch')), idleMs).unref();
+      response.once('close', () => clearTimeout(timer));
+    }
+    response.end();
+    over();
+  };
+  const drained = (): Promise<void> =>
+    new Promise((resolve) => {
+      // Events are written to the socket directly, so the response does not always report `drain`.
+      const output = (response instanceof ServerResponse && response.socket) || response;
+      const done = (): void => {
+        output.off('drain', done);
+        resolve();
+      };
+      wake = done;
+      output.on('drain', done);
+    });
   const sink: WatchSink = {
     send: (event) => {
       if (isOver) return false;
@@ -68,41 +76,15 @@ export function streamWatch(
         }
       }
       isFirst = false;
-      const backlog = response.writableLength;
-      recordBacklog(response, backlog);
-      if (backlog <= slowBacklog || (backlog <= maximumBacklog && totalBacklog <= maximumTotalBacklog)) {
-        writeEvent(response, line);
-        return true;
-      }
-      // The client is too slow. It has to reconnect, instead of filling this process's memory.
-      response.destroy(new Error('the watcher is too slow'));
-      over();
-      return false;
+      writeEvent(response, line);
+      return true;
     },
-    drained: () => (response.writableLength <= slowBacklog ? undefined : drained(response)),
-    end: () => {
-      response.end();
-      over();
-    },
+    drained: () => (response.writableLength <= bufferBytes ? undefined : drained()),
+    end,
   };
   response.on('close', over);
   response.on('error', over);
   stop = result.start(sink);
   if (isOver) stop();
-  return () => {
-    response.end();
-    over();
-  };
-}
-
-/** Events are written to the socket directly, so the response does not always report `drain`. */
-function drained(response: Writable): Promise<void> {
-  const output = (response instanceof ServerResponse && response.socket) || response;
-  return new Promise((resolve) => {
-    const done = (): void => {
-      output.off('drain', done).off('close', done);
-      resolve();
-    };
-    output.on('drain', done).on('close', done);
-  });
+  return end;
 }
