@@ -20,6 +20,7 @@ class FakeHost implements PolicyHost {
 
   filtersBridges = () => Promise.resolve(this.isBridgeFiltered);
   tables = () => Promise.resolve(this.existing);
+  isCurrent = (table: string) => Promise.resolve(this.existing.includes(table));
 
   async apply(script: string): Promise<void> {
     if (this.failure !== undefined) throw this.failure;

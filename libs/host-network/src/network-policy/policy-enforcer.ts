@@ -166,7 +166,7 @@ export class PolicyEnforcer {
       if (script !== '') await host.apply(script);
       this.applied.set(key, table);
     }
-    return { requeueAfterMs: VERIFY_MS };
+    return { requeueAfterMs: Math.max(1, this.verifiedAt + VERIFY_MS - clock.monotonic()) };
   }
 
   private compile(
@@ -239,7 +239,7 @@ export class PolicyEnforcer {
     const wanted = new Set(this.parts.map(({ family, name }) => `${family} ${name}`));
     const tables = await host.tables();
     for (const table of this.applied.keys()) {
-      if (!wanted.has(table) || !tables.includes(table)) this.applied.delete(table);
+      if (!wanted.has(table) || !(await host.isCurrent(table))) this.applied.delete(table);
     }
     for (const table of tables) if (!wanted.has(table)) await host.apply(`delete table ${table}\n`);
     this.verifiedAt = clock.monotonic();

@@ -3,6 +3,7 @@ import { ignoreMissing } from '#process/host';
 import { createRunCommand, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
 import { listNftTables } from '../host/nft-tables';
+import { StampedTables } from '../host/stamped-tables';
 import { type Pod, type Resource } from '#api';
 import { type InformerFactory } from '#controller';
 import { type Clock } from '#machinery';
@@ -19,6 +20,8 @@ export interface PolicyHost {
   filtersBridges(): Promise<boolean>;
   /** The tables of this cluster's policies that exist: `ip nestor-x/policies`. Other programs may have deleted them. */
   tables(): Promise<readonly string[]>;
+  /** False if another program has deleted, flushed or replaced the table since `apply` wrote it. */
+  isCurrent(table: string): Promise<boolean>;
   /** Runs a script of nft in one transaction. Rejects with the error of nft. */
   apply(script: string): Promise<void>;
 }
@@ -48,6 +51,7 @@ export function createPolicyHost({
   files = hostFiles,
 }: PolicyHostOptions): PolicyHost {
   const names = [policyTableName(cluster), bridgedIpv6TableName(cluster)];
+  const stamped = new StampedTables(run);
   return {
     async filtersBridges() {
       try {
@@ -63,10 +67,8 @@ export function createPolicyHost({
     async tables() {
       return (await listNftTables(run)).filter((table) => names.includes(table.split(' ')[1] ?? ''));
     },
-    async apply(script) {
-      const { code, stderr } = await run(['nft', '-f', '-'], script);
-      if (code !== 0) throw new Error(`nft: ${stderr.trim().slice(0, 2000)}`);
-    },
+    isCurrent: (table) => stamped.isCurrent(table),
+    apply: (script) => stamped.apply(script),
   };
 }
 

@@ -3,6 +3,6 @@ export interface HostNetworkState {
   readonly filtersBridges: boolean;
   /** False if the pods' bridge does not exist yet: `prepare` has to be called again soon. Default true. */
   readonly isComplete?: boolean;
-  /** Whether the proxy's nftables table exists. */
+  /** Whether the kernel has the proxy's nftables tables in the version that was applied last. */
   readonly hasTable: boolean;
 }

@@ -11,6 +11,7 @@ import { UdpFlows } from './udp-flows';
 import { createRunCommand, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
 import { listNftTables } from '../host/nft-tables';
+import { StampedTables } from '../host/stamped-tables';
 import { ensureSysctl } from '../host/sysctl';
 import { type HostNetworkState } from './host-network-state';
 
@@ -65,6 +66,7 @@ export function createHostNetwork(options: HostNetworkOptions): HostNetwork {
   const flows = new UdpFlows(run, files, logger);
   const podFlows = new PodFlows(run, logger);
   const table = nftTableName(cluster);
+  const tables = new StampedTables(run);
   let preparations = 0;
 
   return {
@@ -77,7 +79,7 @@ export function createHostNetwork(options: HostNetworkOptions): HostNetwork {
       for (const firewall of firewalls) await firewall.acceptPods();
       const isComplete =
         serviceCidr === undefined || (await routeServices({ cluster, clusterCidr, serviceCidr, logger, run }));
-      const hasTable = (await listNftTables(run)).includes(`ip ${table}`);
+      const hasTable = await tables.isCurrent(`ip ${table}`);
       const state = { filtersBridges, isComplete, hasTable };
       preparations++;
       // The table of an earlier process with IPv6. Not in the first call, which would delay the start of the cluster.
@@ -92,13 +94,12 @@ export function createHostNetwork(options: HostNetworkOptions): HostNetwork {
       return {
         isComplete: isComplete && ipv6.isComplete !== false,
         filtersBridges: filtersBridges && ipv6.filtersBridges,
-        hasTable: state.hasTable && ipv6.hasTable,
+        hasTable: state.hasTable && (await tables.isCurrent(`ip6 ${table}`)),
       };
     },
     async apply(script) {
       await ports.allowHairpin();
-      const { code, stderr } = await run(['nft', '-f', '-'], script);
-      if (code !== 0) throw new Error(`nft: ${stderr.trim().slice(0, 2000)}`);
+      await tables.apply(script);
     },
     deleteStaleUdpFlows: (ruleSet) => flows.deleteStale(ruleSet),
     deletePodFlows: (ip) => podFlows.delete(ip),

@@ -311,7 +311,10 @@ class NodeServiceProxy implements ServiceProxy {
       await this.deleteStaleFlows({ rules: [...ruleSet.rules, ...ipv6Rules] });
       const isComplete = (await this.ownAddresses()) && taken.length === 0;
       if (!this.isStopped) {
-        this.recheck = clock.setTimer(isComplete ? VERIFY_MS : INCOMPLETE_RETRY_MS, () => this.request());
+        // Counted from the last check, so that passes in between do not postpone the next one.
+        const dueMs =
+          this.preparedAt === -Infinity ? VERIFY_MS : Math.max(0, this.preparedAt + VERIFY_MS - clock.monotonic());
+        this.recheck = clock.setTimer(isComplete ? dueMs : INCOMPLETE_RETRY_MS, () => this.request());
       }
     } catch (error) {
       this.failures++;

@@ -21,6 +21,6 @@ it('forwards packets, and keeps accepting router advertisements', async () => {
   const run = ([program]: readonly string[]) =>
     Promise.resolve({ code: program === 'nft' ? 0 : 1, stdout: '', stderr: '' });
   const options = { cluster: 't', clusterCidr: 'fd00::/56', logger: silentLogger(), run, files };
-  expect(await prepareIpv6(options)).toEqual({ filtersBridges: true, isComplete: true, hasTable: false });
+  expect(await prepareIpv6(options)).toEqual({ filtersBridges: true, isComplete: true });
   expect([...values.values()]).toEqual(['1', '2', '2', '0', '1']);
 });

@@ -1,8 +1,6 @@
-import { nftTableName } from '#network';
 import { type Logger } from '#telemetry';
 import { type RunCommand } from '../../host/command';
 import { type HostFiles } from '../../host/host-files';
-import { listNftTables } from '../../host/nft-tables';
 import { ensureSysctl } from '../../host/sysctl';
 import { type HostNetworkState } from '../host-network-state';
 import { routeServices } from '../service-route';
@@ -21,9 +19,9 @@ export interface Ipv6HostOptions {
 const SETTINGS = '/proc/sys/net/ipv6/conf';
 
 /** Configures the host to forward the IPv6 packets of pods. Idempotent. */
-export async function prepareIpv6(options: Ipv6HostOptions): Promise<HostNetworkState> {
+export async function prepareIpv6(options: Ipv6HostOptions): Promise<Omit<HostNetworkState, 'hasTable'>> {
   const { serviceCidr, ...common } = options;
-  const { cluster, logger, run, files } = options;
+  const { logger, files } = options;
   try {
     await forwardPackets(files);
   } catch (error) {
@@ -34,8 +32,7 @@ export async function prepareIpv6(options: Ipv6HostOptions): Promise<HostNetwork
   }
   const filtersBridges = await ensureSysctl(options, 'net/bridge/bridge-nf-call-ip6tables', '1');
   const isComplete = serviceCidr === undefined || (await routeServices({ ...common, serviceCidr }));
-  const hasTable = (await listNftTables(run)).includes(`ip6 ${nftTableName(cluster)}`);
-  return { filtersBridges, isComplete, hasTable };
+  return { filtersBridges, isComplete };
 }
 
 /**
