@@ -165,3 +165,4 @@ export { readAtMost } from './src/read-at-most';
 export { KeyedMutex, Semaphore } from './src/semaphore';
 export { backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';
+export { PeriodicTask } from './src/periodic-task';

@@ -195,6 +195,33 @@ describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
       await expect(text(connect(hostPort, '127.0.0.1'))).rejects.toMatchObject({ code: 'ECONNREFUSED' });
     });
 
+    test('restores the rules, routes and devices that another program has removed', async () => {
+      const hostPort = 11_000 + (process.pid % 10_000);
+      const { id, sandbox, config } = await pods.run(
+        ['node', '-e', 'require("net").createServer((s) => s.end("hello")).listen(80, () => console.log("up"))'],
+        {},
+        { portMappings: [{ containerPort: 80, hostPort, protocol: 'TCP' }] },
+      );
+      await runtime.startContainer(id);
+      await until(async () => (await pods.logOf(id)).includes('up') || undefined);
+      const shell = (command: string): string => execFileSync('sh', ['-ec', command], { encoding: 'utf8' });
+      const bridge = /dev (nst\w+)/.exec(shell(`ip route get ${config.ip}`))?.[1];
+      const table = new RegExp(`${bridge}-\\w+`).exec(shell('nft list tables'))?.[0];
+      for (const damage of [
+        `nft delete table ip ${table}`,
+        `nft flush chain ip ${table} ports`,
+        `ip route flush dev ${bridge}`,
+        `ip address flush dev ${bridge}; ip link set ${bridge} down`,
+        `ip link delete ${bridge}`,
+        `ip link delete nsv${sandbox.id.slice(0, 12)}; ip neighbour flush dev ${bridge}`,
+      ]) {
+        shell(damage);
+        await runtime.repairNetwork();
+        expect([damage, await text(connect(hostPort, '127.0.0.1')).catch(String)]).toEqual([damage, 'hello']);
+      }
+      await runtime.removeSandbox(sandbox.id);
+    });
+
     test('attaches to the input and output of a container', async () => {
       const { id } = await pods.run(['sh', '-c', 'while read x; do echo "got $x"; done'], {
         stdin: true,

@@ -267,6 +267,13 @@ export function describePods(get: () => Pods): void {
     }
   });
 
+  test('refuses the address of another pod', async () => {
+    const { config, sandbox } = await run(['true']);
+    await expect(runtime.runSandbox(sandboxOf({ ip: config.ip }))).rejects.toThrow(/already (in use|allocated)/);
+    await runtime.stopSandbox(sandbox.id);
+    expect(await runtime.runSandbox(sandboxOf({ ip: config.ip }))).toMatchObject({ ip: config.ip });
+  });
+
   describe('port-forward', () => {
     let sandboxId: string;
     /** Each server greets with the client's address, and repeats the client's data after the client has closed its side. */

@@ -39,8 +39,9 @@ export interface SandboxStatus {
   /** Milliseconds since the epoch. */
   readonly createdAt: number;
   readonly ip?: string;
-  /** Only set by runtimes whose network plugins may choose the addresses. */
   readonly ipv6?: string;
+  /** A network plugin has chosen the addresses, so they need not be in the node's podCIDRs. */
+  readonly hasPluginAddresses?: boolean;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
 }

@@ -1,11 +1,10 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { type ImageCollection } from '#images';
-import { type Clock, errorMessage } from '#machinery';
+import { type Clock, errorMessage, PeriodicTask } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
 import { LocalNode } from '../node/local-node';
-import { PeriodicTask } from '../timing';
 import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../tokens';
 
 /** As the kubelet: `ImageGCPeriod`. */

@@ -1,11 +1,10 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { type Bus } from '#bus';
 import { type Usage, type UsageReport, usageSubject } from '#bus/usage';
-import { type Clock } from '#machinery';
+import { type Clock, PeriodicTask } from '#machinery';
 import { type ContainerRuntime, type ResourceStats } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
-import { PeriodicTask } from '../timing';
 import { BUS, CLOCK, CONFIG, LOGGER, RANDOM, RUNTIME } from '../tokens';
 import { measureTraffic } from './traffic';
 

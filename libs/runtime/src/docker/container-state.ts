@@ -73,7 +73,7 @@ export function toSandboxStatus(info: ContainerInfo): SandboxStatus {
     pod: podOf(info.Labels),
     state: isReady ? 'ready' : 'not-ready',
     createdAt: info.Created * 1000,
-    ...(isReady && ip !== undefined && ip !== '' ? { ip } : {}),
+    ...(isReady && ip !== undefined && ip !== '' ? { ip, ipv6: info.Labels[keys.ipv6] || undefined } : {}),
     ...givenLabels(info.Labels),
   };
 }

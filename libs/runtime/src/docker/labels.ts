@@ -25,6 +25,7 @@ export const keys = {
   nodeOf: 'nestor.dev/node-of',
   /** Only on sandboxes whose addresses the engine does not know. */
   addresses: 'nestor.dev/addresses',
+  ipv6: 'nestor.dev/ipv6',
 } as const;
 
 const annotationPrefix = 'annotation.';
@@ -36,6 +37,7 @@ const own = new Set<string>([
   keys.sandboxAttempt,
   keys.attempt,
   keys.addresses,
+  keys.ipv6,
 ]);
 
 const maxName = 200;
@@ -54,13 +56,15 @@ function nameOf(container: string, { name, namespace, uid }: PodIdentity, attemp
   return `k8s_${container}_${name.slice(0, maxName)}_${namespace}_${uid}_${attempt}`;
 }
 
-export function sandboxLabels({ pod, labels, annotations }: SandboxConfig, owner: Owner): Labels {
+export function sandboxLabels({ pod, ipv6 = '', labels, annotations }: SandboxConfig, owner: Owner): Labels {
   return {
     ...labels,
     ...withPrefix(annotations),
     ...identityLabels(pod, owner),
     [keys.type]: 'podsandbox',
     [keys.containerName]: 'POD',
+    // Also if it is empty, so that no label of the pod takes its place.
+    [keys.ipv6]: ipv6,
   };
 }
 

@@ -110,13 +110,13 @@ export class FakeRuntime implements ContainerRuntime {
 
   async runSandbox(config: SandboxConfig): Promise<SandboxStatus> {
     this.check();
-    const { pod, ip, labels, annotations } = config;
+    const { pod, ip, ipv6, labels, annotations } = config;
     const status: SandboxStatus = {
       id: this.newId(),
       pod,
       state: 'ready',
       createdAt: this.options.clock.now(),
-      ...(ip === undefined ? {} : { ip }),
+      ...(ip === undefined ? {} : { ip, ipv6 }),
       labels,
       annotations,
     };
@@ -133,7 +133,7 @@ export class FakeRuntime implements ContainerRuntime {
     const sandbox = this.sandboxes.get(id);
     if (sandbox === undefined || sandbox.status.state === 'not-ready') return;
     await Promise.all([...sandbox.containers.values()].map((container) => container.stop(0, 'SIGKILL')));
-    const { ip: _released, ...status } = sandbox.status;
+    const { ip: _released, ipv6: _releasedIpv6, ...status } = sandbox.status;
     this.sandboxes.set(id, { ...sandbox, status: { ...status, state: 'not-ready' } });
     this.emit('exited', id, status.pod.uid);
   }

@@ -89,6 +89,7 @@ export async function sandboxStatusOf({
   createdAt,
   pause,
   isUnfinished,
+  cni,
 }: SandboxRecord): Promise<SandboxStatus> {
   const { pod, ip, ipv6, hostNetwork, labels, annotations } = config;
   const isReady = isUnfinished !== true && (await holdsNamespaces(pause));
@@ -99,6 +100,7 @@ export async function sandboxStatusOf({
     state: isReady ? 'ready' : 'not-ready',
     createdAt,
     ...(hasAddress ? { ip, ...(ipv6 === undefined ? {} : { ipv6 }) } : {}),
+    ...(cni === undefined ? {} : { hasPluginAddresses: true }),
     labels,
     annotations,
   };

@@ -7,7 +7,7 @@ import {
   type ImageStatus,
   type ImageStore,
 } from '#images';
-import { type Timer, Semaphore } from '#machinery';
+import { PeriodicTask, Semaphore } from '#machinery';
 import { execBounded } from '../bounded-exec';
 import { limitsOf } from '../cgroups/limits';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
@@ -54,6 +54,7 @@ import { runtimeInfo } from './runtime-info';
 
 /** The kubelet's `containerLogMonitorInterval`. */
 const rotationMs = 10_000;
+const networkRepairMs = 30_000;
 
 /**
  * Runs pods without a container engine. crun, runc or Nestor's launcher creates containers, and a supervisor
@@ -66,7 +67,7 @@ export class NativeRuntime implements ContainerRuntime {
   private readonly layout: Layout;
   private readonly hub: EventHub;
   private opening: Promise<NativeServices> | undefined;
-  private rotation: Timer | undefined;
+  private readonly tasks: PeriodicTask[] = [];
   private isClosed = false;
   /** Containers whose `exited` event has not been published yet. */
   private readonly running = new Set<string>();
@@ -107,6 +108,11 @@ export class NativeRuntime implements ContainerRuntime {
   /** Creates the pod network before the first pod does, so that servers can listen on the bridge's address. */
   async ensureNetwork(): Promise<void> {
     await (await this.services()).network.ensure();
+  }
+
+  /** Restores the rules, routes and devices that other programs have removed. Runs periodically by itself. */
+  async repairNetwork(): Promise<void> {
+    await (await this.services()).sandboxes.repairNetwork();
   }
 
   /** Builds the images of `nestor.local/` unless they exist. */
@@ -322,9 +328,9 @@ export class NativeRuntime implements ContainerRuntime {
 
   async close(): Promise<void> {
     this.isClosed = true;
-    this.rotation?.cancel();
     this.hub.close();
     this.ports.close();
+    await Promise.all(this.tasks.map((task) => task.stop()));
     const services = await this.opening?.catch(() => undefined);
     if (services !== undefined) await closeServices(services);
   }
@@ -349,7 +355,8 @@ export class NativeRuntime implements ContainerRuntime {
       throw new RuntimeError('unavailable', 'the runtime is closed');
     }
     this.hub.follow(this.layout.exits, (name) => void this.noticeExit(name).catch((error: unknown) => this.log(error)));
-    this.scheduleRotation(services);
+    this.repeat(rotationMs, () => this.rotateLogs(services));
+    this.repeat(networkRepairMs, () => this.repairNetwork());
     return services;
   }
 
@@ -395,13 +402,10 @@ export class NativeRuntime implements ContainerRuntime {
     this.hub.emit('exited', id, record.sandbox.pod.uid);
   }
 
-  private scheduleRotation(services: NativeServices): void {
-    if (this.isClosed) return;
-    this.rotation = this.options.clock.setTimer(rotationMs, () => {
-      void this.rotateLogs(services)
-        .catch((error: unknown) => this.log(error))
-        .finally(() => this.scheduleRotation(services));
-    });
+  private repeat(pauseMs: number, work: () => Promise<void>): void {
+    const task = new PeriodicTask(this.options.clock, pauseMs, () => work().catch((error: unknown) => this.log(error)));
+    this.tasks.push(task);
+    task.start();
   }
 
   private async rotateLogs({ supervisor }: NativeServices): Promise<void> {

@@ -98,11 +98,30 @@ export class Sandboxes {
 
   /** Writes the packet filter rules for the host ports of all running sandboxes. */
   applyFilter(): Promise<void> {
+    return this.dependencies.network.applyFilter(() => this.filteredPods());
+  }
+
+  /** Restores what other programs have removed of the network of running sandboxes, as a firewall does when it reloads. */
+  async repairNetwork(): Promise<void> {
     const { network, records } = this.dependencies;
-    return network.applyFilter(() =>
-      [...records.sandboxes.values()].flatMap(({ config, pause, cni }) =>
-        pause === undefined || (cni !== undefined && mapsPorts(cni)) ? [] : config,
-      ),
+    await network.repair(() => this.filteredPods());
+    for (const { id, config, pause, cni, isUnfinished } of records.sandboxes.values()) {
+      if (
+        pause === undefined ||
+        config.hostNetwork ||
+        config.ip === undefined ||
+        cni !== undefined ||
+        isUnfinished === true
+      )
+        continue;
+      if (!(await network.reattach(id)) && (await holdsNamespaces(pause)))
+        await network.connect(id, pause.pid, config.ip, config.ipv6);
+    }
+  }
+
+  private filteredPods(): SandboxConfig[] {
+    return [...this.dependencies.records.sandboxes.values()].flatMap(({ config, pause, cni }) =>
+      pause === undefined || (cni !== undefined && mapsPorts(cni)) ? [] : config,
     );
   }
 

@@ -5,7 +5,14 @@ import { counted, encodeSteps, type Step } from './launcher/encode-steps';
 import { perlProgram } from './launcher/install';
 
 /** The errno(3) values that callers expect, for things that exist already or do not exist. */
-export const kernelErrors = { noSuchFile: 2, noSuchProcess: 3, exists: 17, noSuchDevice: 19, invalid: 22 } as const;
+export const kernelErrors = {
+  noSuchFile: 2,
+  noSuchProcess: 3,
+  exists: 17,
+  noSuchDevice: 19,
+  invalid: 22,
+  unsupported: 95,
+} as const;
 
 /** A system call failed. */
 export class KernelError extends Error {

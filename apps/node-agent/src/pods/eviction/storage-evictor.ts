@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
-import { type Clock } from '#machinery';
+import { type Clock, PeriodicTask } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
@@ -8,7 +8,6 @@ import { DirectorySizes } from '../../metrics/directory-sizes';
 import { FileSystems } from '../../metrics/file-systems';
 import { localUsages } from '../../metrics/volume-usage';
 import { NodePods } from '../../node/node-pods';
-import { PeriodicTask } from '../../timing';
 import { CLOCK, LOGGER, RUNTIME } from '../../tokens';
 import { VolumeManager } from '../../volumes/volume-manager';
 import { isCriticalPod, type PodObject, podText, uidOf } from '../pod-containers';

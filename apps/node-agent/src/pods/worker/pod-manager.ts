@@ -1,7 +1,8 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { resources } from '#api';
 import { type InformerFactory } from '#controller';
-import { type Clock, groupBy, type Timer } from '#machinery';
+import { type Clock, groupBy, type Timer, PeriodicTask } from '#machinery';
+import { isPodTerminal } from '#pods';
 import { type ContainerRuntime, type ContainerStatus, type RuntimeEvent, type SandboxStatus } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
@@ -10,7 +11,6 @@ import { KubeletMetrics } from '../../metrics/kubelet-metrics';
 import { NodePods } from '../../node/node-pods';
 import { volumeRefreshMs } from '../../node/object-reader';
 import { PodAddressPool } from '../../node/pod-addresses';
-import { PeriodicTask } from '../../timing';
 import { CLOCK, CONFIG, INFORMERS, LOGGER, RUNTIME } from '../../tokens';
 import { VolumeManager } from '../../volumes/volume-manager';
 import { type PodObject, uidOf } from '../pod-containers';
@@ -96,10 +96,13 @@ export class PodManager implements OnApplicationBootstrap, OnModuleDestroy {
     }
     const sandboxes = await this.runtime.listSandboxes();
     if (this.isStopped) return;
-    for (const { pod, ip } of sandboxes) if (ip !== undefined) this.addresses.claim(pod.uid, ip);
     this.subscriptions.push(this.runtime.watch((event) => this.onRuntimeEvent(event)));
     await informer.waitFor(0);
     if (this.isStopped) return;
+    // After a reboot there are no sandboxes, but Services and policies still know pods by the addresses in the API.
+    for (const pod of informer.lister.list())
+      if (!isPodTerminal(pod)) this.addresses.claim(uidOf(pod), pod.status?.podIP ?? '');
+    for (const { pod, ip } of sandboxes) if (ip !== undefined) this.addresses.claim(pod.uid, ip);
     this.subscriptions.push(
       informer.addHandler({
         onAdd: (pod) => this.onPod(pod),

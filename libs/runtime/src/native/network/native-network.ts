@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, writeFile } from 'node:fs/promises';
 import { errorMessage } from '#machinery';
+import { nthAddress } from '#network';
 import { hasProgram, ignoreMissing, runProgram, tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { bridgeLinkLocalAddress } from '../../docker/ipv6';
@@ -8,14 +9,16 @@ import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
 import { isErrno, kernelErrors, type SyscallHelper } from '../syscall-helper';
 import { acceptForwarding, removeForwarding } from './forwarding';
-import { sendToKernel } from './links';
+import { type LinkRequest, sendToKernel } from './links';
 import { podRules } from './packet-filter';
 import { HostPorts, type RootlessNetwork } from '../rootless/host-ports';
 import {
   addAddress,
+  addAlternativeName,
   addBridge,
   addDefaultRoute,
   addIpv6Address,
+  addNetworkRoute,
   addVeth,
   allowHairpin,
   attachToBridge,
@@ -34,6 +37,8 @@ export class NativeNetwork {
   private ready: Promise<void> | undefined;
   private filter: Promise<boolean> | undefined;
   private filtering: Promise<void> = Promise.resolve();
+  /** The tables as nft listed them after `repair` had written them. Undefined after each other write. */
+  private listing: string | undefined;
   /** Present if the node runs without root. Its network namespace is not the host's, so a relay opens the host ports. */
   private readonly hostPorts: HostPorts | undefined;
 
@@ -97,23 +102,64 @@ export class NativeNetwork {
 
   /** Replaces the node's host port rules. Calls are queued, and each reads `pods()` when its turn comes. */
   applyFilter(pods: () => readonly Pod[]): Promise<void> {
-    const apply = async (): Promise<void> => {
-      const ports = pods().flatMap(({ ip, ipv6, portMappings }) =>
-        ip === undefined ? [] : portMappings.map((mapping) => ({ ...mapping, podIp: ip, podIpv6: ipv6 })),
+    return this.inTurn(() => this.writeFilter(pods));
+  }
+
+  /** Restores the bridge with its addresses, route and kernel settings, and the packet filter, if other programs have changed them. */
+  async repair(pods: () => readonly Pod[]): Promise<void> {
+    // The filter first: it guards the bridge's `route_localnet`.
+    if (await this.canFilter()) await this.inTurn(() => this.repairFilter(pods));
+    if (this.ready === undefined && pods().every(({ ip }) => ip === undefined)) return;
+    await this.create();
+    const { clusterCidr, gateway } = this.config;
+    await this.sendUnless(
+      kernelErrors.exists,
+      addNetworkRoute(this.bridge, nthAddress(clusterCidr, 0), this.prefix, gateway),
+    );
+  }
+
+  /** Puts a pod's interface back on the bridge. @returns false if the interface is gone */
+  reattach(id: string): Promise<boolean> {
+    const name = interfaceOf(id);
+    return this.sendUnless(kernelErrors.noSuchDevice, attachToBridge(name, this.bridge), allowHairpin(name));
+  }
+
+  private async repairFilter(pods: () => readonly Pod[]): Promise<void> {
+    const families = this.config.ipv6 === undefined ? ['ip'] : ['ip', 'ip6'];
+    const list = async (): Promise<string | undefined> => {
+      const tables = await Promise.all(
+        families.map((family) => tryProgram('nft', ['list', 'table', family, this.table])),
       );
-      await this.hostPorts?.follow(ports);
-      if (!(await this.canFilter())) {
-        if (ports.length === 0 || this.hostPorts !== undefined) return;
-        throw new RuntimeError('create-failed', 'host ports need nft, which is not installed');
-      }
-      const { clusterCidr, ipv6, isMasqueraded = true } = this.config;
-      const ranges = { clusterCidr, ipv6ClusterCidr: ipv6?.clusterCidr };
-      const rules = podRules({ table: this.table, bridge: this.bridge, ...ranges, isMasqueraded, ports });
-      await runProgram('nft', ['-f', '-'], { input: rules }).catch((error: unknown) => {
-        throw failure("cannot set the pods' packet filter", error);
-      });
+      return tables.every(({ code }) => code === 0) ? tables.map(({ stdout }) => stdout).join('') : undefined;
     };
-    const turn = this.filtering.then(apply);
+    const found = await list();
+    if (found !== undefined && found === this.listing) return;
+    if (found === undefined || this.listing !== undefined)
+      this.logger.warn({ table: this.table }, "another program has changed the pods' packet filter: restoring it");
+    await this.writeFilter(pods);
+    this.listing = await list();
+  }
+
+  private async writeFilter(pods: () => readonly Pod[]): Promise<void> {
+    this.listing = undefined;
+    const ports = pods().flatMap(({ ip, ipv6, portMappings }) =>
+      ip === undefined ? [] : portMappings.map((mapping) => ({ ...mapping, podIp: ip, podIpv6: ipv6 })),
+    );
+    await this.hostPorts?.follow(ports);
+    if (!(await this.canFilter())) {
+      if (ports.length === 0 || this.hostPorts !== undefined) return;
+      throw new RuntimeError('create-failed', 'host ports need nft, which is not installed');
+    }
+    const { clusterCidr, ipv6, isMasqueraded = true } = this.config;
+    const ranges = { clusterCidr, ipv6ClusterCidr: ipv6?.clusterCidr };
+    const rules = podRules({ table: this.table, bridge: this.bridge, ...ranges, isMasqueraded, ports });
+    await runProgram('nft', ['-f', '-'], { input: rules }).catch((error: unknown) => {
+      throw failure("cannot set the pods' packet filter", error);
+    });
+  }
+
+  private inTurn(work: () => Promise<void>): Promise<void> {
+    const turn = this.filtering.then(work);
     this.filtering = turn.catch(() => undefined);
     return turn;
   }
@@ -125,9 +171,7 @@ export class NativeNetwork {
 
   private async create(): Promise<void> {
     const { gateway, ipv6, mtu } = this.config;
-    await sendToKernel(this.syscalls, addBridge(this.bridge)).catch((error: unknown) => {
-      if (!isErrno(error, kernelErrors.exists)) throw error;
-    });
+    await this.sendUnless(kernelErrors.exists, addBridge(this.bridge));
     await sendToKernel(
       this.syscalls,
       ...(mtu === undefined ? [] : [setMtu(this.bridge, mtu)]),
@@ -159,13 +203,31 @@ export class NativeNetwork {
     return this.filter;
   }
 
-  private plug(id: string, pid: number, ip: string, ipv6: string | undefined): Promise<void> {
+  /** @returns false if a request fails with the expected error */
+  private async sendUnless(errno: number, ...requests: readonly LinkRequest[]): Promise<boolean> {
+    try {
+      await sendToKernel(this.syscalls, ...requests);
+      return true;
+    } catch (error) {
+      if (isErrno(error, errno)) return false;
+      throw error;
+    }
+  }
+
+  private async plug(id: string, pid: number, ip: string, ipv6: string | undefined): Promise<void> {
     const name = interfaceOf(id);
     const own = this.config.ipv6;
     const isDual = own !== undefined && ipv6 !== undefined;
-    return sendToKernel(
+    await sendToKernel(this.syscalls, addVeth(name, pid, this.config.mtu));
+    // Names are unique, so the kernel refuses an address that a pod of any node has on this bridge, even of a node without an agent.
+    for (const address of isDual ? [ip, ipv6] : [ip]) {
+      const alternative = `${this.bridge}-${address.replaceAll(':', '_')}`;
+      await this.sendUnless(kernelErrors.unsupported, addAlternativeName(name, alternative)).catch((error: unknown) => {
+        throw isErrno(error, kernelErrors.exists) ? new Error(`the address ${address} is already in use`) : error;
+      });
+    }
+    await sendToKernel(
       this.syscalls,
-      addVeth(name, pid, this.config.mtu),
       attachToBridge(name, this.bridge),
       allowHairpin(name),
       { enter: pid },

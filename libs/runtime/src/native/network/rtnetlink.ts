@@ -1,7 +1,7 @@
 import { attribute, bytesOf, ipv6BytesOf, text } from './netlink-attributes';
 
 /** Messages of rtnetlink(7). Numbers are in host byte order, which is little-endian on x86-64 and AArch64. */
-const types = { newLink: 16, deleteLink: 17, newAddress: 20, newRoute: 24 } as const;
+const types = { newLink: 16, deleteLink: 17, newAddress: 20, newRoute: 24, newLinkProperty: 108 } as const;
 const flags = { request: 0x1, acknowledge: 0x4, replace: 0x100, exclusive: 0x200, create: 0x400 } as const;
 const AF_INET = 2;
 const AF_INET6 = 10;
@@ -10,9 +10,18 @@ const IFA_F_NODAD = 2;
 /** The gateway is a neighbour, although there is no route to it. */
 const RTNH_F_ONLINK = 4;
 const IFF_UP = 1;
+const NLA_F_NESTED = 0x8000;
 
 /** Attributes of links and of IFLA_LINKINFO (linux/if_link.h). */
-const link = { name: 3, mtu: 4, master: 10, info: 18, namespaceOfPid: 19 } as const;
+const link = {
+  name: 3,
+  mtu: 4,
+  master: 10,
+  info: 18,
+  namespaceOfPid: 19,
+  properties: 52,
+  alternativeName: 53,
+} as const;
 const info = { kind: 1, data: 2, slaveKind: 4, slaveData: 5 } as const;
 const VETH_INFO_PEER = 1;
 const IFLA_BRPORT_MODE = 4;
@@ -70,6 +79,16 @@ export function allowHairpin(name: string): LinkMessage {
   ]);
 }
 
+/** Gives an interface a second name. Fails with EEXIST if any interface has it. Needs Linux 5.5. */
+export function addAlternativeName(name: string, alternative: string): LinkMessage {
+  const properties = nested(link.properties | NLA_F_NESTED, text(link.alternativeName, alternative));
+  return message(types.newLinkProperty, flags.create | flags.exclusive, [
+    linkHead(),
+    text(link.name, name),
+    properties,
+  ]);
+}
+
 export function setUp(name: string): LinkMessage {
   return message(types.newLink, 0, [linkHead(IFF_UP), text(link.name, name)]);
 }
@@ -124,6 +143,18 @@ export function addDefaultRoute(name: string, gateway: string): LinkMessage {
   return { ...message(types.newRoute, flags.create | flags.exclusive, body), interface: { offset, name } };
 }
 
+/** Adds the route that the kernel creates with the IPv4 address `source`. Fails with EEXIST if the route is there. */
+export function addNetworkRoute(name: string, network: string, prefixLength: number, source: string): LinkMessage {
+  // struct rtmsg: family, lengths, table main, protocol kernel, scope link, unicast
+  const head = Buffer.from([AF_INET, prefixLength, 0, 0, 254, 2, 253, 1, 0, 0, 0, 0]);
+  return routed(
+    head,
+    [attribute(route.destination, bytesOf(network)), attribute(route.source, bytesOf(source))],
+    name,
+    flags.exclusive,
+  );
+}
+
 /** Adds a default route to an interface without a gateway. Succeeds if it exists. */
 export function addDefaultRouteBy(name: string, source: string): LinkMessage {
   // struct rtmsg: family, lengths, table main, protocol boot, scope link, unicast
@@ -141,11 +172,11 @@ export function addLocalNetwork(network: string, prefixLength: number, source: s
   return routed(head, [attribute(route.destination, bytesOf(network)), attribute(route.source, bytesOf(source))], 'lo');
 }
 
-/** A route to an interface, which replaces an equal one. */
-function routed(head: Buffer, attributes: readonly Buffer[], name: string): LinkMessage {
+/** A route to an interface, which by default replaces an equal one. */
+function routed(head: Buffer, attributes: readonly Buffer[], name: string, mode: number = flags.replace): LinkMessage {
   const body = [head, number(route.interface, 0), ...attributes];
   const offset = headerBytes + head.length + 4;
-  return { ...message(types.newRoute, flags.create | flags.replace, body), interface: { offset, name } };
+  return { ...message(types.newRoute, flags.create | mode, body), interface: { offset, name } };
 }
 
 /** `struct ifinfomsg` without an index, for an interface that is given by name. @param up IFF_UP to set the interface up */

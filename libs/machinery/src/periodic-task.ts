@@ -1,4 +1,4 @@
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, type Timer } from './clock';
 
 /** Repeats work, with a pause between the end of one run and the start of the next. */
 export class PeriodicTask {
