@@ -1,4 +1,4 @@
-import { type AddressBlock, blockAt, formatBlock, parseBlock, widthOf } from './address-block';
+import { type AddressBlock, blockAt, formatBlock, parseAddress, parseBlock, widthOf } from './address-block';
 
 /**
  * Allocates one block of the cluster CIDR for each node. State is in memory only: the owner claims the blocks of existing nodes
@@ -11,7 +11,8 @@ export class NodeCidrAllocator {
   private readonly prefix: number;
   /** Number of blocks in the cluster CIDR. */
   readonly count: number;
-  private readonly taken = new Set<number>();
+  /** The number of nodes that have each block. It exceeds one if manifests have set overlapping podCIDRs. */
+  private readonly taken = new Map<number, number>();
   private next = 0;
 
   /** @param prefix of a node's block, as upstream 24 or 64 by default; at most 16 bits longer than the cluster's */
@@ -34,32 +35,44 @@ export class NodeCidrAllocator {
     return this.taken.size;
   }
 
-  /** A free block, or undefined when all are taken. */
-  allocate(): string | undefined {
+  /** The block that an address would be in. Undefined for another IP family. */
+  blockOf(ip: string): string | undefined {
+    const address = parseAddress(ip);
+    return address?.family === this.cluster.family ? formatBlock(blockAt(address, this.prefix)) : undefined;
+  }
+
+  /** A free block that `isUsable` accepts, or undefined if there is none. */
+  allocate(isUsable: (block: string) => boolean = () => true): string | undefined {
     for (let tried = 0; tried < this.count; tried++) {
       const index = (this.next + tried) % this.count;
       if (this.taken.has(index)) continue;
-      this.taken.add(index);
-      this.next = (index + 1) % this.count;
       const { family, first } = this.cluster;
-      return formatBlock(blockAt({ family, value: first + BigInt(index) * this.blockSize }, this.prefix));
+      const block = formatBlock(blockAt({ family, value: first + BigInt(index) * this.blockSize }, this.prefix));
+      if (!isUsable(block)) continue;
+      this.taken.set(index, 1);
+      this.next = (index + 1) % this.count;
+      return block;
     }
     return undefined;
   }
 
   /**
    * Marks the block of an existing node, which may have any size. @returns false if it is outside the cluster CIDR or overlaps a
-   * taken block
+   * taken block, which then stays taken until both are released
    */
   claim(cidr: string): boolean {
     const indexes = this.indexesOf(cidr);
-    if (indexes.length === 0 || indexes.some((index) => this.taken.has(index))) return false;
-    for (const index of indexes) this.taken.add(index);
-    return true;
+    const wasFree = indexes.length > 0 && !indexes.some((index) => this.taken.has(index));
+    for (const index of indexes) this.taken.set(index, (this.taken.get(index) ?? 0) + 1);
+    return wasFree;
   }
 
   release(cidr: string): void {
-    for (const index of this.indexesOf(cidr)) this.taken.delete(index);
+    for (const index of this.indexesOf(cidr)) {
+      const others = (this.taken.get(index) ?? 0) - 1;
+      if (others > 0) this.taken.set(index, others);
+      else this.taken.delete(index);
+    }
   }
 
   private get blockSize(): bigint {

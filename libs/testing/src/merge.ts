@@ -4,6 +4,7 @@ type Json = JsonValue | undefined;
 
 /** Merge keys of the lists that controllers patch. `#machinery` has the complete implementation. */
 const mergeKeys: Readonly<Record<string, string>> = {
+  podIPs: 'ip',
   conditions: 'type',
   ownerReferences: 'uid',
   containers: 'name',

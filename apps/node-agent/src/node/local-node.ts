@@ -30,6 +30,8 @@ export class LocalNode implements NodeProperties, OnModuleInit {
   port: number;
   /** The machine is about to shut down: the node is not ready and admits no pods. */
   isShuttingDown = false;
+  /** Why the node must not use its podCIDRs. It is not ready then. */
+  podCidrConflict: string | undefined;
   private readonly nodes: Informer<Node>;
   private fetched: DeepReadonly<Node> | undefined;
 
@@ -78,9 +80,16 @@ export class LocalNode implements NodeProperties, OnModuleInit {
   }
 
   /** Calls `listener` with each version of the Node. @returns a function that removes the listener */
-  watch(listener: (node: DeepReadonly<Node>) => void): () => void {
+  watch(listener: (node: DeepReadonly<Node>) => void, onDelete?: () => void): () => void {
     this.nodes.addIndex('name', ({ metadata }) => [metadata?.name ?? '']);
-    return this.nodes.addHandler({ onAdd: listener, onUpdate: listener }, { index: 'name', value: this.name });
+    return this.nodes.addHandler(
+      { onAdd: listener, onUpdate: listener, onDelete },
+      { index: 'name', value: this.name },
+    );
+  }
+
+  allNodes(): readonly DeepReadonly<Node>[] {
+    return this.nodes.lister.list();
   }
 
   readonly ipv6Of = (ip: string): string | undefined =>

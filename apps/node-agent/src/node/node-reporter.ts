@@ -129,7 +129,8 @@ export class NodeReporter implements OnApplicationBootstrap, OnModuleDestroy {
   }
 
   private async health(): Promise<NodeHealth> {
-    const state = { isShuttingDown: this.node.isShuttingDown, pressure: this.pressure.conditions };
+    const { isShuttingDown, podCidrConflict } = this.node;
+    const state = { isShuttingDown, podCidrConflict, pressure: this.pressure.conditions };
     try {
       this.node.runtimeInfo = await this.runtime.info();
       return { info: this.node.runtimeInfo, ...state };

@@ -33,6 +33,7 @@ export interface NodeHealth {
   /** Why the runtime cannot be used. */
   readonly error?: string;
   readonly isShuttingDown?: boolean;
+  readonly podCidrConflict?: string;
   /** The pressure conditions that are true. */
   readonly pressure?: readonly PressureCondition[];
 }
@@ -183,12 +184,13 @@ function runtimeVersion({ info }: NodeHealth, previous: DeepReadonly<Node> | und
 
 /** The kubelet's message for a node that is not ready. Undefined if it is ready. */
 export function notReadyMessage(
-  { error, isShuttingDown = false }: NodeHealth,
+  { error, podCidrConflict, isShuttingDown = false }: NodeHealth,
   hasPodNetwork: boolean,
 ): string | undefined {
   const errors = [
     ...(error === undefined ? [] : [`container runtime is down: ${error}`]),
     ...(hasPodNetwork ? [] : [networkNotReady]),
+    ...(podCidrConflict === undefined ? [] : [podCidrConflict]),
     ...(isShuttingDown ? ['node is shutting down'] : []),
   ];
   return errors.length > 1 ? `[${errors.join(', ')}]` : errors[0];

@@ -1,6 +1,7 @@
 import { Injectable, Scope } from '@nestjs/common';
 import ipaddr from 'ipaddr.js';
 import { type AddressBlock, formatAddress, parseBlock } from '#network';
+import { type SandboxStatus } from '#runtime';
 
 /**
  * Allocates pod addresses from the node's podCIDR. The network address, the first host address (by convention the bridge
@@ -10,15 +11,28 @@ import { type AddressBlock, formatAddress, parseBlock } from '#network';
 @Injectable({ scope: Scope.REQUEST })
 export class PodAddressPool {
   private readonly taken = new Map<number, string>();
-  /** By UID: addresses that a network plugin has chosen. */
+  /** By UID: addresses that a network plugin has chosen, or that are from former podCIDRs. */
   private readonly chosen = new Map<string, { readonly ip: string; readonly ipv6: string }>();
   private base = 0;
   private size = 0;
   private next = 0;
   private ipv6: AddressBlock | undefined;
+  private state: 'unassigned' | 'ready' | 'conflict' = 'unassigned';
 
   get isReady(): boolean {
-    return this.size > 0;
+    return this.state === 'ready';
+  }
+
+  /** The node has no podCIDR. Running pods keep their addresses, unless there is a `conflict` with another node. */
+  suspend(reason: 'unassigned' | 'conflict'): void {
+    this.state = reason;
+  }
+
+  /** Whether a sandbox has an address that no longer belongs to this node. */
+  isRevoked({ ip, ipv6, hasPluginAddresses }: Pick<SandboxStatus, 'ip' | 'ipv6' | 'hasPluginAddresses'>): boolean {
+    if (ip === undefined || hasPluginAddresses === true || this.state === 'unassigned') return false;
+    if (this.state === 'conflict' || !this.contains(toNumber(ipaddr.IPv4.parse(ip)))) return true;
+    return ipv6 !== undefined && this.ipv6 !== undefined && ipv6 !== this.deriveIpv6(ip);
   }
 
   /**
@@ -31,9 +45,10 @@ export class PodAddressPool {
     const [, bits] = ipaddr.IPv4.parseCIDR(cidr);
     this.base = toNumber(ipaddr.IPv4.networkAddressFromCIDR(cidr));
     this.size = 2 ** (32 - bits);
+    this.state = 'ready';
   }
 
-  /** Records the address of a pod that already runs. */
+  /** Records the address that a pod already has. A later claim of the same address wins. */
   claim(uid: string, ip: string): void {
     if (ipaddr.IPv4.isValid(ip)) this.taken.set(toNumber(ipaddr.IPv4.parse(ip)), uid);
   }
@@ -45,6 +60,7 @@ export class PodAddressPool {
 
   /** Undefined if all addresses are taken. A pod keeps its address until it is released. */
   allocate(uid: string): string | undefined {
+    this.chosen.delete(uid);
     for (const [address, owner] of this.taken) if (owner === uid && this.contains(address)) return toText(address);
     const usable = this.size - 3;
     for (let tried = 0; tried < usable; tried++) {
@@ -63,6 +79,10 @@ export class PodAddressPool {
    */
   ipv6Of(ip: string): string | undefined {
     for (const pod of this.chosen.values()) if (pod.ip === ip) return pod.ipv6;
+    return this.deriveIpv6(ip);
+  }
+
+  private deriveIpv6(ip: string): string | undefined {
     const address = ipaddr.IPv4.isValid(ip) ? toNumber(ipaddr.IPv4.parse(ip)) : -1;
     if (this.ipv6 === undefined || !this.contains(address)) return undefined;
     const value = this.ipv6.first + BigInt(address - this.base);
@@ -72,6 +92,11 @@ export class PodAddressPool {
   release(uid: string): void {
     this.chosen.delete(uid);
     for (const [address, owner] of this.taken) if (owner === uid) this.taken.delete(address);
+  }
+
+  /** Whether the address is reserved for this pod. */
+  holds(uid: string, ip: string): boolean {
+    return ipaddr.IPv4.isValid(ip) && this.taken.get(toNumber(ipaddr.IPv4.parse(ip))) === uid;
   }
 
   private contains(address: number): boolean {

@@ -21,6 +21,10 @@ import { decideTermination } from './decide-termination';
 export function decide(view: PodView): Decision {
   if (view.termination !== undefined) return decideTermination(view, view.termination);
   const sandbox = activeSandbox(view);
+  // Containers keep the network namespace of a dead sandbox, and with it the address.
+  const mustStop =
+    sandbox === undefined ? view.containers.some(({ state }) => state === 'running') : view.hasLostAddress === true;
+  if (mustStop) return decideTermination(view, finishing(view));
   if (sandbox === undefined) return decideSandbox(view);
   const plan = new Plan(view);
   const stale = view.sandboxes.filter(({ id, state }) => id !== sandbox.id && state === 'ready');

@@ -6,6 +6,7 @@ import { LocalNode } from '../node/local-node';
 import { NodePods } from '../node/node-pods';
 import { NodeReporter } from '../node/node-reporter';
 import { isUsablePodCidr, PodAddressPool } from '../node/pod-addresses';
+import { findPodCidrConflict } from '../node/pod-cidrs';
 import { CONFIG } from '../tokens';
 import { CsiDrivers } from '../volumes/csi/drivers';
 import { DeletedVolumes } from '../volumes/local-volumes';
@@ -14,6 +15,8 @@ import { DeletedVolumes } from '../volumes/local-volumes';
 @Injectable()
 export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
   private attached = '[]';
+  /** The UID and the podCIDRs of the Node that the address pool was configured from. */
+  private assignment = '';
   private unsubscribe: (() => void) | undefined;
 
   constructor(
@@ -27,7 +30,10 @@ export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
   ) {}
 
   onModuleInit(): void {
-    this.unsubscribe = this.node.watch((node) => this.follow(node));
+    this.unsubscribe = this.node.watch(
+      (node) => this.follow(node),
+      () => this.addresses.suspend('unassigned'),
+    );
   }
 
   onModuleDestroy(): void {
@@ -35,7 +41,7 @@ export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
   }
 
   private follow(node: DeepReadonly<Node>): void {
-    const { spec, status } = node;
+    const { status } = node;
     this.deletedVolumes.follow(node);
     this.drivers.follow(node);
     const attached = JSON.stringify(status?.volumesAttached ?? []);
@@ -43,9 +49,20 @@ export class NodeWatcher implements OnModuleInit, OnModuleDestroy {
     this.attached = attached;
     // Another client has overwritten the port, which logs and exec need.
     if (this.node.port !== 0 && !status?.daemonEndpoints?.kubeletEndpoint?.Port) this.reporter.refresh();
+    this.followPodCidrs(node);
+  }
+
+  /** A Node that is deleted and registered again may get other ranges. */
+  private followPodCidrs(node: DeepReadonly<Node>): void {
+    const { podCIDR, podCIDRs } = node.spec ?? {};
     // Until the node has a podCIDR it is not ready, and its pods wait.
-    if (this.addresses.isReady || !isUsablePodCidr(spec?.podCIDR)) return;
-    this.addresses.configure(spec.podCIDR, this.config.hasIpv6 === true ? spec.podCIDRs?.[1] : undefined);
+    if (!isUsablePodCidr(podCIDR)) return this.addresses.suspend('unassigned');
+    const assignment = JSON.stringify([node.metadata?.uid, podCIDR, podCIDRs]);
+    if (this.addresses.isReady && assignment === this.assignment) return;
+    this.assignment = assignment;
+    this.node.podCidrConflict = findPodCidrConflict(node, this.node.allNodes());
+    if (this.node.podCidrConflict !== undefined) this.addresses.suspend('conflict');
+    else this.addresses.configure(podCIDR, this.config.hasIpv6 === true ? podCIDRs?.[1] : undefined);
     for (const pod of this.pods.all()) pod.wake();
     this.reporter.refresh();
   }

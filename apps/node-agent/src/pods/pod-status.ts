@@ -56,7 +56,8 @@ export function computeStatus(
   const disruption = isTerminal && verdict?.isDisruption === true ? verdict.message : undefined;
   const sandbox = activeSandbox(view);
   const isHostNetwork = pod.spec?.hostNetwork === true;
-  const ip = isHostNetwork ? (sandbox === undefined ? previous?.podIP : node.hostIp) : (sandbox?.ip ?? previous?.podIP);
+  const lastIp = view.hasLostAddress === true && !isTerminal ? undefined : (sandbox?.ip ?? previous?.podIP);
+  const ip = isHostNetwork ? (sandbox === undefined ? previous?.podIP : node.hostIp) : lastIp;
   // The kubelet sets up the volumes first.
   const hasSandbox = !view.isMissingVolumes && sandbox !== undefined && (isHostNetwork || sandbox.ip !== undefined);
   const isRestartingAll = view.round === undefined ? undefined : supersededRunning(view).length > 0;

@@ -30,6 +30,8 @@ export interface PodView {
   readonly sandboxes: readonly SandboxStatus[];
   /** Newest first. */
   readonly containers: readonly ContainerStatus[];
+  /** The pod's last address may belong to another pod by now. A sandbox that still has it must be replaced. */
+  readonly hasLostAddress?: boolean;
   /** See `currentRound`. Absent: the pod has no rule that restarts all containers. */
   readonly round?: number;
   health(containerId: string): ContainerHealth;

@@ -108,7 +108,7 @@ export class ScriptedRuntime implements ContainerRuntime {
     const verb = `sandbox ${config.pod.name}`;
     this.call(verb, `${verb}${handlerText(config)}`);
     const id = `s${++this.sequence}`;
-    const { labels, annotations, pod, ip } = config;
+    const { labels, annotations, pod, ip, ipv6 } = config;
     const status = {
       id,
       pod,
@@ -116,7 +116,7 @@ export class ScriptedRuntime implements ContainerRuntime {
       createdAt: this.clock.now(),
       labels,
       annotations,
-      ...(ip === undefined ? {} : { ip }),
+      ...(ip === undefined ? {} : { ip, ipv6 }),
     };
     this.sandboxes.set(id, status);
     return status;

@@ -15,8 +15,8 @@ export class NodeBlocks {
   }
 
   /** Reserves a free block of each family for a node. Undefined if one family has none left. */
-  allocate(node: string): readonly string[] | undefined {
-    const blocks = this.allocators.flatMap((allocator) => allocator.allocate() ?? []);
+  allocate(node: string, isUsable: (block: string) => boolean): readonly string[] | undefined {
+    const blocks = this.allocators.flatMap((allocator) => allocator.allocate(isUsable) ?? []);
     if (blocks.length < this.allocators.length) {
       this.free(blocks);
       return undefined;

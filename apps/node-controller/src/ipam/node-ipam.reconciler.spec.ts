@@ -1,5 +1,5 @@
 import { resources } from '#api';
-import { FakeCluster, node, settle, startReconciler } from '#testing';
+import { FakeCluster, node, pod, settle, startReconciler } from '#testing';
 import { NodeIpamReconciler } from './node-ipam.reconciler';
 
 const start = (cluster: FakeCluster, dependencies = cluster.dependencies()) =>
@@ -44,6 +44,31 @@ describe('pod CIDRs', () => {
       ['10.0.0.0/24', 'fd00::/64'],
       ['10.0.1.0/24', 'fd00:0:0:1::/64'],
     ]);
+    run.stop();
+  });
+
+  it('go to no other node while pods of a deleted node have addresses in them', async () => {
+    const left = pod('left')
+      .on('deleted')
+      .with((object) => (object.status = { phase: 'Running', podIPs: [{ ip: '10.0.0.2' }] }));
+    const cluster = new FakeCluster().add(left, node('a'), having('b', '10.0.2.0/23'));
+    const run = start(cluster);
+    await run.settled();
+    cluster.add(node('deleted'));
+    await run.settled();
+    expect(['a', 'deleted'].map((name) => blockOf(cluster, name))).toEqual(['10.0.1.0/24', '10.0.0.0/24']);
+    run.stop();
+  });
+
+  it('stay taken when one of two overlapping nodes is deleted', async () => {
+    const cluster = new FakeCluster().add(having('a', '10.0.0.0/24'), having('b', '10.0.0.0/23'));
+    const run = start(cluster);
+    await run.settled();
+    cluster.remove(resources.nodes, 'a');
+    await run.settled();
+    cluster.add(node('c'));
+    await run.settled();
+    expect(blockOf(cluster, 'c')).toBe('10.0.2.0/24');
     run.stop();
   });
 

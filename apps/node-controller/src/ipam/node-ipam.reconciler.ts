@@ -1,9 +1,11 @@
-import { type Node, resources } from '#api';
+import { type Node, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type EventRecorder,
+  type Informer,
   InjectClient,
   InjectConfig,
+  InjectInformer,
   type Lister,
   InjectLister,
   InjectRecorder,
@@ -11,10 +13,13 @@ import {
   Reconciler,
 } from '#controller';
 import { type Stored, ignoring, jsonEquals } from '#machinery';
+import { isPodTerminal } from '#pods';
 import { type Registry } from '#telemetry';
 import { type NodeControllerConfig } from '../config';
 import { CidrMetrics } from './cidr-metrics';
 import { NodeBlocks } from './node-blocks';
+
+const BY_BLOCK = 'node-ipam/block';
 
 /**
  * Assigns each node a block of the cluster's pod addresses of each IP family, in `spec.podCIDRs`. Blocks are reserved before the first request, so that
@@ -37,10 +42,14 @@ export class NodeIpamReconciler implements Reconciler<Node> {
     @InjectRecorder('cidrAllocator') private readonly recorder: EventRecorder,
     @InjectConfig() private readonly config: NodeControllerConfig,
     @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
     @InjectRegistry() registry: Registry,
   ) {
     this.blocks = new NodeBlocks(config);
     this.metrics = new CidrMetrics(registry, () => this.blocks.allocators);
+    pods.addIndex(BY_BLOCK, ({ status }) =>
+      (status?.podIPs ?? []).flatMap(({ ip }, family) => this.blocks.allocators[family]?.blockOf(ip) ?? []),
+    );
   }
 
   /** Another leader may have assigned blocks that this one reserved in an earlier term. */
@@ -54,7 +63,7 @@ export class NodeIpamReconciler implements Reconciler<Node> {
     this.claimExisting();
     if (node.spec?.podCIDR) return this.claim(node);
     const held = this.blocks.of(name);
-    const blocks = held ?? this.blocks.allocate(name);
+    const blocks = held ?? this.blocks.allocate(name, (block) => !this.hasPodsOfOtherNodes(block, name));
     if (blocks === undefined) {
       this.recorder.event(node, 'Normal', 'CIDRNotAvailable', `Node ${name} status is now: CIDRNotAvailable`);
       throw new Error(`no pod CIDR is left for node ${name}`);
@@ -66,6 +75,13 @@ export class NodeIpamReconciler implements Reconciler<Node> {
   gone(name: string): void {
     this.claimExisting();
     this.release(name);
+  }
+
+  /** The pods of a deleted node keep their addresses until they are deleted too, or restart in the node's new block. */
+  private hasPodsOfOtherNodes(block: string, node: string): boolean {
+    return this.pods.lister
+      .byIndex(BY_BLOCK, block)
+      .some((pod) => pod.spec?.nodeName !== node && pod.spec?.hostNetwork !== true && !isPodTerminal(pod));
   }
 
   private claimExisting(): void {

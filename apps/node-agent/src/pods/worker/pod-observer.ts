@@ -49,6 +49,7 @@ export class PodObserver {
     const { uid } = worker;
     const [sandboxes, containers] = await Promise.all([runtime.listSandboxes(uid), runtime.listContainers(uid)]);
     for (const { ip, ipv6 } of sandboxes) {
+      if (ip !== undefined) this.addresses.claim(uid, ip);
       if (ip !== undefined && ipv6 !== undefined) this.addresses.pair(uid, ip, ipv6);
     }
     const enriched = await Promise.all(containers.map((container) => this.withMessage(worker, container)));
@@ -74,6 +75,7 @@ export class PodObserver {
       now,
       sandboxes,
       containers,
+      hasLostAddress: this.hasLostAddress(worker, activeSandbox({ sandboxes })),
       termination,
       round: mayRestartAllContainers(pod) ? currentRound(pod, containers, termination !== undefined) : undefined,
       health: (id) => (this.starts.hasPendingHook(id) ? { isStarted: false, isReady: false } : this.probes.health(id)),
@@ -82,6 +84,13 @@ export class PodObserver {
       startErrors: this.starts.errorsOf(worker),
       hashOf: (name) => hashOfContainer(pod, name),
     };
+  }
+
+  private hasLostAddress({ uid, current: { spec, status } }: PodWorker, sandbox: SandboxStatus | undefined): boolean {
+    if (spec?.hostNetwork === true) return false;
+    if (sandbox !== undefined) return this.addresses.isRevoked(sandbox);
+    const ip = status?.podIP;
+    return ip !== undefined && (!this.addresses.holds(uid, ip) || this.addresses.isRevoked({ ip }));
   }
 
   private probe(worker: PodWorker, { id, name, state, startedAt, createdAt }: ContainerStatus): void {

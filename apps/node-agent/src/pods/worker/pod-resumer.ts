@@ -37,7 +37,12 @@ export class PodResumer {
       }
       if (containers.length === 0) return;
       const { hostname } = hostnameOf(pod, this.config.clusterDomain);
-      const sandbox = sandboxConfigOf(pod, { attempt: 0, hostname, ip: pod.status?.podIP });
+      const sandbox = sandboxConfigOf(pod, {
+        attempt: 0,
+        hostname,
+        ip: pod.status?.podIP,
+        ipv6: pod.status?.podIPs?.[1]?.ip,
+      });
       await this.runtime.resumePod?.(sandbox, containers);
       if (!isPodTerminal(pod)) return;
       for (const { id } of await this.runtime.listSandboxes(uidOf(pod))) await this.runtime.stopSandbox(id);

@@ -4,7 +4,7 @@ import { type ObjectClient } from '#client';
 import { type EventRecorder } from '#controller';
 import { errorMessage, goQuote } from '#machinery';
 import { hasPodLevelResources } from '#pods';
-import { type ContainerRuntime } from '#runtime';
+import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { sandboxConfigOf } from '../../containers/container-config';
 import { hostnameOf } from '../../containers/pod-files';
@@ -68,6 +68,8 @@ export class SandboxCreator {
       }
       await runtime.runSandbox(sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, runtimeHandler }));
     } catch (error) {
+      // The next attempt takes another address: a pod that a deleted node has left on this machine may have this one.
+      if (error instanceof RuntimeError && error.code !== 'unavailable') addresses.release(worker.uid);
       recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${errorMessage(error)}`);
       throw error;
     }
