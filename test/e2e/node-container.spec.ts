@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
+import { listenAddresses } from '../tools/listeners';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
@@ -80,6 +81,10 @@ describeWith(['docker', 'root', 'nft', 'ip', 'postgres'], 'a cluster of a member
 
     it("starts the dashboard on the machine's PostgreSQL", async () => {
       expect((await cluster.nestor('dashboard', '--url')).stdout).toMatch(/^https:\/\/localhost:\d+\/login#code=/);
+    });
+
+    it('opens all its ports on loopback', () => {
+      expect(listenAddresses(`uid:${user.uid} `)).toEqual(['127.0.0.1']);
     });
 
     it('starts again when its container is killed, and finds its pods', async () => {

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
+import { listenAddresses } from '../tools/listeners';
 import { NestorCluster } from '../tools/nestor';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 import { describeWith } from '../tools/requirements';
@@ -19,7 +20,7 @@ const get = `const get = (url) => new Promise((resolve) => require('http').get(u
 describeWith(['root'], 'a cluster without root, on the native runtime', () => {
   const user = new UnprivilegedUser();
   const resolvConf = join(user.home, 'resolv.conf');
-  const cluster = new NestorCluster({ runtime: 'native', user, resolvConf });
+  const cluster = new NestorCluster({ runtime: 'native', user, resolvConf, ingress: true });
   const resolver = new StubResolver(resolverAddress, { 'outside.example': ['192.0.2.77'] });
   const hostAddress = Object.values(networkInterfaces())
     .flat()
@@ -67,9 +68,23 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     );
   });
 
-  test("a node port reaches all three pods, on the loopback address and on the host's address", async () => {
+  test('a node port reaches all three pods, and all ports are on loopback', async () => {
     await allRespond('127.0.0.1');
-    if (hostAddress !== undefined) await allRespond(hostAddress);
+    expect(listenAddresses(`uid:${user.uid} `)).toEqual(['127.0.0.1']);
+  });
+
+  test('a cluster of simulated pods is on loopback, with its servers of logs and metrics', async () => {
+    const other = new NestorCluster({ runtime: 'fake', home: join(user.home, 'simulated'), user, ingress: true });
+    try {
+      await other.up();
+      await eventually(() => other.kubectl('run', 'web', '--image=web'));
+      await other.kubectl('wait', '--for=condition=Ready', 'pod/web');
+      await other.kubectl('logs', 'web');
+      await eventually(() => other.kubectl('get', '--raw', '/apis/metrics.k8s.io/v1beta1/nodes'), 60_000);
+      expect(listenAddresses(`pid=${other.pid},`)).toEqual(['127.0.0.1']);
+    } finally {
+      await other.purge();
+    }
   });
 
   test('a pod reaches Services by name and address, and external names and servers', async () => {
@@ -125,6 +140,13 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     await cluster.up();
     await allRespond('127.0.0.1');
     expect(await containers()).toBe(before);
+  });
+
+  test('--listen-address opens the ports to other machines', async () => {
+    await cluster.nestor('down');
+    await cluster.nestor('up', '--detach', '--listen-address', '0.0.0.0');
+    await allRespond(hostAddress ?? '127.0.0.1');
+    expect(listenAddresses(`uid:${user.uid} `)).toEqual(['0.0.0.0']);
   });
 
   describe('a Deployment from apply to purge', () => describeMainJob(nativeMachine(cluster)));

@@ -135,6 +135,8 @@ export interface GatewayConfig {
    * Default: host and port.
    */
   readonly advertise?: { readonly address: string; readonly port?: number };
+  /** The address that components publish although they listen on 127.0.0.1, which is not valid in an EndpointSlice. */
+  readonly loopbackAlias?: string;
   /**
    * Contents of `kube-public/cluster-info`: a URL that all joining nodes can reach (with several gateways the URL of their
    * load balancer), and the CA of its certificate. Default: the advertised address and `tls.clientCaPem`.

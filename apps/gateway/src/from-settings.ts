@@ -95,6 +95,7 @@ export function gatewayConfig(
       clientCaPem: settings.CLIENT_CA_FILE,
     },
     advertise: { address },
+    loopbackAlias: settings.LOOPBACK_ALIAS,
     serviceCidrs: settings.SERVICE_CIDR,
     nodePortRange: settings.NODE_PORT_RANGE,
     eventTtlMs: settings.EVENT_TTL,

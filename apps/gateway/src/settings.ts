@@ -67,6 +67,12 @@ export const settings = {
       help: "CA certificate of the store's members",
     },
     LISTEN_ADDRESS: { kind: 'address', default: '0.0.0.0:6443', help: 'address on which the API is served over HTTPS' },
+    LOOPBACK_ALIAS: {
+      kind: 'ip',
+      optional: true,
+      absent: 'none',
+      help: 'nodes and endpoints of kube-system with this address are reached on 127.0.0.1',
+    },
     ADVERTISE_ADDRESS: {
       kind: 'ip',
       optional: true,

@@ -31,7 +31,8 @@ export interface IngressConfig {
 }
 
 export function ingressConfig(values: Settings<typeof settings>): IngressConfig {
-  const { LISTEN_HOST: host, INGRESS_ADDRESSES: addresses = hostAddresses().slice(0, 1) } = values;
+  const { LISTEN_HOST: host, INGRESS_ADDRESSES: addresses = host === '127.0.0.1' ? [] : hostAddresses().slice(0, 1) } =
+    values;
   const { INGRESS_GATEWAY_NETWORK: gatewayNetwork } = values;
   return {
     host,

@@ -224,6 +224,7 @@ function addClusterOptions(command: Command): Command {
   for (const [name, help] of Object.entries(switches))
     command.option(`--${name}`, help).option(`--no-${name}`, `turn --${name} off`);
   return command
+    .option('--listen-address <ip>', '0.0.0.0 opens the ports to other machines (default without root: 127.0.0.1)')
     .option('--ingress-http-port <port>', 'port of the ingress for HTTP; 0: any free port', integer(0, 65535))
     .option('--ingress-https-port <port>', 'port of the ingress for HTTPS; 0: any free port', integer(0, 65535))
     .option('--registry-port <port>', 'port of the registry (default: 5001, or a free one)', integer(0, 65535))

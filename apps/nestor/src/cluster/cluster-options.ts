@@ -11,7 +11,7 @@ import { type ClusterState } from './cluster-state';
 export interface ClusterOptions {
   readonly config: ClusterConfig;
   readonly state: ClusterState;
-  /** Listen address of the API server. Default: all interfaces, since pods connect through the bridge. */
+  /** Overrides `listenAddress` of the configuration. */
   readonly host?: string;
   /** Opens ports in the host's network. Set if this process runs in a user namespace or a container. */
   readonly relay?: Relay | undefined;

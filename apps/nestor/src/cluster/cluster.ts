@@ -17,6 +17,7 @@ import { DatabaseOnDemand } from './database-on-demand';
 import { hostLoopback } from './image-access';
 import { publisherThrough } from './free-ports';
 import { Launcher } from './launcher';
+import { anyAddress, chooseListenAddress, listeningOn, loopback } from './listen-address';
 import { checkedPlan, type NetworkPlan } from './network-plan';
 import { OptionalComponents } from './optional-components';
 import { followReadiness, surplusNodeNotes, waitUntilReady } from './readiness';
@@ -114,7 +115,8 @@ class Composition {
         ...(config.options.federation || config.options.runtime === 'fake' ? { RUNTIME: 'fake' } : {}),
       },
     );
-    const rootless = relay && (await this.ownNetwork(relay, plan));
+    const rootless =
+      relay && (await this.ownNetwork(listeningOn(relay, chooseListenAddress(this.options, true)), plan));
     const choose = async (): Promise<readonly [NodeHost, RuntimeChoice]> => {
       const host = await inspectHost(agentSettings, this.context, rootless, {
         imageLogins,
@@ -125,8 +127,15 @@ class Composition {
     };
     const [pki, [host, { hasRealPods, ...runtime }]] = await Promise.all([this.startPki(plan), choose()]);
     notes.push(...runtime.notes);
+    const listenAddress = chooseListenAddress(this.options, hasRealPods);
+    // Without a network namespace around them, the servers of nodes, metrics and logs are on the user's machine, too.
+    const isLoopbackOnly = relay === undefined && listenAddress === loopback;
+    const internalServers = isLoopbackOnly
+      ? { LISTEN_ADDRESS: { host: loopback, port: 0 }, LOOPBACK_ALIAS: hostIp }
+      : undefined;
+    launcher.supply({ LISTEN_HOST: listenAddress, ...internalServers });
     const bus = await this.startBus();
-    const server = await this.startApi(pki, bus);
+    const server = await this.startApi(pki, bus, listenAddress);
 
     progress('starting controllers');
     const { clients, informers, components } = this.connect(pki, bus);
@@ -149,7 +158,7 @@ class Composition {
     const nodeServer = { ...pki.certificates.node, clientCaPem: pki.ca.certificatePem, allowedClients };
     const { runtimeFor = runtime.runtimeFor } = this.options;
     const nodes = { components, host, nodeNames, runtimeFor, hasRealPods, hasAllPods: true, server: nodeServer };
-    const { agents, startAgent } = await launcher.start(nodeAgent, nodes, agentSettings);
+    const { agents, startAgent } = await launcher.start(nodeAgent, nodes, { ...agentSettings, ...internalServers });
 
     const missing = followReadiness(informers, runtime.isAvailable && nodeNames.length > 0);
     await waitUntilReady(() => [...missing(), ...(names?.problems?.() ?? [])], clients, this.context);
@@ -219,12 +228,18 @@ class Composition {
   }
 
   /** Starts store and gateway, and writes the kubeconfig. @returns the URL of the API */
-  private async startApi(pki: ClusterPki, bus: Bus): Promise<string> {
+  private async startApi(pki: ClusterPki, bus: Bus, listenAddress: string): Promise<string> {
     const { launcher } = this;
-    const { config, state, relay, host = '0.0.0.0' } = this.options;
+    const { config, state, relay } = this.options;
+    // Pods connect through the bridge, which is in this namespace.
+    const host = relay === undefined ? listenAddress : anyAddress;
     const { clock, logger, add } = this.context;
     // Without root, the port of the host's network is forwarded to the same port in this namespace.
-    const relayed = await relay?.open('tcp', { ip: host, port: config.options.port }, { ip: '127.0.0.1', port: 0 });
+    const relayed = await relay?.open(
+      'tcp',
+      { ip: listenAddress, port: config.options.port },
+      { ip: loopback, port: 0 },
+    );
     if (relayed !== undefined) add({ name: 'api port', stop: () => Promise.resolve(relayed.close()) });
     const stored = await launcher.start(
       store,
@@ -234,7 +249,7 @@ class Composition {
     const settings = launcher.settingsOf(gateway, {
       ...gatewaySettings(pki, host, relayed?.port ?? config.options.port),
       GATEWAY_WORKERS: 'auto',
-      ADVERTISE_ADDRESS: host === '0.0.0.0' ? this.hostIp : host,
+      ADVERTISE_ADDRESS: host === anyAddress ? this.hostIp : host,
     });
     const { port } = await launcher.start(gateway, { store: stored.store, bus }, settings);
     const server = `https://127.0.0.1:${port}`;

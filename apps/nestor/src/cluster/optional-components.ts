@@ -11,6 +11,7 @@ import { type LocalRegistry } from '../images/local-registry';
 import { UserError } from '../user-error';
 import { freePorts } from './free-ports';
 import { type Launcher } from './launcher';
+import { anyAddress, loopback } from './listen-address';
 
 export interface IngressPorts {
   readonly httpPort: number;
@@ -27,9 +28,6 @@ interface Surroundings {
   /** Opens ports in the host's network. Set if this process runs in a user namespace or a container. */
   readonly relay: Relay | undefined;
 }
-
-const any = '0.0.0.0';
-const loopback = '127.0.0.1';
 
 /** Starts the components that run on request, also while the cluster runs. */
 export class OptionalComponents {
@@ -87,7 +85,7 @@ export class OptionalComponents {
     }
     if (opened !== undefined)
       launcher.context.add({ name: 'dashboard port', stop: () => Promise.resolve(opened.close()) });
-    return `https://${host === any || host === loopback ? 'localhost' : host}:${port}`;
+    return `https://${host === anyAddress || host === loopback ? 'localhost' : host}:${port}`;
   }
 
   /** @throws UserError */

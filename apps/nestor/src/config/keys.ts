@@ -29,6 +29,13 @@ export const clusterOptions = {
     default: '6443',
     help: 'port of the API server; 0: any free port, as without this key for a named cluster or if 6443 is in use',
   },
+  listenAddress: {
+    kind: 'choice',
+    choices: ['127.0.0.1', '0.0.0.0'],
+    optional: true,
+    absent: '127.0.0.1; with root 0.0.0.0',
+    help: 'where the API, the ingress, node ports and host ports listen',
+  },
   mergeKubeconfig: {
     kind: 'bool',
     default: 'true',
@@ -118,6 +125,7 @@ const flags: Readonly<Record<string, string>> = {
   runtime: '--runtime',
   nodes: '--nodes',
   port: '--port',
+  listenAddress: '--listen-address',
   mergeKubeconfig: '--merge-kubeconfig',
   switchContext: '--switch-context',
   ha: '--ha',
@@ -145,6 +153,7 @@ const flags: Readonly<Record<string, string>> = {
 const ownDefaults: Readonly<Record<string, Partial<Setting>>> = {
   'components.gateway.GATEWAY_WORKERS': { default: 'auto' },
   'components.node-agent.PREFER_LOCAL_IMAGES': { default: 'true' },
+  'components.ingress.LISTEN_HOST': { default: undefined, absent: 'listenAddress' },
   'components.dashboard.LISTEN_ADDRESS': { default: undefined, absent: '127.0.0.1:8443, or a free port' },
   'components.dashboard.CLUSTER_NAME': { default: undefined, absent: "the cluster's ID" },
 };

@@ -33,9 +33,13 @@ export async function openPort(
     channels.set(client, channel);
     return channel;
   };
-  const server = protocol === 'tcp' ? tcpServer(add) : udpServer(channels, add);
-  if ('listen' in server) server.listen(port, ip);
-  else server.bind(port, ip);
+  // macOS gives ordinary users the ports below 1024 only on all addresses, so clients of other machines are refused here.
+  const isFiltered = process.platform === 'darwin' && ip === '127.0.0.1' && port > 0 && port < 1024;
+  const accepts = (address = ''): boolean => !isFiltered || address.startsWith('127.');
+  const host = isFiltered ? '0.0.0.0' : ip;
+  const server = protocol === 'tcp' ? tcpServer(add, accepts) : udpServer(channels, add, accepts);
+  if ('listen' in server) server.listen(port, host);
+  else server.bind(port, host);
   await once(server, 'listening').catch((error: unknown) => {
     server.close();
     throw error;
@@ -50,9 +54,12 @@ export async function openPort(
   return { port: opened, close };
 }
 
-function tcpServer(add: (client: unknown) => Duplex): ReturnType<typeof createServer> {
+function tcpServer(
+  add: (client: unknown) => Duplex,
+  accepts: (address?: string) => boolean,
+): ReturnType<typeof createServer> {
   const server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true }, (socket) =>
-    splice(socket, add(socket)),
+    accepts(socket.remoteAddress) ? splice(socket, add(socket)) : socket.destroy(),
   );
   return Object.assign(server, { maxConnections: MAX_CONNECTIONS });
 }
@@ -60,11 +67,12 @@ function tcpServer(add: (client: unknown) => Duplex): ReturnType<typeof createSe
 function udpServer(
   flows: ReadonlyMap<unknown, Duplex>,
   add: (client: unknown) => Duplex,
+  accepts: (address: string) => boolean,
 ): ReturnType<typeof createSocket> {
   const socket = createSocket('udp4', (datagram, { address, port }) => {
     const client = `${address}:${port}`;
     let flow = flows.get(client);
-    if (flow === undefined && flows.size < MAX_CONNECTIONS) {
+    if (flow === undefined && flows.size < MAX_CONNECTIONS && accepts(address)) {
       flow = add(client);
       onDatagram(flow, (response) => socket.send(response, port, address));
     }

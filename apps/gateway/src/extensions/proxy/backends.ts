@@ -70,7 +70,7 @@ export class Backends {
     const chosen = candidates[Math.floor(this.random() * candidates.length)];
     if (chosen === undefined) throw serviceUnavailable(`no endpoints available for service ${goQuote(name)}`);
     assertProxyable(chosen.ip);
-    return this.toEndpoint(chosen, scheme || 'http');
+    return this.toEndpoint(namespace, chosen, scheme || 'http');
   }
 
   /**
@@ -88,11 +88,13 @@ export class Backends {
     return found
       .map((endpoint) => ({ endpoint, order: this.random() }))
       .sort((a, b) => a.order - b.order)
-      .map(({ endpoint }) => this.toEndpoint(endpoint, 'http'));
+      .map(({ endpoint }) => this.toEndpoint(namespace, endpoint, 'http'));
   }
 
-  private toEndpoint({ ip, port, pod }: Endpoint, scheme: Backend['scheme']): Backend {
-    return pod === undefined ? plainBackend(ip, port, scheme) : this.toPod(pod, ip, scheme, port);
+  private toEndpoint(namespace: string, { ip, port, pod }: Endpoint, scheme: Backend['scheme']): Backend {
+    if (pod !== undefined) return this.toPod(pod, ip, scheme, port);
+    // The endpoints of tenants must not lead to loopback.
+    return plainBackend(namespace === 'kube-system' ? this.nodes.resolveAlias(ip) : ip, port, scheme);
   }
 
   /** Ready endpoints with the named port. The address of a deleted pod is left out, since it may be another pod's now. */

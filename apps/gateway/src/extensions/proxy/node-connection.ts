@@ -2,6 +2,7 @@ import { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { isIPv6 } from 'node:net';
 import { type Duplex } from 'node:stream';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { Inject, Injectable } from '@nestjs/common';
 import WebSocket from 'ws';
 import { type Node, type Pod, resources } from '#api';
@@ -119,7 +120,10 @@ export class NodeConnection {
         perMessageDeflate: false,
         headers: { 'sec-websocket-protocol': protocol },
       };
-      const socket = new WebSocket(`wss://${goHost(agent)}${path}`, options);
+      const socket = new WebSocket(
+        `wss://${goHost(options)}${path}`,
+        options,
+      );
       // `ws` refuses the slash in the name of the port-forward protocol, so the negotiation is hidden from it.
       socket.once('upgrade', ({ headers }) => delete headers['sec-websocket-protocol']);
       socket.once('open', () => {
@@ -137,14 +141,20 @@ export class NodeConnection {
   /** Connects to the agent itself, for one request. */
   connect(agent: AgentAddress, signal: AbortSignal): Promise<Duplex> {
     const { host, cert, key, ca } = this.options(agent);
-    return dial(agent.host, agent.port, signal).then((socket) => secure(socket, { host, cert, key, ca }));
+    return dial(host, agent.port, signal).then((socket) => secure(socket, { host: agent.host, cert, key, ca }));
+  }
+
+  /** Where to connect for an address that one of the cluster's own components has published. */
+  resolveAlias(host: string): string {
+    return host === this.config.loopbackAlias ? '127.0.0.1' : host;
   }
 
   private options(agent: AgentAddress) {
     if (this.config.agents === undefined) throw internalError('the gateway has no credentials for node agents');
     const { certificatePem, keyPem, caPem } = this.config.agents();
     return {
-      ...{ host: agent.host, port: agent.port, cert: certificatePem, key: keyPem, ca: caPem },
+      checkServerIdentity: (_host: string, peer: PeerCertificate) => checkServerIdentity(agent.host, peer),
+      ...{ host: this.resolveAlias(agent.host), port: agent.port, cert: certificatePem, key: keyPem, ca: caPem },
       ...{ agent: false, maxHeaderSize: maximumHeaderBytes },
     } as const;
   }
