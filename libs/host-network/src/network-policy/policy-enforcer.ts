@@ -43,8 +43,8 @@ interface Waiter {
 const KEY = 'policies';
 /** Minimum time between two passes. Changes in between are applied together. */
 const MIN_INTERVAL_MS = 50;
-/** How often the tables are checked, since other programs may delete them. */
-const VERIFY_MS = 60_000;
+/** How often the tables are checked, since other programs may delete them. Pods are not isolated meanwhile. */
+const VERIFY_MS = 10_000;
 const BASE_DELAY_MS = 100;
 const MAX_DELAY_MS = 30_000;
 

@@ -120,10 +120,7 @@ export class NodeConnection {
         perMessageDeflate: false,
         headers: { 'sec-websocket-protocol': protocol },
       };
-      const socket = new WebSocket(
-        `wss://${goHost(options)}${path}`,
-        options,
-      );
+      const socket = new WebSocket(`wss://${goHost(options)}${path}`, options);
       // `ws` refuses the slash in the name of the port-forward protocol, so the negotiation is hidden from it.
       socket.once('upgrade', ({ headers }) => delete headers['sec-websocket-protocol']);
       socket.once('open', () => {
