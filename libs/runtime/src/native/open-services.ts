@@ -73,11 +73,13 @@ export async function openServices(options: NativeRuntimeOptions, layout: Layout
     for (const known of await images.users()) {
       if (known.startsWith(prefix) && !records.containers.has(known.slice(prefix.length))) await images.release(known);
     }
-    await sandboxes.applyFilter().catch((error: unknown) => {
-      // Without root, host ports are sockets of the relay, and another program may have taken one meanwhile.
-      if (options.rootless === undefined) throw error;
-      logger.warn({ err: error }, 'cannot open host ports');
-    });
+    // Otherwise the first sandbox does it, so that a runtime that only prepares the machine leaves no table.
+    if (records.sandboxes.size > 0)
+      await sandboxes.applyFilter().catch((error: unknown) => {
+        // Without root, host ports are sockets of the relay, and another program may have taken one meanwhile.
+        if (options.rootless === undefined) throw error;
+        logger.warn({ err: error }, 'cannot open host ports');
+      });
   } catch (error) {
     network.close();
     await Promise.all([images.close(), syscalls.close()]);

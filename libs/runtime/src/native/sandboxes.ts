@@ -58,7 +58,7 @@ export class Sandboxes {
       await records.putSandbox({ ...started, isUnfinished: true });
       const connected = config.hostNetwork ? started : await this.connect(started, pid);
       await records.putSandbox(connected);
-      if (config.portMappings.length > 0) await this.applyFilter();
+      if (config.portMappings.length > 0 || !network.hasFilter) await this.applyFilter();
       return connected;
     } catch (error) {
       // If this fails, the sandbox stays in the list, and the agent removes it later.

@@ -32,6 +32,8 @@ type Pod = Pick<SandboxConfig, 'ip' | 'ipv6' | 'portMappings'>;
 /** The bridge of a cluster, the network interfaces of its pods, and their host ports. */
 export class NativeNetwork {
   readonly bridge: string;
+  /** Whether this process has written the packet filter. */
+  hasFilter = false;
   private readonly prefix: number;
   private readonly table: string;
   private ready: Promise<void> | undefined;
@@ -134,7 +136,7 @@ export class NativeNetwork {
     };
     const found = await list();
     if (found !== undefined && found === this.listing) return;
-    if (found === undefined || this.listing !== undefined)
+    if (this.hasFilter && (found === undefined || this.listing !== undefined))
       this.logger.warn({ table: this.table }, "another program has changed the pods' packet filter: restoring it");
     await this.writeFilter(pods);
     this.listing = await list();
@@ -156,6 +158,7 @@ export class NativeNetwork {
     await runProgram('nft', ['-f', '-'], { input: rules }).catch((error: unknown) => {
       throw failure("cannot set the pods' packet filter", error);
     });
+    this.hasFilter = true;
   }
 
   private inTurn(work: () => Promise<void>): Promise<void> {
