@@ -68,6 +68,13 @@ describe('the addresses of pods', () => {
     expect(ready?.message).toContain('the podCIDRs overlap with node other');
   });
 
+  it('go to a new sandbox only after the containers of a dead one have stopped', async () => {
+    const { runtime } = harness;
+    runtime.sandboxes.get('s1')!.state = 'not-ready';
+    await harness.run(35_000);
+    expect(runtime.takeCalls().slice(0, 2)).toEqual(['stop main 30s', expect.stringMatching(/^sandbox old/)]);
+  });
+
   it('do not go to other pods after a reboot', async () => {
     await harness.agent?.stop();
     await harness.runtime.stopSandbox('s1');

@@ -163,7 +163,7 @@ export class PodManager implements OnApplicationBootstrap, OnModuleDestroy {
       const interval = this.relistedAt === undefined ? undefined : (startedAt - this.relistedAt) / 1000;
       this.metrics.relist((this.clock.monotonic() - startedAt) / 1000, interval);
       this.relistedAt = startedAt;
-      const byPod = groupBy(containers, (container) => container.pod.uid);
+      const byPod = groupBy([...containers, ...sandboxes], ({ pod }) => pod.uid);
       for (const [uid, worker] of this.workers)
         if (fingerprintOf(byPod.get(uid) ?? []) !== worker.fingerprint) worker.wake();
       await this.removeOrphans(sandboxes, containers);

@@ -144,9 +144,9 @@ export class PodObserver {
   }
 }
 
-/** The IDs and states of containers as one string, to detect changes. */
-export function fingerprintOf(containers: readonly ContainerStatus[]): string {
-  return containers
+/** The IDs and states of containers and sandboxes as one string, to detect changes. */
+export function fingerprintOf(statuses: readonly (ContainerStatus | SandboxStatus)[]): string {
+  return statuses
     .map(({ id, state }) => `${id}:${state}`)
     .sort()
     .join(' ');

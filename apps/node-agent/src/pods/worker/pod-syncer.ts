@@ -48,7 +48,7 @@ export class PodSyncer {
     this.checkTermination(worker, startedAt);
     const observation = await this.observer.observe(worker);
     const isAbsent = observation.containers.length === 0 && observation.sandboxes.length === 0;
-    worker.fingerprint = fingerprintOf(observation.containers);
+    worker.fingerprint = fingerprintOf([...observation.containers, ...observation.sandboxes]);
     if (awaitsAdmission(worker.lifecycle) && !(await this.admit(worker, isAbsent))) return;
     if (isAbsent && hasFinalStatus(worker.current)) {
       this.markFinished(worker);

@@ -23,7 +23,7 @@ const agentStops = new Error('the agent stops');
 export class PodWorker implements ActivePod {
   readonly passes: PassLoop;
   ip: string | undefined;
-  /** The containers that the last pass has seen, from `fingerprintOf`. */
+  /** The containers and sandboxes that the last pass has seen, from `fingerprintOf`. */
   fingerprint = '';
   waitsFor: 'host ports' | 'volumes' | undefined;
   /** See `PodView`. */
