@@ -142,8 +142,15 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'seaweedfs'], 'backups an
       /pre hook of pod default\/postgres-0 failed: .*3.*locked/,
     );
     const lacking = /lacks the volume default\/data-postgres-0 on host2[^]*last backup is incomplete/;
-    await eventually(() => expect(lab.sh('host3', 'nestor status 2>&1')).rejects.toThrow(lacking), START_MS);
+    await eventually(async () => expect(await lab.sh('host3', 'nestor status')).toMatch(lacking), START_MS);
+  });
+
+  it('does not upgrade if the backup cannot be written', async () => {
+    const move = (from: string, to: string): Promise<string> =>
+      lab.sh('host1', `sed -i 's|s3://${from}|s3://${to}|' /var/lib/nestor/cluster.yaml`);
+    await move('backups', 'no bucket');
     await expect(lab.sh('host1', 'nestor upgrade')).rejects.toThrow('no server was restarted');
+    await move('no bucket', 'backups');
   });
 
   it('upgrades under load without a failed request, a lost write or a restarted pod', async () => {

@@ -1,4 +1,5 @@
 /** Tar archives of directory trees, without the rest of the image store. */
+export { maxPathLength } from '../src/layers/layer-tree';
 export { LayerWriter } from '../src/layers/layer-writer';
 export { canChown } from '../src/layers/owners';
 export { SpecialFiles } from '../src/layers/special-files';

@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-async function add(day: number, problems: string[] = [], cluster = '0123abcd'): Promise<BackupSummary> {
+async function add(day: number, problems: string[] = [], cluster = '0123abcd', gaps = {}): Promise<BackupSummary> {
   const createdAt = `2026-01-0${day}T00:00:00.000Z`;
   const name = backupName(cluster, createdAt, false);
   const summary = {
@@ -26,6 +26,7 @@ async function add(day: number, problems: string[] = [], cluster = '0123abcd'): 
     volumes: 0,
     missingVolumes: [],
     problems,
+    ...gaps,
   };
   writeFileSync(summary.url, '');
   await writeSummary(location, summary);
@@ -45,6 +46,19 @@ it('keeps the last complete backup while later ones have problems', async () => 
   const [, good, , newest] = [await add(1), await add(2), await add(3, ['b is down']), await add(4, ['b is down'])];
   await applyRetention(location, newest, 1, warn);
   expect(await listBackups(location, warn)).toEqual([good, newest]);
+});
+
+it('keeps the last copy and the last whole copy of a volume, while no backup is complete', async () => {
+  const withGaps = (day: number, gaps: object) => add(day, [], undefined, { namespaceProblems: ['a hook'], ...gaps });
+  const [, whole, partial, , newest] = [
+    await withGaps(1, {}),
+    await withGaps(2, {}),
+    await withGaps(3, { partialVolumes: ['n/db on b'] }),
+    await withGaps(4, { missingVolumes: ['n/db on b'] }),
+    await withGaps(5, { missingVolumes: ['n/db on b, which is not in the cluster'] }),
+  ];
+  await applyRetention(location, newest, 1, warn);
+  expect(await listBackups(location, warn)).toEqual([whole, partial, newest]);
 });
 
 it('keeps the new backup of a server whose clock is behind', async () => {

@@ -6,8 +6,25 @@ import { type BackupLocation } from './location';
 export interface BackupGaps {
   /** One sentence for each volume whose data is not in the backup. */
   readonly missingVolumes: readonly string[];
-  /** What failed on a server. A backup without problems has the volumes of all servers. */
+  /** The volumes that lack files, or may be inconsistent. Older versions omit this field and the next. */
+  readonly partialVolumes?: readonly string[];
+  /** What the hooks or files of a namespace have caused. That neither makes a server unhealthy nor stops an upgrade. */
+  readonly namespaceProblems?: readonly string[];
+  /** What failed on a machine. */
   readonly problems: readonly string[];
+}
+
+/** Empty for a complete backup. */
+export function allProblems({ problems, namespaceProblems = [] }: BackupGaps): string[] {
+  return [...problems, ...namespaceProblems];
+}
+
+/** Each text continues a sentence that begins with the backup. */
+export function describeGaps({ missingVolumes, partialVolumes = [] }: BackupGaps): string[] {
+  return [
+    ...missingVolumes.map((volume) => `lacks the volume ${volume}`),
+    ...partialVolumes.map((volume) => `has an incomplete copy of the volume ${volume}`),
+  ];
 }
 
 /** The file `<name>.json` beside a backup. It is written after the backup has been read back, and a restore does not need it. */
@@ -57,7 +74,7 @@ export async function listBackups(location: BackupLocation, warn: (message: stri
 
 /**
  * Deletes the backups of `newest`'s cluster beyond the last `keep`, and the drafts of killed backups. It spares `newest`, whatever
- * the clocks say, the last backup without problems, and backups that have no summary.
+ * the clocks say, the last backup without problems, the last copy of each volume, and backups that have no summary.
  * @returns the names of the deleted backups
  */
 export async function applyRetention(
@@ -70,8 +87,17 @@ export async function applyRetention(
   const isOwn = (name: string): boolean => clusterOf(name) === clusterOf(newest.name);
   const others = (await listBackups(location, warn)).filter(({ name }) => isOwn(name) && name !== newest.name);
   const all = [...others, newest];
-  const lastGood = all.findLast(({ problems }) => problems.length === 0);
-  const expired = all.slice(0, -keep).flatMap((backup) => (backup === lastGood ? [] : backup.name));
+  // What follows a comma is a reason, which may differ between backups.
+  const names = (volumes: readonly string[]): string[] => volumes.map((text) => text.replace(/,.*/, ''));
+  const missing = (backup: BackupGaps): string[] => names(backup.missingVolumes);
+  const flawed = (backup: BackupGaps): string[] => [...missing(backup), ...(backup.partialVolumes ?? [])];
+  const spared = [
+    all.findLast((backup) => allProblems(backup).length === 0),
+    ...[missing, flawed].flatMap((gaps) =>
+      gaps(newest).map((volume) => all.findLast((backup) => !gaps(backup).includes(volume))),
+    ),
+  ];
+  const expired = all.slice(0, -keep).flatMap((backup) => (spared.includes(backup) ? [] : backup.name));
   const drafts = (await location.list()).filter((name) => isOwn(name) && name.endsWith('.part'));
   for (const name of [...expired.flatMap((one) => [one, `${one}.json`]), ...drafts]) await location.delete(name);
   return expired;

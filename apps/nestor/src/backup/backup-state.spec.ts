@@ -42,6 +42,8 @@ it('names the volumes of workers and of servers that are down', () => {
   ]);
   expect(gapsOf({ version: '1.0.0', servers: ['a', 'b'], volumes }, reports)).toEqual({
     missingVolumes: ['shop/b on b', 'shop/w on w, which is not in the cluster'],
+    partialVolumes: [],
     problems: ['b: it does not respond'],
+    namespaceProblems: [],
   });
 });

@@ -6,13 +6,15 @@ import { type LocalServer } from '../server/local-server';
 import { type StatusSection } from '../server/server-task';
 import { storeKeyOf } from '../server/store-lock';
 import { UserError } from '../user-error';
-import { type BackupSummary } from './backup-catalog';
+import { type BackupSummary, describeGaps } from './backup-catalog';
 
 /** What all servers know about backups. Written under the lock of backups. */
 export interface BackupState {
   readonly last?: BackupSummary;
   /** A later backup that has not succeeded. It has no `error` while it runs, or if its process was killed. */
   readonly attempt?: { readonly server: string; readonly startedAt: number; readonly error?: string };
+  /** The names of failed and killed backups, whose files may exist. The next complete backup deletes them. */
+  readonly unverified?: readonly string[];
 }
 
 export interface Schedule {
@@ -71,7 +73,8 @@ export function describeState(
     last === undefined
       ? 'last backup: none'
       : `last backup: ${formatTime(Date.parse(last.createdAt))}, ${last.url} (by ${last.server})`,
-    ...(last?.missingVolumes ?? []).map((volume) => `the last backup lacks the volume ${volume}`),
+    ...(last === undefined ? [] : describeGaps(last)).map((gap) => `the last backup ${gap}`),
+    ...(last?.namespaceProblems ?? []).map((problem) => `the last backup is incomplete: ${problem}`),
   ];
   const problems = (last?.problems ?? []).map((problem) => `the last backup is incomplete: ${problem}`);
   if (attempt !== undefined) {

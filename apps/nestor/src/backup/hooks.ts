@@ -16,7 +16,7 @@ export interface Hook {
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** A pod must not hold up the backup of the cluster for ever. */
-const MAX_TIMEOUT_MS = 30 * 60_000;
+export const MAX_TIMEOUT_MS = 30 * 60_000;
 const MAX_OUTPUT_LENGTH = 300;
 
 /** Reads Velero's annotations. Like Velero, it uses the default for an invalid `timeout` or `on-error`. */

@@ -11,14 +11,21 @@ export interface ServerReport {
   readonly saved: string[];
   /** The volumes whose data is not, because of a problem. */
   readonly skipped: string[];
+  /** The saved volumes that lack files, or may be inconsistent. Older versions omit this field and the next. */
+  readonly partial?: string[];
+  readonly namespaceProblems?: string[];
   readonly problems: string[];
   readonly notes: string[];
 }
 
 export const reportFile = 'report.json';
 
+export function reportPath(machine: string): string {
+  return `nodes/${machine}/${reportFile}`;
+}
+
 export function packReport(server: string, report: ServerReport): Buffer[] {
-  return packFile(`nodes/${server}/${reportFile}`, Buffer.from(JSON.stringify(report)));
+  return packFile(reportPath(server), Buffer.from(JSON.stringify(report)));
 }
 
 /**
@@ -60,5 +67,9 @@ export function gapsOf(backup: BackupManifest, reports: ReadonlyMap<string, Serv
   const problems = machines.flatMap((machine) =>
     (reports.get(machine)?.problems ?? ['its report is missing']).map((problem) => `${machine}: ${problem}`),
   );
-  return { missingVolumes, problems };
+  const partialVolumes = backup.volumes
+    .filter(({ name, node }) => reports.get(node)?.partial?.includes(name))
+    .map(({ name, node, claim }) => `${claim ?? name} on ${node}`);
+  const namespaceProblems = machines.flatMap((machine) => reports.get(machine)?.namespaceProblems ?? []);
+  return { missingVolumes, partialVolumes, problems, namespaceProblems };
 }

@@ -53,7 +53,7 @@ export function holderRequests(directory: ServerDirectory) {
     async *pack(node: string, name: string): AsyncGenerator<Buffer> {
       const volume = (await heldFor(node)).find((one) => one.name === name);
       if (volume === undefined) throw new UserError(`this server holds no volume ${name} for ${node}`);
-      yield* packTree(volume.directory, name, () => undefined);
+      yield* packTree(volume.directory, name);
       yield endOfArchive;
     },
     release: async (node: string): Promise<void> => {
@@ -99,9 +99,11 @@ export async function receiveVolumes(receiver: Receiver, holder: string): Promis
     await rmdir(target)
       .catch(ignoreMissing)
       .catch((cause: unknown) => {
-        throw new UserError(`${target} already has files; stop its pods and move it away, to get the restored data`, {
-          cause,
-        });
+        const choice = `To keep them, delete ${name} below server/restored-volumes on ${holder}`;
+        throw new UserError(
+          `${target} already has files; stop its pods and move it away, to get the restored data. ${choice}`,
+          { cause },
+        );
       });
     await removeDirectory(staging);
     for (const part of ['data', 'scratch']) await mkdir(join(staging, part), { recursive: true, mode: 0o700 });

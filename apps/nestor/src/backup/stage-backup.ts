@@ -1,7 +1,8 @@
 import { mkdir, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { exists, ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
 import { restoreSnapshot } from '#store';
+import { pathsIn, volumeFolders } from '../data-directory/stored-volumes';
 import { type ServerAddress, type ServerDirectory } from '../server/server-directory';
 import { peerUrl } from '../server/server-ports';
 import { type BackupManifest, type Manifest } from '../snapshot/archive';
@@ -62,8 +63,12 @@ export async function installBackup(
   for (const machine of machinesOf(backup)) {
     const folder = join('nodes', machine);
     await rm(join(unpacked, folder, reportFile), { force: true });
-    const hasVolumes = backup.volumes.some(({ node }) => node === machine) && (await exists(join(unpacked, folder)));
-    if (hasVolumes) await move(folder, join(machine === self.name ? directory.nodes : heldFolder(directory), machine));
+    // Each volume has a record, also one that the backup lacks or that has no PersistentVolume any more.
+    if (pathsIn(join(unpacked, folder, 'volume-records')).length === 0) continue;
+    const target = join(machine === self.name ? directory.nodes : heldFolder(directory), machine);
+    // A reset worker has these folders. The rename fails unless its folder of volumes is empty.
+    await removeDirectory(join(target, 'volume-records'));
+    for (const part of volumeFolders) await move(join(folder, part), join(target, part));
   }
   await removeDirectory(root);
   // One syncfs(2) instead of an fsync(2) for each file.

@@ -7,14 +7,21 @@ import { readKnownServers, storeAddressOf } from '../server/server-access';
 import { type ServerAddress } from '../server/server-directory';
 import { withClusterLock } from '../server/store-lock';
 import { askServer, streamFromServer } from '../server/supervisor-client';
-import { ArchiveWriter, readArchive } from '../snapshot/archive';
+import { ArchiveError, ArchiveWriter, readArchive } from '../snapshot/archive';
 import { storeEntry } from '../snapshot/archive-layout';
 import { packKeys } from '../snapshot/export-cluster';
 import { packNodeFolders, packVolumeRecord } from '../snapshot/local-volumes';
 import { readSavedConfig } from '../snapshot/saved-config';
 import { readFromMembers } from '../snapshot/store-reader';
 import { UserError } from '../user-error';
-import { applyRetention, backupName, type BackupSummary, writeSummary } from './backup-catalog';
+import {
+  allProblems,
+  applyRetention,
+  backupName,
+  type BackupSummary,
+  describeGaps,
+  writeSummary,
+} from './backup-catalog';
 import { type BackupState, readState, writeState } from './backup-state';
 import { type ClusterVolume, listClusterVolumes, listWorkers } from './cluster-volumes';
 import { encrypt } from './encryption';
@@ -23,6 +30,8 @@ import { type BackupLocation, type WriteChunk } from './location';
 import { locationOptionsOf, readKey, withLocation } from './open-location';
 import { gapsOf, packReport, readBackup, reportFile, type ServerReport } from './read-backup';
 import { SILENCE_MS, workerSource } from './worker-source';
+
+const MAX_UNVERIFIED = 200;
 
 export interface BackupRequest {
   readonly say: (line: string) => void;
@@ -43,40 +52,62 @@ export function takeBackup(server: LocalServer, request: BackupRequest): Promise
     const attempt = { server: server.self.name, startedAt: systemClock.now() };
     const { say } = request;
     let { last } = state;
-    await writeState(store, server, { last, attempt });
+    const createdAt = new Date(attempt.startedAt).toISOString();
+    const name = backupName(server.cluster.name, createdAt, server.config.options.backupKeyFile !== undefined);
+    const unverified = [...(state.unverified ?? []), name].slice(-MAX_UNVERIFIED);
+    await writeState(store, server, { last, attempt, unverified });
     try {
       await withLocation(locationOptionsOf(server), async (location) => {
-        last = await writeVerified(server, location, { say, signal: AbortSignal.any([request.signal, lost]) });
+        last = await writeVerified(
+          server,
+          location,
+          { name, createdAt },
+          { say, signal: AbortSignal.any([request.signal, lost]) },
+        );
+        unverified.pop();
+        if (allProblems(last).length + describeGaps(last).length === 0)
+          await deleteUnverified(location, unverified.splice(0), say);
         const deleted = await applyRetention(location, last, server.config.options.backupRetention, say).catch(
           (cause: unknown) => {
             throw new UserError(`the backup is written, but old ones remain: ${errorMessage(cause)}`, { cause });
           },
         );
-        for (const name of deleted) say(`Deleted the old backup ${name}.`);
+        for (const old of deleted) say(`Deleted the old backup ${old}.`);
       });
     } catch (error) {
       // Without this record, the status reports the backup as interrupted.
-      await writeState(store, server, { last, attempt: { ...attempt, error: errorMessage(error) } }).catch(
+      await writeState(store, server, { last, unverified, attempt: { ...attempt, error: errorMessage(error) } }).catch(
         () => undefined,
       );
       throw error;
     }
-    await writeState(store, server, { last });
+    await writeState(store, server, { last, unverified });
     return last;
   });
+}
+
+async function deleteUnverified(
+  location: BackupLocation,
+  names: readonly string[],
+  say: BackupRequest['say'],
+): Promise<void> {
+  const files = names.length === 0 ? [] : await location.list();
+  for (const name of names.filter((one) => files.includes(one) && !files.includes(`${one}.json`))) {
+    await location.delete(name);
+    say(`Deleted ${name}, which was never verified.`);
+  }
 }
 
 async function writeVerified(
   server: LocalServer,
   location: BackupLocation,
+  { name, createdAt }: Pick<BackupSummary, 'name' | 'createdAt'>,
   request: BackupRequest,
 ): Promise<BackupSummary> {
   const { say, signal } = request;
   const key = await readKey(server.config.options.backupKeyFile);
   // Finds a wrong bucket or wrong credentials before any container is paused.
   await location.list();
-  const createdAt = new Date().toISOString();
-  const name = backupName(server.cluster.name, createdAt, key !== undefined);
   let bytes = 0;
   say(`Writing ${location.urlOf(name)}`);
   await location.write(name, (write) => {
@@ -112,8 +143,11 @@ async function writeVerified(
     await writeSummary(location, summary);
     return summary;
   } catch (cause) {
-    await location.delete(name).catch((error: unknown) => say(`Note: ${errorMessage(error)}.`));
-    throw new UserError(`cannot verify the backup: ${errorMessage(cause)}`, { cause });
+    // A backup that could not be read back may well be intact.
+    const isDamaged = (cause as Error).cause instanceof ArchiveError;
+    if (isDamaged) await location.delete(name).catch((error: unknown) => say(`Note: ${errorMessage(error)}.`));
+    const kept = isDamaged ? '' : `; ${location.urlOf(name)} is kept until the next complete backup`;
+    throw new UserError(`cannot verify the backup: ${errorMessage(cause)}${kept}`, { cause });
   }
 }
 
@@ -166,7 +200,7 @@ async function addWorker(
     signal.throwIfAborted();
     return archive.add(entriesOfSkipped(worker.name, volumes, error));
   }
-  await exportVolumes({ dataDir: directory.root }, source, volumes, (chunk) => archive.add([chunk]));
+  await exportVolumes({ dataDir: directory.root }, source, volumes, (chunk) => archive.add([chunk]), signal);
 }
 
 /** The records make pods wait after a restore, instead of starting with empty volumes. */

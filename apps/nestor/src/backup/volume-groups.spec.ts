@@ -1,5 +1,7 @@
 import { type Pod } from '#api';
-import { hookOf } from './hooks';
+import { HookBudget } from './hook-budget';
+import { hookOf, type HookPhase } from './hooks';
+import { NamespaceMessages } from './namespace-messages';
 import { betweenHooks, groupVolumes } from './volume-groups';
 
 function pod(name: string, hooks: Record<string, string> = {}, claims: string[] = []): Pod {
@@ -17,17 +19,19 @@ function pod(name: string, hooks: Record<string, string> = {}, claims: string[] 
 }
 
 async function run(pods: Pod[], copy = (): Promise<void> => Promise.resolve()) {
-  const [calls, problems, notes]: [string[], string[], string[]] = [[], [], []];
+  const calls: string[] = [];
+  const [problems, notes] = [new NamespaceMessages(), new NamespaceMessages()];
   const isCopied = await betweenHooks(
     pods,
     async (_, { command: [program = ''] }) => {
       calls.push(program);
       if (program === 'fail') throw new Error('exit code 1');
+      if (program === 'shout') throw new Error('\x1b[31m\n'.repeat(10_000));
     },
     { problems, notes },
     () => (calls.push('copy'), copy()),
   ).catch((error: Error) => error.message);
-  return { calls, problems, notes, isCopied };
+  return { calls, problems: problems.lines(), notes: notes.lines(), isCopied };
 }
 
 it.each([
@@ -63,7 +67,7 @@ it('copies nothing after a failed pre hook, and still runs the post hooks', asyn
   const pods = [pod('a', { 'pre.command': 'lock', 'post.command': 'unlock' }), pod('b', { 'pre.command': 'fail' })];
   expect(await run(pods)).toMatchObject({
     calls: ['lock', 'fail', 'unlock'],
-    problems: ['the pre hook of pod n/b failed: exit code 1'],
+    problems: ['namespace n: the pre hook of pod n/b failed: exit code 1'],
     isCopied: false,
   });
 });
@@ -77,4 +81,26 @@ it('only notes an invalid timeout, and the failure of a hook that may continue',
 it('runs the post hook after a failed copy', async () => {
   const result = await run([pod('a', { 'post.command': 'unlock' })], () => Promise.reject(new Error('disk full')));
   expect(result).toMatchObject({ calls: ['copy', 'unlock'], isCopied: 'disk full' });
+});
+
+it('reports the output of many failing hooks as a few short lines of text', async () => {
+  const { problems } = await run(
+    Array.from({ length: 50 }, (_, index) => pod(`p${index}`, { 'post.command': 'shout' })),
+  );
+  expect(problems).toHaveLength(6);
+  for (const problem of problems) expect(problem).toMatch(/^namespace n: [ -~]{1,600}$/);
+});
+
+it('stops the slow hooks of a namespace, and leaves time for its post hooks and for other namespaces', async () => {
+  let now = 0;
+  const budget = new HookBudget({ monotonic: () => now });
+  const hook = hookOf(pod('a', { command: 'hang', timeout: '20m' }), 'pre', jest.fn())!;
+  const minutes = async (namespace: string, phase: HookPhase): Promise<number> => {
+    const start = now;
+    await budget.spend(namespace, phase, hook, async ({ timeoutMs }) => void (now += timeoutMs));
+    return (now - start) / 60_000;
+  };
+  expect([await minutes('a', 'pre'), await minutes('a', 'pre')]).toEqual([20, 10]);
+  await expect(minutes('a', 'pre')).rejects.toThrow('used up their time');
+  expect([await minutes('a', 'post'), await minutes('b', 'pre'), await minutes('c', 'pre')]).toEqual([20, 20, 1]);
 });

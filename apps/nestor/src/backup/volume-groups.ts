@@ -1,7 +1,7 @@
 import { type Pod } from '#api';
 import { type DeepReadonly, errorMessage } from '#machinery';
 import { type Hook, hookOf, type HookPhase } from './hooks';
-import { type ServerReport } from './read-backup';
+import { type NamespaceMessages } from './namespace-messages';
 
 /** Volumes that are copied at the same moment, with the running pods that use them. */
 export interface VolumeGroup {
@@ -35,6 +35,8 @@ export function groupVolumes(
   return groups;
 }
 
+export type HookRunner = (pod: DeepReadonly<Pod>, hook: Hook, phase: HookPhase) => Promise<void>;
+
 /**
  * Calls `copy` between the pre and the post hooks of the pods, unless a pre hook fails. The post hook of a pod runs whenever its pre
  * hook has had its turn, since it may have to release a lock.
@@ -42,19 +44,20 @@ export function groupVolumes(
  */
 export async function betweenHooks(
   pods: readonly DeepReadonly<Pod>[],
-  exec: (pod: DeepReadonly<Pod>, hook: Hook) => Promise<void>,
-  { problems, notes }: Pick<ServerReport, 'problems' | 'notes'>,
+  exec: HookRunner,
+  { problems, notes }: Record<'problems' | 'notes', NamespaceMessages>,
   copy: () => Promise<void>,
 ): Promise<boolean> {
   const run = async (pod: DeepReadonly<Pod>, phase: HookPhase): Promise<boolean> => {
-    const name = `pod ${pod.metadata?.namespace}/${pod.metadata?.name}`;
-    const hook = hookOf(pod, phase, (message) => notes.push(`${name}: ${message}`));
+    const namespace = pod.metadata?.namespace ?? '';
+    const name = `pod ${namespace}/${pod.metadata?.name}`;
+    const hook = hookOf(pod, phase, (message) => notes.add(namespace, `${name}: ${message}`));
     try {
-      if (hook !== undefined) await exec(pod, hook);
+      if (hook !== undefined) await exec(pod, hook, phase);
       return true;
     } catch (error) {
       const mayContinue = hook?.onError === 'Continue';
-      (mayContinue ? notes : problems).push(`the ${phase} hook of ${name} failed: ${errorMessage(error)}`);
+      (mayContinue ? notes : problems).add(namespace, `the ${phase} hook of ${name} failed: ${errorMessage(error)}`);
       return mayContinue;
     }
   };

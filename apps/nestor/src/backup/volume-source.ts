@@ -1,12 +1,12 @@
 import { type FileHandle, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorMessage } from '#machinery';
 import { exists, measureDirectory } from '#process/host';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { type Manifest } from '../snapshot/archive';
 import { whileWritersPause } from '../snapshot/export-cluster';
 import { findLocalVolumes, type LocalVolume, packVolumeData } from '../snapshot/local-volumes';
 import { type WriteChunk } from './location';
-import { type ServerReport } from './read-backup';
 
 /** The node agent evicts pods when less than a tenth of the disk is free. */
 const MIN_FREE_SHARE = 0.15;
@@ -17,6 +17,12 @@ export type SourceVolume = LocalVolume & { readonly exists: boolean };
 export interface CopyRequest {
   readonly volumes: readonly string[];
   readonly mayPause: boolean;
+}
+
+export interface CopyReport {
+  /** By the name of a volume: why its copy lacks files, or may be inconsistent. */
+  readonly flaws: Map<string, string>;
+  readonly notes: string[];
 }
 
 /** The local volumes of one node. */
@@ -30,7 +36,7 @@ export interface VolumeSource {
   copy(
     request: CopyRequest,
     write: WriteChunk,
-    report: Pick<ServerReport, 'problems' | 'notes'>,
+    report: CopyReport,
     around: (copy: () => Promise<void>) => Promise<void>,
   ): Promise<void>;
 }
@@ -56,18 +62,29 @@ export async function localSource(
   return {
     node: node.name,
     volumes: all,
-    async copy({ volumes: names, mayPause }, write, { notes, problems }, around) {
+    async copy({ volumes: names, mayPause }, write, { notes, flaws }, around) {
       const volumes = all.filter(({ name }) => names.includes(name));
       const spool = await openSpool(join(directory.nodes, node.name), volumes);
       const target: WriteChunk = spool === undefined ? write : (chunk) => spool.writeFile(chunk);
+      let hasBegun = false;
       const pack = async (): Promise<void> => {
+        hasBegun = true;
         for (const volume of volumes) {
-          const entries = packVolumeData(volume, (note) => notes.push(note));
+          const entries = packVolumeData(
+            volume,
+            (note) => notes.push(note),
+            (flaw) => flaws.set(volume.name, flaw),
+          );
           await writeAll(target, entries, signal);
         }
       };
+      const notPaused = (reason: string): void => names.forEach((name) => flaws.set(name, reason));
       const packPaused = (): Promise<void> =>
-        whileWritersPause(directory, { ...node, volumes }, (problem) => problems.push(problem), pack);
+        whileWritersPause(directory, { ...node, volumes }, notPaused, pack).catch((error: unknown) => {
+          if (hasBegun) throw error;
+          notPaused(`cannot pause containers: ${errorMessage(error)}`);
+          return pack();
+        });
       try {
         await around(mayPause ? packPaused : pack);
         if (spool !== undefined)

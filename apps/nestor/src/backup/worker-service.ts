@@ -5,6 +5,7 @@ import { errorMessage } from '#machinery';
 import { removeDirectory } from '#process/host';
 import { type Logger } from '#telemetry';
 import { type DataDirectory } from '../data-directory/data-directory';
+import { hasOnlyVolumes } from '../data-directory/stored-volumes';
 import { identityDirectory } from '../server/node-process';
 import { serverPorts } from '../server/server-ports';
 import { SupervisorApi } from '../server/supervisor-api';
@@ -50,7 +51,7 @@ export async function serveVolumes(worker: Worker): Promise<() => void> {
  */
 async function fetchRestoredVolumes({ directory, node, servers, logger, signal }: Worker): Promise<void> {
   const received = join(directory.restore, 'incoming');
-  let isNew = !existsSync(directory.nodes);
+  let isNew = hasOnlyVolumes(directory.nodes);
   if (!isNew && !existsSync(received)) return;
   await mkdir(received, { recursive: true, mode: 0o700 });
   const tls = tlsOf(directory, 'client.pem');

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage, formatTime, systemClock } from '#machinery';
-import { type BackupSummary, listBackups } from '../backup/backup-catalog';
+import { allProblems, type BackupSummary, describeGaps, listBackups } from '../backup/backup-catalog';
 import { type BackupState, dueAt, scheduleOf } from '../backup/backup-state';
 import { decrypt } from '../backup/encryption';
 import { exportVolumes } from '../backup/export-volumes';
@@ -33,14 +33,15 @@ export async function createBackup({ dataDir, output }: ServerOptions & OutputOp
   if (output === 'json') reserveStandardOutput();
   const summary = await backUp(await readLocalServer(dataDir));
   if (output === 'json') printJson(summary);
-  if (summary.problems.length > 0) throw new UserError(`the backup is incomplete:\n  ${summary.problems.join('\n  ')}`);
+  const problems = allProblems(summary);
+  if (problems.length > 0) throw new UserError(`the backup is incomplete:\n  ${problems.join('\n  ')}`);
 }
 
 /** Takes a backup, and prints its progress and what it lacks. */
 export async function backUp(server: LocalServer): Promise<BackupSummary> {
   const summary = (await withInterruption((signal) => takeBackup(server, { say: console.log, signal })))!;
   console.log(`Verified ${summary.url}: ${bytes(summary.bytes)}, local volumes: ${summary.volumes}.`);
-  for (const volume of summary.missingVolumes) warn(`the backup lacks the volume ${volume}`);
+  for (const gap of describeGaps(summary)) warn(`the backup ${gap}`);
   if (server.config.options.backupKeyFile === undefined)
     warn('it is not encrypted, and has all Secrets and keys; set backupKeyFile in cluster.yaml to encrypt backups');
   return summary;
@@ -73,7 +74,7 @@ export async function sendVolumes({ dataDir }: ServerOptions): Promise<void> {
   const { directory, self, cluster } = await readLocalServer(dataDir);
   await withInterruption(async (signal) => {
     const source = await localSource(directory, { ...self, cluster: cluster.name }, signal);
-    await exportVolumes({ dataDir }, source, claims, writeToParent);
+    await exportVolumes({ dataDir }, source, claims, writeToParent, signal);
   });
 }
 
@@ -96,16 +97,14 @@ export async function showBackups(
   if (options.output === 'json') return printJson(backups);
   if (backups.length === 0)
     return console.log(`There are no backups${location ? ` in ${location}` : '. Take one with nestor server backup'}.`);
-  const rows = backups.map(
-    ({ createdAt, bytes: size, volumes, missingVolumes: { length: missing }, problems, server, url }) => [
-      formatTime(Date.parse(createdAt)),
-      problems.length > 0 ? 'incomplete' : 'verified',
-      bytes(size),
-      `${volumes}/${volumes + missing}`,
-      server,
-      url,
-    ],
-  );
+  const rows = backups.map(({ createdAt, bytes: size, volumes, server, url, ...gaps }) => [
+    formatTime(Date.parse(createdAt)),
+    allProblems(gaps).length > 0 ? 'incomplete' : 'verified',
+    bytes(size),
+    `${volumes}/${volumes + gaps.missingVolumes.length}`,
+    server,
+    url,
+  ]);
   console.log(alignColumns([['CREATED', 'STATE', 'SIZE', 'VOLUMES', 'SERVER', 'BACKUP'], ...rows]));
 }
 

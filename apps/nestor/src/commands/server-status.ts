@@ -1,6 +1,7 @@
 import { clusterStatus, describeCluster } from '../server/cluster-status';
 import { serverDirectory } from '../server/server-directory';
 import { type OutputOptions, printJson } from '../terminal/output';
+import { terminalText } from '../terminal/terminal-text';
 import { UserError } from '../user-error';
 
 /** `nestor status` on a server. Fails if anything in the cluster is wrong. */
@@ -8,5 +9,6 @@ export async function printClusterStatus(options: OutputOptions & { readonly dat
   const status = await clusterStatus(serverDirectory(options.dataDir));
   if (options.output === 'json') printJson(status);
   else console.log(describeCluster(status));
-  if (!status.healthy) throw new UserError(`the cluster is not healthy:\n  ${status.problems.join('\n  ')}`);
+  if (!status.healthy)
+    throw new UserError(`the cluster is not healthy:\n  ${status.problems.map(terminalText).join('\n  ')}`);
 }

@@ -1,6 +1,7 @@
 import { resources } from '#api';
 import { errorMessage, isConditionTrue, systemClock } from '#machinery';
 import { type KeyValueStore, type StoreOperator } from '#store';
+import { type BackupGaps } from '../backup/backup-catalog';
 import { asAdministrator } from '../client/administrator';
 import { operate, operateEach } from '../client/store-connection';
 import { version } from '../installation';
@@ -82,7 +83,9 @@ function clusterOf(local: LocalServer, store: KeyValueStore, wantsBackup: boolea
     restart: (name) => ask(name, 'upgrade/restart'),
     backUp: async () => {
       if (!wantsBackup) return;
-      const { problems } = await backUp(local).catch((error: unknown) => ({ problems: [errorMessage(error)] }));
+      const failed = (error: unknown): BackupGaps => ({ missingVolumes: [], problems: [errorMessage(error)] });
+      const { problems, namespaceProblems = [] } = await backUp(local).catch(failed);
+      for (const problem of namespaceProblems) console.error(`Note: ${problem}.`);
       if (problems.length === 0) return;
       throw new UserError(
         `the backup failed, so no server was restarted:\n  ${problems.join('\n  ')}\nCorrect that, or upgrade with --no-backup.`,

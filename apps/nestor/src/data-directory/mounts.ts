@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
+import { posix } from 'node:path';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
@@ -10,18 +11,46 @@ export function mountsBelow(mountInfo: string, directory: string): string[] {
   return mountInfo
     .split('\n')
     .map((line) => unescapePath(line.split(' ')[4] ?? ''))
-    .filter((path) => path === directory || path.startsWith(`${directory}/`))
+    .filter((path) => isWithin(path, directory))
     .sort((a, b) => b.length - a.length);
 }
 
-/** Unmounts everything at and below a directory: memory-backed volumes, and bind mounts for subPath. */
-export async function unmountTree(directory: string): Promise<void> {
-  if (process.platform !== 'linux' || !existsSync(directory)) return;
+/** Whether a mount shows one of the directories, or a part of one. Undefined if nothing is mounted on `mountPoint`. */
+export function isMountedFrom(
+  mountInfo: string,
+  mountPoint: string,
+  directories: readonly string[],
+): boolean | undefined {
+  const mounts = mountInfo
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' ', 5).map(unescapePath))
+    .map(([, , device, root = '', path = '']) => ({ device, root, path }))
+    .sort((a, b) => a.path.length - b.path.length);
+  const mount = mounts.findLast(({ path }) => path === mountPoint);
+  if (mount === undefined) return undefined;
+  return directories.some((directory) => {
+    const home = mounts.findLast(({ path }) => isWithin(directory, path));
+    if (home === undefined) return true;
+    return (
+      home.device === mount.device && isWithin(mount.root, posix.join(home.root, posix.relative(home.path, directory)))
+    );
+  });
+}
+
+/** Also true for the directory itself. */
+export function isWithin(path: string, directory: string): boolean {
+  return directory === '/' || `${path}/`.startsWith(`${directory}/`);
+}
+
+/** Unmounts everything at and below a directory, such as memory-backed volumes and subPaths. @returns the mount points */
+export async function unmountTree(directory: string): Promise<string[]> {
+  if (process.platform !== 'linux' || !existsSync(directory)) return [];
   // The table has no links in its paths. A mount that is not found would be deleted with its data.
   const root = await realpath(directory);
-  for (const path of mountsBelow(await readFile('/proc/self/mountinfo', 'utf8'), root)) {
-    await run('umount', ['-l', path]);
-  }
+  const mounts = mountsBelow(await readFile('/proc/self/mountinfo', 'utf8'), root);
+  for (const path of mounts) await run('umount', ['-l', path]);
+  return mounts;
 }
 
 /** Whitespace and backslashes in paths are escaped in octal. */

@@ -1,4 +1,5 @@
 import { delay, systemClock } from '#machinery';
+import { holdHostMutex } from '#process';
 import { connectStore, type KeyValueStore, StoreError } from '#store';
 import { silentLogger } from '#telemetry';
 import { toUserError } from '../client/store-connection';
@@ -28,7 +29,8 @@ export async function lockHolder(
 }
 
 /**
- * Runs `work` unless the same activity runs anywhere in the cluster. The lock of a killed process expires after 30 s.
+ * Runs `work` unless the same activity runs anywhere in the cluster. The lock of a killed process expires after 30 s, and its own
+ * server takes it over at once.
  * @param work its signal aborts if the lock is lost
  * @throws LockHeldError
  */
@@ -42,15 +44,22 @@ export async function withClusterLock<T>(
   const address = storeAddressOf(directory, readKnownServers(directory, self));
   const store = await connectStore({ ...address, clock: systemClock, random: Math.random, logger: silentLogger() });
   const ended = new AbortController();
+  const mutex = await holdHostMutex(key);
   try {
     const { id: lease } = await store.leaseGrant(TTL_SECONDS).catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error;
       throw new UserError(`the store is not available: ${error.message}; see nestor status`, { cause: error });
     });
-    const { succeeded } = await store.txn({
-      compare: [{ key, target: 'version', result: 'equal', operand: 0 }],
-      success: [{ type: 'put', request: { key, value: Buffer.from(self.name), lease } }],
-    });
+    const value = Buffer.from(self.name);
+    const [held] = (await store.range({ key })).kvs;
+    const isAbandoned = held !== undefined && value.equals(held.value);
+    const { succeeded } =
+      mutex === undefined
+        ? { succeeded: false }
+        : await store.txn({
+            compare: [{ key, target: 'mod', result: 'equal', operand: isAbandoned ? held.modRevision : 0 }],
+            success: [{ type: 'put', request: { key, value, lease } }],
+          });
     if (!succeeded) {
       const holder = (await lockHolder(store, server, activity)) ?? 'a server';
       throw new LockHeldError(`another ${activity} is running on ${holder}; try again when it has ended`);
@@ -64,6 +73,7 @@ export async function withClusterLock<T>(
     throw toUserError(error);
   } finally {
     ended.abort();
+    await mutex?.release();
     await store.close();
   }
 }

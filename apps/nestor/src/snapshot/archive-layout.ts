@@ -1,4 +1,4 @@
-import { type TarHeader } from '#images/tar';
+import { maxPathLength, type TarHeader } from '#images/tar';
 
 /** The entries of a snapshot that have no counterpart in a data directory. */
 export const storeEntry = 'store.db';
@@ -9,8 +9,6 @@ const ownFiles =
   /^(store\.db|images\.json|pki\/[^/]+|registry\/(manifests\.json|blobs\/\w+\/\w+)|nodes\/[^/]+\/(volume-records\/[^/]+|report\.json))$/;
 /** A volume or a layer. What is in it comes from containers, and may be of any type. */
 const tree = /^(nodes\/[^/]+\/local-volumes|layers)\/[^/]+/;
-/** The limit of `LayerWriter`. */
-const maxPathLength = 3000;
 
 export class LayoutError extends Error {
   override readonly name = 'LayoutError';

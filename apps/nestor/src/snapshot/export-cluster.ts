@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +12,7 @@ import { readIdentity } from '../cluster/cluster-state';
 import { hasStoreMembers } from '../cluster/member-state';
 import { runtimeCandidates, type RuntimeOption } from '../cluster/runtime-choice';
 import { type DataDirectory } from '../data-directory/data-directory';
+import { isMountedFrom } from '../data-directory/mounts';
 import { UserError } from '../user-error';
 import { ArchiveWriter, type Manifest, type SavedConfig } from './archive';
 import { imagesEntry, storeEntry } from './archive-layout';
@@ -70,7 +71,7 @@ export async function exportCluster(
     await archive.add([...packFile(imagesEntry, Buffer.from(JSON.stringify(selection))), packDirectory('layers')]);
     for (const folder of selection.layerFolders) {
       const onDevice = (path: string): void => warn(`the device ${path} is not in the snapshot`);
-      await archive.add(packTree(join(directory.images, 'layers', folder), `layers/${folder}`, onDevice));
+      await archive.add(packTree(join(directory.images, 'layers', folder), `layers/${folder}`, { onDevice }));
     }
   }
   if (request.images !== 'none') await archive.add(packRegistry(directory, warn));
@@ -90,7 +91,9 @@ async function* packRegistry({ root }: DataDirectory, warn: (message: string) =>
   const list = await readPrivateFile(join(root, 'registry', 'manifests.json'));
   if (list === undefined) return;
   yield* [packDirectory('registry'), ...packFile('registry/manifests.json', Buffer.from(list))];
-  yield* packTree(join(root, 'registry', 'blobs'), 'registry/blobs', (path) => warn(`${path} is no blob`));
+  yield* packTree(join(root, 'registry', 'blobs'), 'registry/blobs', {
+    onDevice: (path) => warn(`${path} is no blob`),
+  });
 }
 
 /** @param work gets the number of paused containers, or undefined if the runtime cannot pause them */
@@ -105,9 +108,15 @@ export async function whileWritersPause(
   work: (containers?: number) => Promise<void>,
 ): Promise<void> {
   if (volumes.length === 0 || runtime === 'fake') return work(0);
-  // A subPath is mounted in the pod's folder, under the name of the pod's volume, so it may belong to any volume.
-  const isProtected = (hostPath: string): boolean =>
-    hostPath.split('/').some((part) => part === 'volume-subpaths' || volumes.some(({ name }) => name === part));
+  const mountInfo = process.platform === 'linux' ? await readFile('/proc/self/mountinfo', 'utf8') : '';
+  const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
+  const directories = volumes.map((volume) => real(volume.directory));
+  const isProtected = (hostPath: string): boolean => {
+    const parts = hostPath.split('/');
+    if (!parts.includes('volume-subpaths')) return volumes.some(({ name }) => parts.includes(name));
+    // A subPath is a bind mount in the pod's folder. One that this process cannot see may belong to any volume.
+    return isMountedFrom(mountInfo, real(hostPath), directories) ?? true;
+  };
   const native = join(directory.root, 'native');
   if (existsSync(native)) return whileNativeWritersPause(native, isProtected, systemClock, work);
   const docker = connectToDocker();

@@ -1,9 +1,10 @@
-import { readdir } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { packDirectory, packFile, packTree } from '#images/tar';
 import { readPrivateFile } from '#pki';
 import { exists, ignoreCodes } from '#process/host';
 import { type DataDirectory } from '../data-directory/data-directory';
+import { terminalText } from '../terminal/terminal-text';
 
 /** A volume of the class `local-path`, as the node agent keeps it. */
 export interface LocalVolume {
@@ -23,6 +24,7 @@ export async function findLocalVolumes({ nodes }: Pick<DataDirectory, 'nodes'>):
     for (const name of new Set([...(await namesIn(folder)), ...(await namesIn(records))])) {
       if (name === 'lost+found' || name.endsWith('.tmp')) continue;
       const own = join(folder, name);
+      if ((await stat(own).catch(ignoreCodes('ENOENT')))?.isDirectory() === false) continue;
       const record = JSON.parse((await readPrivateFile(join(records, name))) ?? '{}') as Partial<
         Record<string, string>
       >;
@@ -50,7 +52,8 @@ export async function* packLocalVolumes(
     const { node, name, directory } = volume;
     if (volumes[index - 1]?.node !== node) yield* packNodeFolders(node);
     yield* packVolumeRecord(volume);
-    if (await exists(directory)) yield* packVolumeData(volume, warn);
+    if (await exists(directory))
+      yield* packVolumeData(volume, warn, (flaw) => warn(`the volume ${name} is saved only in part: ${flaw}`));
     else warn(`the volume ${name} is not in the snapshot: its directory ${directory} is missing`);
   }
 }
@@ -68,12 +71,21 @@ export function packVolumeRecord(volume: Omit<LocalVolume, 'directory'>): Buffer
   return packFile(`nodes/${volume.node}/volume-records/${volume.name}`, Buffer.from(volumeRecord(volume)));
 }
 
+/** @param onFlaw called at most once, if files are left out or incomplete */
 export async function* packVolumeData(
   { node, name, directory }: LocalVolume,
   warn: (message: string) => void,
+  onFlaw: (flaw: string) => void,
 ): AsyncGenerator<Buffer> {
-  let devices = 0;
-  yield* packTree(directory, `nodes/${node}/local-volumes/${name}`, () => devices++);
+  const tree = `nodes/${node}/local-volumes/${name}`;
+  let [devices, failures, first] = [0, 0, ''];
+  const onFailure = (path: string, reason: string): void => {
+    if (failures++ > 0) return;
+    const shown = Buffer.from(path.slice(tree.length + 1), 'latin1').toString() || '.';
+    first = terminalText(`${shown.length > 100 ? `${shown.slice(0, 100)}…` : shown}: ${reason}`);
+  };
+  yield* packTree(directory, tree, { onDevice: () => devices++, onFailure });
+  if (failures > 0) onFlaw(failures === 1 ? first : `${first} (and ${failures - 1} more)`);
   if (devices > 0) warn(`${devices} device files of the volume ${name} are not in the snapshot`);
 }
 

@@ -28,7 +28,7 @@ export async function writeFile(
     if (canChown(attributes)) await handle.chown(attributes.uid, attributes.gid);
     // After chown(2), which clears the set-user-ID and set-group-ID bits.
     await handle.chmod(modeOf(attributes));
-    await handle.utimes(attributes.mtime, attributes.mtime);
+    await handle.utimes(...fileTimes(attributes));
   } finally {
     await handle.close();
   }
@@ -41,7 +41,7 @@ export function writeFileSync(path: PathLike, content: Buffer, attributes: Attri
     sync.writeFileSync(fd, content);
     if (canChown(attributes)) sync.fchownSync(fd, attributes.uid, attributes.gid);
     sync.fchmodSync(fd, modeOf(attributes));
-    sync.futimesSync(fd, attributes.mtime, attributes.mtime);
+    sync.futimesSync(fd, ...fileTimes(attributes));
   } finally {
     sync.closeSync(fd);
   }
@@ -51,13 +51,18 @@ export function writeFileSync(path: PathLike, content: Buffer, attributes: Attri
 export async function setAttributes(path: PathLike, attributes: Attributes): Promise<void> {
   if (canChown(attributes)) await fs.lchown(path, attributes.uid, attributes.gid);
   await fs.chmod(path, modeOf(attributes));
-  await fs.lutimes(path, attributes.mtime, attributes.mtime);
+  await fs.lutimes(path, ...fileTimes(attributes));
 }
 
 export async function makeSymlink(path: PathLike, target: string, attributes: Attributes): Promise<void> {
   await fs.symlink(Buffer.from(target, 'latin1'), path);
   if (canChown(attributes)) await fs.lchown(path, attributes.uid, attributes.gid);
-  await fs.lutimes(path, attributes.mtime, attributes.mtime);
+  await fs.lutimes(path, ...fileTimes(attributes));
+}
+
+/** Access and modification time. Node replaces a negative number by the current time, but not a numeric string. */
+function fileTimes({ mtime }: Attributes): [string, string] {
+  return [String(mtime), String(mtime)];
 }
 
 /** The mode without set-user-ID and set-group-ID bits if the file cannot get its owner. */

@@ -49,7 +49,7 @@ export interface Place {
 const maxLinks = 40;
 const maxNameLength = 255;
 /** The kernel's limit is 4096 bytes, including the path of the layer's directory. */
-const maxPathLength = 3000;
+export const maxPathLength = 3000;
 
 /**
  * The files of a layer that have been unpacked so far. The tree is complete, because a layer starts as an empty directory to

@@ -1,7 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { hasProgram, tryProgram } from '#process/host';
+import { readAtMost } from '#machinery';
+import { hasProgram } from '#process/host';
+
+const maxDumpBytes = 256 * 2 ** 20;
 
 /**
  * Whether to apply an extended attribute from an image: only file capabilities and `user.*`. Attributes of overlayfs would change
@@ -38,17 +41,20 @@ export async function setXattrs(root: string, wanted: XattrsByPath): Promise<str
   }
 }
 
-/** Reads the wanted attributes in a tree, without following links. Empty if `getfattr` (Debian: `attr`) is not installed. */
+/**
+ * Reads the wanted attributes in a tree, without following links. Empty if `getfattr` (Debian: `attr`) is not installed.
+ * @throws if they are too large to hold in memory
+ */
 export async function getXattrs(root: string): Promise<XattrsByPath> {
   if (!(await hasProgram('getfattr'))) return new Map();
-  // The exit code is not 0 if a file has disappeared meanwhile.
-  const { stdout } = await tryProgram('getfattr', ['-RPh', '--dump', '--match=-', '--encoding=hex', '.'], {
-    cwd: root,
-  });
+  // Its exit code is ignored, because it is not 0 if a file has disappeared meanwhile.
+  const args = ['-RPh', '--dump', '--match=^user[.]|^security[.]capability$', '--encoding=hex', '.'];
+  const child = spawn('getfattr', args, { cwd: root, stdio: ['ignore', 'pipe', 'ignore'] });
+  const tooLarge = (): Error => new Error(`they have more than ${maxDumpBytes / 2 ** 21} MiB`);
+  const reading = readAtMost(child.stdout, maxDumpBytes, tooLarge).finally(() => child.kill());
+  const [dump] = await Promise.all([reading, once(child, 'close')]);
   const found = new Map<string, ReadonlyMap<string, Buffer>>();
-  for (const [, shown = '', lines = ''] of Buffer.from(stdout)
-    .toString('latin1')
-    .matchAll(/^# file: (.*)\n((?:.+\n)*)/gm)) {
+  for (const [, shown = '', lines = ''] of dump.toString('latin1').matchAll(/^# file: (.*)\n((?:.+\n)*)/gm)) {
     const path = shown.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
     const attributes = [...lines.matchAll(/^(.*)=0x(\w*)$/gm)]
       .map(([, name = '', hex = '']) => [name, Buffer.from(hex, 'hex')] as const)

@@ -68,7 +68,7 @@ it('writes the size of a file of more than 8 GiB', async () => {
     fs.writeSync(sparse, 'middle', 9 * GiB);
     fs.ftruncateSync(sparse, 10 * GiB);
     fs.closeSync(sparse);
-    archive = Buffer.concat([await buffer(packTree(tree, 'tree', jest.fn())), endOfArchive]);
+    archive = Buffer.concat([await buffer(packTree(tree, 'tree')), endOfArchive]);
   });
   afterAll(() => fs.rmSync(work, { recursive: true }));
 
@@ -80,6 +80,37 @@ it('writes the size of a file of more than 8 GiB', async () => {
       await writer.finish([]);
     },
   };
+
+  it('is unpacked as it was, except for the paths that it reports, whatever their length, names and times', async () => {
+    const name = fc.oneof(fc.constantFrom('d', '.wh.x', 'a\nb', '\\', 'ü', ' '), fc.constant('n'.repeat(255)));
+    const file = fc.record({ name, depth: fc.nat(20), time: fc.integer(), content: fc.string() });
+    const deepest = [{ name: 'd', depth: 1600, time: 0, content: '' }];
+    const old = [{ name: 'd', depth: 1, time: -315_619_200, content: '1960' }];
+    const list = (root: string): string[] =>
+      execFileSync('find', ['tree', '-type', 'f', '-printf', '%p %s %Ts\\0'], { cwd: root, encoding: 'latin1' })
+        .split('\0')
+        .sort();
+    const property = fc.asyncProperty(fc.array(file, { minLength: 1, maxLength: 4 }), async (files) => {
+      const [source, target] = [fs.mkdtempSync(join(work, 'from-')), fs.mkdtempSync(join(work, 'to-'))];
+      try {
+        for (const [index, { name: part, depth, time, content }] of files.entries()) {
+          const script = 'mkdir -p "$1$2" && cd "$1" && printf %s "$3" >"$2f" && touch -d "@$4" "$2f"';
+          const half = `${part}/`.repeat(depth >> 1);
+          execFileSync('sh', ['-c', script, '-', `tree/${index}/${half}`, half, content, `${time}`], { cwd: source });
+        }
+        const reported: string[] = [];
+        const entries = packTree(join(source, 'tree'), 'tree', { onFailure: (path) => reported.push(path) });
+        const writer = new LayerWriter(target, new SpecialFiles(work), 'create', 'tree');
+        for await (const entry of readTar(entries)) await writer.add(entry);
+        await writer.finish([]);
+        expect(reported.filter((path) => path.length <= 3000)).toEqual([]);
+        expect(list(target)).toEqual(list(source).filter((line) => !reported.some((path) => line.startsWith(path))));
+      } finally {
+        execFileSync('rm', ['-rf', source, target]);
+      }
+    });
+    await fc.assert(property, { numRuns: 30, examples: [[deepest], [old]] });
+  });
 
   it.each(Object.entries(unpackers))('is unpacked by %s with owners, modes, links and holes', async (name, unpack) => {
     fs.mkdirSync(join(work, name));

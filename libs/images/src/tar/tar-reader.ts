@@ -46,7 +46,7 @@ const types: Readonly<Record<string, EntryType>> = {
 
 const xattrPrefix = 'SCHILY.xattr.';
 /** The largest extended header, which is read into memory. It contains names, and extended attributes of up to 64 KiB each. */
-const maxMetadataBytes = 1 << 20;
+export const maxMetadataBytes = 1 << 20;
 const maxMapBlocks = 5_000;
 
 /**

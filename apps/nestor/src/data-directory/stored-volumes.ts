@@ -1,0 +1,34 @@
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { someOf } from './directory-contents';
+
+const dataFolder = 'local-volumes';
+/** What stays of a node's folder when its volumes are kept. Without its record, a volume with a missing directory would start empty. */
+export const volumeFolders: readonly string[] = [dataFolder, 'volume-records'];
+
+/** The paths of the local volumes below a folder that has one folder for each node. Includes what users have put beside them. */
+export function storedVolumes(nodes: string): string[] {
+  return pathsIn(nodes)
+    .flatMap((node) => pathsIn(join(node, dataFolder)))
+    .filter((path) => !['lost+found', 'incoming.tmp'].includes(basename(path)));
+}
+
+/** Whether no node agent has used the folder since it was created, or since a removal that kept the volumes. */
+export function hasOnlyVolumes(nodes: string): boolean {
+  return pathsIn(nodes)
+    .flatMap(pathsIn)
+    .every((path) => volumeFolders.includes(basename(path)));
+}
+
+/** For a message: `pvc-1, pvc-2 in /var/lib/nestor/nodes/host1/local-volumes`. */
+export function describeVolumes(paths: readonly string[]): string {
+  const namesIn = (folder: string): string[] =>
+    paths.flatMap((path) => (dirname(path) === folder ? basename(path) : []));
+  return [...new Set(paths.map(dirname))].map((folder) => `${someOf(namesIn(folder))} in ${folder}`).join('; ');
+}
+
+/** Empty for anything but a directory. */
+export function pathsIn(folder: string): string[] {
+  if (!existsSync(folder) || !statSync(folder).isDirectory()) return [];
+  return readdirSync(folder).map((name) => join(folder, name));
+}
