@@ -106,6 +106,8 @@ function wiringOf(
     // When its leader fails with a machine, the next one still has to wait ten seconds for that machine's heartbeat.
     'node-controller': { LEASE_DURATION: '6s', RENEW_DEADLINE: '4s', RETRY_PERIOD: '1s' },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
+    autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
+    logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },
     'node-agent': {
       NODE_NAME: name,
       NODE_IP: address,

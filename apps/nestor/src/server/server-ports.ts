@@ -7,6 +7,8 @@ export const serverPorts = {
   supervisor: 9345,
   dns: 10_053,
   nodeAgent: 10_250,
+  metricsApi: 10_260,
+  logsApi: 10_261,
 } as const;
 
 /** The processes of a server in the order of their start, with the port of their health checks on 127.0.0.1. */

@@ -117,7 +117,12 @@ export class JoinClient {
       for (const { address } of servers) {
         const { unreachable, open } = await this.ask<ProbeResult>('probe', self, address);
         note(address, self.address, unreachable);
-        note(self.address, address, await unreachablePorts(address, open));
+        // A port that is not in use yet, such as the log API's, refuses the connection if no firewall drops it.
+        const failures = Object.entries(await unreachablePorts(address, [...purposes.keys()]));
+        const unexpected = failures.filter(
+          ([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED',
+        );
+        note(self.address, address, Object.fromEntries(unexpected));
         if (hasVxlan && !senders.has(address)) await delay(systemClock, DATAGRAM_MS);
         if (hasVxlan && !senders.has(address))
           blocked.push(`${overlayPort}/udp (the traffic of pods) from ${address} to ${self.address}: nothing arrives`);

@@ -18,6 +18,8 @@ export function clusterPorts(apiPort: number): Map<number, string> {
     [serverPorts.supervisor, 'the supervisor'],
     [serverPorts.dns, 'DNS'],
     [serverPorts.nodeAgent, 'the node agent'],
+    [serverPorts.metricsApi, 'the metrics API'],
+    [serverPorts.logsApi, 'the log API'],
   ]);
 }
 
