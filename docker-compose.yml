@@ -455,7 +455,7 @@ services:
       HEALTH_ADDRESS: 127.0.0.1:10247
       SERVICE_PROXY: 'false'
 
-  # Removes pods and everything else that node agents have left on this machine. Runs only on request.
+  # Removes pods, local volumes and everything else that node agents have left on this machine. Runs only on request.
   purge:
     <<: *host
     profiles: [purge]
@@ -467,6 +467,7 @@ services:
       - bin/nestor
       - node
       - reset
+      - --delete-volumes
       - --data-dir=${NESTOR_POD_DIR:-/var/lib/nestor}
       - --cluster-name=${NESTOR_CLUSTER_NAME:-compose}
       - --cluster-cidr=${NESTOR_POD_CIDR:-10.244.0.0/16}

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
@@ -54,9 +54,13 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'dockerd'], 'nestor serve
     const token = await lab.init('host1', '--runtime fake');
     const joining = lab.start('host2', `exec nestor server join ${token} --foreground`);
     await joining.printed(/waiting for: (controllers|node)/);
+    await lab.sh('host2', 'mkdir -p /var/lib/nestor/nodes/host2/local-volumes/moved-in');
     expect(await joining.stop('SIGINT')).toBe(1);
     expect(joining.output).toContain('All changes were rolled back.');
-    expect(existsSync(lab.path('host2'))).toBe(false);
+    expect(joining.output).toContain('kept the local volumes moved-in');
+    expect(await lab.sh('host2', 'cd /var/lib/nestor; ls . nodes/host2/*')).toBe(
+      '.:\nnodes\n\nnodes/host2/local-volumes:\nmoved-in\n',
+    );
     expect(await members()).toBe(1);
     expect(await lab.sh('host1', 'kubectl get nodes -o name')).toBe('node/host1\n');
 
@@ -70,7 +74,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'dockerd'], 'nestor serve
     lab = await ServersLab.create(2);
     const manifest = join(lab.directory, 'notes.yaml');
     writeFileSync(manifest, notes);
-    const up = `${process.env['NESTOR_OLD_PROGRAM'] ?? 'nestor'} up --detach --runtime native --data-dir /var/lib/nestor`;
+    const up = 'nestor up --detach --runtime native --data-dir /var/lib/nestor';
     await lab.sh(
       'host1',
       `KUBECONFIG= ${up}; cp $KUBECONFIG /run/old-kubeconfig; kubectl apply -f ${manifest} -f examples/hello

@@ -348,5 +348,6 @@ function addNodeCommands(node: Command, dataDir: () => Option): void {
     )
     .requiredOption('--cluster-name <name>', 'CLUSTER_NAME')
     .requiredOption('--cluster-cidr <network>', 'CLUSTER_CIDR', '10.244.0.0/16')
+    .option('--delete-volumes', 'also delete local volumes', false)
     .action(lazyCommand(async () => (await import('../commands/node-reset.js')).resetNode));
 }

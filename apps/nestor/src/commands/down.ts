@@ -7,7 +7,7 @@ import { dataDirectory, type DataDirectory } from '../data-directory/data-direct
 import { type DirectoryContents, inspectDirectory, someOf } from '../data-directory/directory-contents';
 import { holderOf } from '../data-directory/directory-holder';
 import { isSameProcess, type ProcessIdentity } from '../data-directory/process-identity';
-import { namespaceFolder, ownNamespace } from '../rootless/rootless';
+import { hasNamespace, namespaceFolder, ownNamespace } from '../rootless/rootless';
 import { UserError } from '../user-error';
 
 const POLL_MS = 25;
@@ -76,16 +76,20 @@ async function removeContext(directory: DataDirectory): Promise<boolean> {
 }
 
 /** The server outlives a cluster that was killed. */
-async function endDatabase({ postgres, clusterFile }: DataDirectory): Promise<void> {
+async function endDatabase(directory: DataDirectory): Promise<void> {
+  const { postgres, clusterFile } = directory;
   // Without a cluster, a server in this folder is somebody else's.
   if (!existsSync(postgres) || !existsSync(clusterFile)) return;
+  // Its files and its process belong to a subordinate user.
+  if (hasNamespace(directory))
+    return (await import('../snapshot/cluster-files.js')).runOnClusterFiles(directory, ['down']);
   const { endLocalServer } = await import('#postgres');
   await endLocalServer(postgres, systemClock);
 }
 
 async function removeAll(directory: DataDirectory, contents: DirectoryContents): Promise<void> {
   const { purge } = await import('../data-directory/purge.js');
-  await purge(directory, contents, (activity) => console.log(`  ${activity}`));
+  await purge(directory, contents, 'all', (activity) => console.log(`  ${activity}`));
 }
 
 async function stopHolder(

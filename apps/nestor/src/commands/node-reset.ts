@@ -1,24 +1,29 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { inspectDirectory, someOf } from '../data-directory/directory-contents';
-import { removeEntries, removeFromHost, reportLeftovers, reportRemaining } from '../data-directory/purge';
+import { deletedPrefix, inspectDirectory, someOf } from '../data-directory/directory-contents';
+import { removeFromHost, reportLeftovers, reportRemaining } from '../data-directory/purge';
+import { removeData } from '../data-directory/remove-data';
+import { storedVolumes } from '../data-directory/stored-volumes';
 import { UserError } from '../user-error';
 
 /** What a node agent creates in its `DATA_DIR`. */
-const agentFolders = ['identity', 'images', 'native', 'nodes'];
+const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];
 
 export interface ResetOptions {
   readonly dataDir: string;
   readonly clusterName: string;
   readonly clusterCidr: string;
+  readonly deleteVolumes: boolean;
 }
 
 /**
  * Removes the containers, networks, rules and files of a cluster's node agents from this machine, like `kubeadm reset`. Stop the
- * agents first. Keeps the Node objects, files that no agent created, and the directory itself, which may be a mount point.
+ * agents first. Keeps local volumes unless `deleteVolumes` is set, the Node objects, files that no agent created, and the directory itself,
+ * which may be a mount point.
  */
-export async function resetNode({ dataDir, clusterName: cluster, clusterCidr: ranges }: ResetOptions): Promise<void> {
+export async function resetNode(options: ResetOptions): Promise<void> {
+  const { dataDir, clusterName: cluster, clusterCidr: ranges, deleteVolumes } = options;
   const progress = (activity: string): void => console.log(activity);
   const root = resolve(dataDir);
   if (!existsSync(root)) throw new UserError(`${root} does not exist`);
@@ -29,12 +34,14 @@ export async function resetNode({ dataDir, clusterName: cluster, clusterCidr: ra
   const remaining: string[] = [];
   for (const { directory, folders } of agents) {
     progress(`removing the agent's files in ${directory}`);
-    remaining.push(...(await removeEntries(directory, folders)));
+    remaining.push(...(await removeData(directory, folders, deleteVolumes ? 'all' : [], progress)));
     const { own, foreign } = await inspectDirectory(directory);
     if (directory !== root && own.length + foreign.length === 0) await rmdir(directory);
   }
   const { own, foreign } = await inspectDirectory(root);
   if (own.length + foreign.length > 0) progress(`kept in ${root}: ${someOf([...own, ...foreign])}`);
+  if (!deleteVolumes && dataDirs.some((directory) => storedVolumes(join(directory, 'nodes')).length > 0))
+    progress('To delete the local volumes, too, add --delete-volumes.');
   reportLeftovers(leftovers);
   reportRemaining(remaining);
 }
@@ -49,8 +56,10 @@ async function findAgents(root: string): Promise<{ directory: string; folders: s
     if (own.includes('cluster.json')) {
       if (directory === root)
         throw new UserError(`${root} has a cluster of nestor up; remove it with nestor down --purge`);
-    } else if (own.includes('nodes') || own.includes('identity') || own.includes('native')) {
-      agents.push({ directory, folders: own.filter((name) => agentFolders.includes(name)) });
+    } else {
+      const folders = own.filter((name) => agentFolders.includes(name) || name.startsWith(deletedPrefix));
+      // Images alone may wait for the first `nestor up`.
+      if (folders.some((name) => name !== 'images')) agents.push({ directory, folders });
     }
   }
   return agents;

@@ -8,7 +8,6 @@ import { type ClusterIdentity, readIdentity } from '../cluster/cluster-state';
 import { checkedPlan, freePlanIndex } from '../cluster/network-plan';
 import { type ClusterConfig } from '../config/cluster-config';
 import { type ConfigFlags, resolveConfig } from '../config/resolve-config';
-import { createDataDirectory } from '../data-directory/data-directory';
 import { withInterruption } from '../server/run-server';
 import {
   readServerIdentity,
@@ -17,7 +16,7 @@ import {
   type ServerIdentity,
 } from '../server/server-directory';
 import { Adoption } from '../server/setup/adoption';
-import { launchServer, removeServer, resumeServer } from '../server/setup/launch';
+import { launchServer, resumeServer, type Setup } from '../server/setup/launch';
 import {
   checkedAddress,
   checkedName,
@@ -45,7 +44,8 @@ export async function initServer(options: InitOptions): Promise<void> {
   await checkMachine(directory, options.foreground);
   await withInterruption(async (signal) => {
     try {
-      await (existsSync(directory.serverFile) ? resume : create)(directory, options, signal);
+      if (existsSync(directory.serverFile)) await resume(directory, options, signal);
+      else await launchServer(directory, () => planServer(directory, options), options.foreground, signal);
     } catch (error) {
       throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
     }
@@ -62,7 +62,7 @@ async function resume(directory: ServerDirectory, options: InitOptions, signal: 
   await resumeServer(directory, options.foreground, signal);
 }
 
-async function create(directory: ServerDirectory, options: InitOptions, signal: AbortSignal): Promise<void> {
+async function planServer(directory: ServerDirectory, options: InitOptions): Promise<Setup> {
   const adoption = await Adoption.of(directory);
   if (adoption === undefined) await checkEmptyDirectory(directory);
   // Variables of the shell do not become settings.
@@ -86,7 +86,6 @@ async function create(directory: ServerDirectory, options: InitOptions, signal: 
 
   console.log(`Creating the server ${self.name} at ${self.address}, in ${directory.root}`);
   const prepare = async (): Promise<void> => {
-    await createDataDirectory(directory);
     await makePrivateDirectory(directory.root);
     await writeFileAtomically(directory.clusterFile, `${JSON.stringify(cluster)}\n`);
     await resolved.save();
@@ -94,7 +93,6 @@ async function create(directory: ServerDirectory, options: InitOptions, signal: 
     await adoption?.copyKeys();
     await writeFileAtomically(directory.serverFile, `${JSON.stringify(self)}\n`);
   };
-  const undo = (): Promise<void> => adoption?.undo() ?? removeServer(directory, () => undefined);
   const finish = async (): Promise<void> => {
     await adoption?.finish();
     console.log(`The server ${self.name} is ready.
@@ -106,7 +104,7 @@ Add two more servers, so that any one machine may fail. Within 24 hours, run on 
 Workers:  sudo nestor token create
 kubectl:  export KUBECONFIG=${directory.kubeconfig}`);
   };
-  await launchServer(directory, { prepare, undo, finish }, options.foreground, signal);
+  return { prepare, undo: adoption && (() => adoption.undo()), finish };
 }
 
 function newCluster({ options }: ClusterConfig): ClusterIdentity {

@@ -7,7 +7,6 @@ import { checkedPlan } from '../cluster/network-plan';
 import { type RuntimeOption } from '../cluster/runtime-choice';
 import { ClusterConfig } from '../config/cluster-config';
 import { ConfigFile } from '../config/config-file';
-import { createDataDirectory } from '../data-directory/data-directory';
 import { configHeader } from '../data-directory/directory-contents';
 import { JoinClient } from '../server/membership/join-client';
 import { type JoinToken, parseJoinToken } from '../server/membership/join-token';
@@ -19,7 +18,7 @@ import {
   serverDirectory,
   type ServerIdentity,
 } from '../server/server-directory';
-import { launchServer, removeServer, resumeServer } from '../server/setup/launch';
+import { launchServer, resumeServer, type Setup } from '../server/setup/launch';
 import {
   checkedAddress,
   checkedName,
@@ -52,7 +51,8 @@ export async function joinServer(text: string, options: ServerJoinOptions): Prom
   const directory = serverDirectory(options.dataDir);
   await checkMachine(directory, options.foreground);
   await withInterruption(async (signal) => {
-    if (!existsSync(directory.serverFile)) return create(directory, token, options, signal);
+    if (!existsSync(directory.serverFile))
+      return launchServer(directory, () => planServer(directory, token, options, signal), options.foreground, signal);
     const self = readServerIdentity(directory);
     if (!readKnownServers(directory, self).some(({ address }) => token.addresses.includes(address)))
       throw new UserError(`this machine is the server ${self.name} of another cluster; run nestor server leave first`);
@@ -60,12 +60,12 @@ export async function joinServer(text: string, options: ServerJoinOptions): Prom
   });
 }
 
-async function create(
+async function planServer(
   directory: ServerDirectory,
   token: JoinToken,
   options: ServerJoinOptions,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<Setup> {
   await checkEmptyDirectory(directory);
   if (existsSync(directory.configFile))
     throw new UserError(`${directory.configFile} exists, but a joining server gets the cluster's; remove the file`);
@@ -84,7 +84,6 @@ async function create(
 
   console.log(`Joining as the server ${name} at ${address}, in ${directory.root}`);
   const prepare = async (): Promise<void> => {
-    await createDataDirectory(directory);
     await write(directory.clusterFile, `${JSON.stringify(invitation.cluster)}\n`);
     const { keys, servers } = await client.admit(self, signal);
     await write(directory.serversFile, `${JSON.stringify(servers)}\n`);
@@ -107,8 +106,7 @@ async function create(
     console.log(`The server ${name} is ready. ${quorumNote(readKnownServers(directory, self).length)}`);
     return Promise.resolve();
   };
-  const undo = (): Promise<void> => removeServer(directory, () => undefined);
-  await launchServer(directory, { prepare, withdraw, undo, finish }, options.foreground, signal);
+  return { prepare, withdraw, finish };
 }
 
 /**

@@ -1,10 +1,11 @@
-import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
 import { errorMessage } from '#machinery';
 import { listClusterVolumes } from '../backup/cluster-volumes';
+import { heldFolder } from '../backup/restored-volumes';
 import { asAdministrator } from '../client/administrator';
-import { someOf } from '../data-directory/directory-contents';
+import { inspectDirectory, someOf } from '../data-directory/directory-contents';
 import { holderOf } from '../data-directory/directory-holder';
+import { describeVolumes, storedVolumes } from '../data-directory/stored-volumes';
 import { drain } from '../server/membership/drain';
 import { Members } from '../server/membership/members';
 import { withInterruption } from '../server/run-server';
@@ -15,7 +16,7 @@ import {
   type ServerDirectory,
   serverDirectory,
 } from '../server/server-directory';
-import { removeServer } from '../server/setup/launch';
+import { removeIncompleteServer, removeServer, withSetupLock } from '../server/setup/removal';
 import { askServer } from '../server/supervisor-client';
 import { UserError } from '../user-error';
 
@@ -40,12 +41,16 @@ export function quorumNote(servers: number): string {
 /** Takes this server out of its cluster, and removes its pods and data from the machine. */
 export async function leaveCluster(options: LeaveOptions): Promise<void> {
   const directory = serverDirectory(options.dataDir);
+  const selection = options.deleteVolumes ? 'all' : undefined;
+  const cleanUp = (): Promise<boolean> => withSetupLock(directory, () => removeIncompleteServer(directory, selection));
+  if (process.getuid?.() === 0 && !existsSync(directory.serverFile) && (await cleanUp()))
+    return console.log('This machine is no server.');
   const self = readServerIdentity(directory);
-  const folder = join(directory.nodes, self.name, 'local-volumes');
-  const volumes = existsSync(folder) ? readdirSync(folder) : [];
+  const held = storedVolumes(heldFolder(directory));
+  const volumes = [...storedVolumes(directory.nodes), ...held];
   if (volumes.length > 0 && !options.deleteVolumes) {
     throw new UserError(
-      `${folder} has the data of local volumes (${someOf(volumes)}). Move them, or add --delete-volumes to lose them`,
+      `${self.name} has the data of local volumes: ${describeVolumes(volumes)}. Move them, or add --delete-volumes to lose them`,
     );
   }
   const isLast = readKnownServers(directory, self).length === 1;
@@ -59,8 +64,12 @@ export async function leaveCluster(options: LeaveOptions): Promise<void> {
     console.error(`nestor: ${errorMessage(error)}`);
     note = `The cluster may still list it; run nestor server remove ${self.name} on another server.`;
   }
-  await removeServer(directory, (activity) => console.log(`  ${activity}`));
-  console.log(`${self.name} is no longer a server. ${note}`);
+  // A pod may have got a new volume since the check.
+  await removeServer(directory, selection ?? []);
+  if (held.length > 0) console.log(`  deleted the restored volumes of other machines: ${describeVolumes(held)}`);
+  const { foreign } = await inspectDirectory(directory.root);
+  if (foreign.length > 0) console.log(`  kept what Nestor did not create in ${directory.root}: ${someOf(foreign)}`);
+  console.log(`${self.name} is no longer a server. ${note} Backups are kept.`);
 }
 
 /** @returns a note on the remaining cluster */

@@ -13,6 +13,7 @@ import { type ClusterIdentity } from '../cluster/cluster-state';
 import { commandFor } from '../data-directory/cluster-names';
 import { type DataDirectory, dataDirectory, ensureDataDirectory } from '../data-directory/data-directory';
 import { inspectDirectory, someOf } from '../data-directory/directory-contents';
+import { describeVolumes, storedVolumes } from '../data-directory/stored-volumes';
 import { ArchiveError, type Manifest, peekManifest, readArchive } from '../snapshot/archive';
 import { runOnClusterFiles } from '../snapshot/cluster-files';
 import { type ExportRequest } from '../snapshot/export-cluster';
@@ -38,18 +39,24 @@ export async function saveSnapshot(snapshot: string, { dataDir, force, images, p
     throw new UserError(`there is no cluster in ${directory.root}; create one with: ${commandFor(directory, 'up')}`);
   const existing = statSync(file, { throwIfNoEntry: false });
   if (existing?.isFile() === false) throw new UserError(`${file} is not a regular file; name a file to write`);
-  if (existing !== undefined && !force) throw new UserError(`${file} exists; choose another name, or add --force`);
+  const checkFree = (): void => {
+    if (!force && existsSync(file)) throw new UserError(`${file} exists; choose another name, or add --force`);
+  };
+  checkFree();
   const request: ExportRequest = { ...readSavedConfig(directory), images, pause };
   const manifest = await exclusively(directory, async (signal) => {
     let draft: string | undefined;
     try {
       if (files.isSnapshotName(snapshot)) await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-      draft = await files.draftFile(file);
+      await files.removeAbandonedDrafts(dirname(file));
+      draft = files.draftFile(file);
       const stdout = createWriteStream(draft, { mode: 0o600, flags: 'wx', flush: true, highWaterMark: 2 ** 20 });
       await once(stdout, 'open');
       const stdin = Readable.from([JSON.stringify(request)]);
       await runOnClusterFiles(directory, ['snapshot', 'export'], { stdin, stdout, signal });
       const verified = await readArchive(read(draft, signal));
+      // Another save may have taken the name meanwhile.
+      checkFree();
       await rename(draft, file);
       return verified;
     } catch (error) {
@@ -59,6 +66,7 @@ export async function saveSnapshot(snapshot: string, { dataDir, force, images, p
   });
   const contents = `the objects and keys, ${count(manifest.volumes, 'volume')} and ${count(manifest.images, 'image')}`;
   console.log(`Saved ${file} (${bytes(statSync(file).size)}) with ${contents}.`);
+  if (existing !== undefined) console.log('It has replaced the earlier file of this name.');
   if (manifest.volumes > 0) console.log(consistencyOf(manifest));
   console.log('It contains all Secrets and the keys of the cluster: keep it private.');
 }
@@ -71,6 +79,7 @@ export async function restoreSnapshot(
   const directory = dataDirectory(dataDir);
   checkSocketPath(directory);
   const file = await files.existingSnapshotFile(snapshot);
+  const hadCluster = existsSync(directory.kubeconfig);
   const manifest = await exclusively(directory, async (signal) => {
     const isNew = !existsSync(directory.root);
     let verified: Manifest;
@@ -89,6 +98,7 @@ export async function restoreSnapshot(
     return verified;
   });
   console.log(`Restored the snapshot of ${manifest.createdAt} to ${directory.root}.`);
+  if (hadCluster) console.log('It has replaced the objects, keys and local volumes of the cluster that was there.');
   const args = [...process.execArgv, process.argv[1] ?? '', 'up', '--detach', '--data-dir', directory.root];
   const [code] = (await once(spawn(process.execPath, args, { stdio: 'inherit' }), 'exit')) as [number | null];
   if (code !== 0) throw new UserError(`the data is restored; start the cluster with: ${commandFor(directory, 'up')}`);
@@ -105,6 +115,11 @@ async function prepareRestore(
   if (inTheWay.length > 0)
     throw new UserError(
       `Nestor did not create ${someOf(inTheWay)} in ${directory.root}; restore into another --data-dir`,
+    );
+  const volumes = existsSync(directory.clusterFile) ? [] : storedVolumes(directory.nodes);
+  if (volumes.length > 0)
+    throw new UserError(
+      `the local volumes ${describeVolumes(volumes)} belong to no cluster of nestor up; move them, or restore into another --data-dir`,
     );
   const config = await planConfig(directory, manifest, port);
   const stdout = new PassThrough();
@@ -149,6 +164,7 @@ export async function deleteSnapshots(names: readonly string[]): Promise<void> {
     await rm(file);
     console.log(`Deleted ${file}.`);
   }
+  await files.removeAbandonedDrafts(files.snapshotsDirectory());
 }
 
 /** Waits for other saves and restores of the cluster. Ctrl-C aborts the signal, so that `work` can clean up; a second one ends the process. */

@@ -1,9 +1,10 @@
 import { open, rename, rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { parseInitialCluster, restoreSnapshot, snapshotStatus } from '#store';
 import { findMembers, operate, type StoreConnectionOptions, toUserError } from '../client/store-connection';
 import { type OutputOptions, printJson } from '../terminal/output';
 import { snapshotOfCluster, verifiedSnapshot } from '../client/store-snapshot';
+import { draftFile, removeAbandonedDrafts } from '../snapshot/snapshot-files';
 import { UserError } from '../user-error';
 import { idOf } from './store-member';
 import { bytes } from './store-status';
@@ -19,8 +20,9 @@ export async function saveSnapshot(file: string, options: StoreConnectionOptions
 }
 
 async function save(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
-  const unfinished = `${file}.part`;
+  const unfinished = draftFile(file);
   try {
+    await removeAbandonedDrafts(dirname(file));
     const size = await download(chunks, unfinished);
     await rename(unfinished, file);
     return size;

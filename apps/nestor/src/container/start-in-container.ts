@@ -56,8 +56,11 @@ export async function startInContainer(
   };
   const abort = (): void => void connection?.tunnel.call('stop').catch(() => undefined);
   signal.addEventListener('abort', abort);
+  let isCreating = false;
   try {
-    if ((await containers.volumeDirectory()) === undefined && known !== undefined && existsSync(directory.kubeconfig)) {
+    const hasVolume = (await containers.volumeDirectory()) !== undefined;
+    isCreating = known === undefined && !hasVolume;
+    if (!hasVolume && known !== undefined && existsSync(directory.kubeconfig)) {
       throw new UserError(
         `the volume ${containers.volume} with the cluster's data is gone from ${engine.host}; ${commandFor(directory, 'down --purge')} removes the rest`,
       );
@@ -106,7 +109,7 @@ export async function startInContainer(
   } catch (error) {
     await stopContainer(connection, logger);
     connection = undefined;
-    if (known === undefined) await undoCreation(directory, logger);
+    if (isCreating) await undoCreation(directory, logger);
     await stop();
     throw container.explain(error);
   } finally {

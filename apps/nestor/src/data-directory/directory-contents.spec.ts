@@ -1,4 +1,15 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -6,6 +17,7 @@ import { down } from '../commands/down';
 import { dataDirectory, ensureDataDirectory } from './data-directory';
 import { inspectDirectory } from './directory-contents';
 import { purge } from './purge';
+import { removeData, type VolumeSelection } from './remove-data';
 
 const cluster = { 'cluster.json': '{"name":"0123abcd","plan":0}\n' };
 let root: string;
@@ -17,7 +29,7 @@ function create(files: Readonly<Record<string, string>>): void {
   }
 }
 const purgeAt = async (path: string): Promise<void> =>
-  purge(dataDirectory(path), await inspectDirectory(path), () => undefined);
+  purge(dataDirectory(path), await inspectDirectory(path), 'all', () => undefined);
 const everything = (): string[] => readdirSync(root, { recursive: true, encoding: 'utf8' }).sort();
 
 beforeEach(() => {
@@ -98,4 +110,45 @@ it('accepts a directory in which another process is just creating the cluster', 
   } finally {
     listing.mockRestore();
   }
+});
+
+it('recognises a cluster.json with its keys in any order', async () => {
+  create({ 'cluster.json': '{ "plan": 0, "podPrefix": 24, "name": "0123abcd" }', 'store/wal/1.wal': '' });
+  expect(await inspectDirectory(root)).toMatchObject({ own: ['cluster.json', 'store'], foreign: [] });
+});
+
+describe('removing data', () => {
+  const remove = async (volumes: VolumeSelection): Promise<string[]> => {
+    const lines: string[] = [];
+    expect(await removeData(root, (await inspectDirectory(root)).own, volumes, (line) => lines.push(line))).toEqual([]);
+    return lines.map((line) => line.replace(realpathSync(root), ''));
+  };
+  beforeEach(() =>
+    create({
+      ...cluster,
+      'nodes/a/pods/1': '',
+      'nodes/a/local-volumes/copy/1': '',
+      'nodes/a/local-volumes/mine/1': '',
+    }),
+  );
+
+  it('deletes only the selected volumes, and names both kinds', async () => {
+    expect(await remove(['copy'])).toEqual([
+      'deleted the local volumes copy in /nodes/a/local-volumes',
+      'kept the local volumes mine in /nodes/a/local-volumes',
+    ]);
+    expect(everything().filter((path) => path.endsWith('1'))).toEqual(['nodes/a/local-volumes/mine/1']);
+  });
+
+  it('does not call a volume deleted that is behind a link', async () => {
+    renameSync(join(root, 'nodes/a/local-volumes'), join(root, 'disk'));
+    symlinkSync('../../disk', join(root, 'nodes/a/local-volumes'));
+    expect(await remove('all')).toEqual(['kept the local volumes copy, mine in /disk']);
+  });
+
+  it('deletes a volume with paths that are too long for the kernel', async () => {
+    execFileSync('mkdir', ['-p', `${'d'.repeat(200)}/`.repeat(30)], { cwd: join(root, 'nodes/a/local-volumes/mine') });
+    await remove('all');
+    expect(everything()).toEqual([]);
+  });
 });

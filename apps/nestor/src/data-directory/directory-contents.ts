@@ -21,20 +21,22 @@ const folders: ReadonlyMap<string, { readonly sign: RegExp; readonly depth?: num
   ['images', { sign: /^(images\.json|blobs|layers)$/ }],
   ['namespace', { sign: /^(holder\.json|resolv\.conf)/ }],
   ['native', { sign: /^(sandboxes|exits|programs)$/, depth: 2 }],
-  ['nodes', { sign: /^(pods|logs|plugins_registry|log-shipping|(local|image)-volumes)$/, depth: 2 }],
+  ['nodes', { sign: /^(pods|logs|plugins_registry|log-shipping|volume-records|(local|image)-volumes)$/, depth: 2 }],
   ['pki', { sign: /^(ca|service-account)\.key/ }],
   ['postgres', { sign: /^(socket|postgres\.log|data\.draft)$/ }],
   ['registry', { sign: /^(manifests\.json|blobs|uploads)$/ }],
   ['restore', { sign: /^(unpacked|scratch|incoming|replaced)$/ }],
   ['restored-settings', { sign: /^\w+-[0-9a-f]{12}/ }],
-  ['server', { sign: /^(servers?\.json|pki)$/ }],
+  ['server', { sign: /^((servers?|restore)\.json(\.\d+\.tmp)?|pki)$/ }],
   ['store', { sign: /^(wal|snapshot)$/ }],
   ['store-members', { sign: /^(log|m\d)$/ }],
   ['trio', { sign: /^m\d$/ }],
 ]);
 /** The files that Nestor creates, with their rotated and temporary copies. */
 const files =
-  /^(nestor\.(lock|pid|sock|out|last|ports|contexts|reserve|restore(\.\d+\.draft)?|log(\.\d)?)|kubeconfig|(cluster|container|store-members)\.json|cluster\.yaml)(\.\d+\.(tmp|draft))?$/;
+  /^(nestor\.(lock|pid|sock|out|last|ports|contexts|incomplete|reserve|restore(\.\d+\.draft)?|log(\.\d)?)|kubeconfig|(cluster|container|store-members)\.json|cluster\.yaml)(\.\d+\.(tmp|draft))?$/;
+/** An entry gets a name with this prefix before it is deleted. */
+export const deletedPrefix = 'nestor.deleted-';
 /** Created only after `cluster.json`. Without that file they belong to somebody else, such as kubeadm or `nestor pki init`. */
 const afterIdentity: ReadonlySet<string> = new Set([
   'container.json',
@@ -75,7 +77,8 @@ export async function inspectDirectory(root: string): Promise<DirectoryContents>
     // The data directories of other clusters may be in this one.
     hasOtherPurpose ||= !isOwn && !expected.has(name) && (await identityIn(join(root, name))) !== 'valid';
   }
-  return { isDataDirectory: identity === 'valid' || own.includes('identity') || !hasOtherPurpose, own, foreign };
+  const hasOwnMark = own.some((name) => name === 'identity' || name.startsWith(deletedPrefix));
+  return { isDataDirectory: identity === 'valid' || hasOwnMark || !hasOtherPurpose, own, foreign };
 }
 
 /** The first few names, for a message. */
@@ -89,6 +92,7 @@ type Identity = 'valid' | 'empty' | 'none';
 async function isOwnEntry(root: string, entry: Dirent, identity: Identity): Promise<boolean> {
   const { name } = entry;
   if (entry.isSymbolicLink() || (afterIdentity.has(name) && identity !== 'valid')) return false;
+  if (name.startsWith(deletedPrefix)) return true;
   if (name === 'cluster.yaml' && entry.isFile())
     return (await readFile(join(root, name), 'utf8')).includes(configHeader);
   if (!entry.isDirectory()) return name === 'cluster.json' ? identity !== 'none' : files.test(name);
@@ -120,7 +124,13 @@ async function identityIn(directory: string): Promise<Identity> {
     if (!['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'].includes(error.code ?? '')) throw error;
   });
   if (text === '') return 'empty';
-  return /"name":\s*"[0-9a-f]{8}",\s*"plan":\s*\d/.test(text ?? '') ? 'valid' : 'none';
+  try {
+    const { name, plan } = (JSON.parse(text ?? '{}') ?? {}) as Record<string, unknown>;
+    return typeof name === 'string' && /^[0-9a-f]{8}$/.test(name) && typeof plan === 'number' ? 'valid' : 'none';
+  } catch {
+    // Nestor writes the file atomically, so this one is another program's.
+    return 'none';
+  }
 }
 
 async function entriesOf(directory: string): Promise<Dirent[]> {

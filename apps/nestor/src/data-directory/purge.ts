@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { lstat, readdir, rm, rmdir } from 'node:fs/promises';
+import { lstat, readdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { connectToDocker, type Leftover, purgeNative, RuntimeError } from '#runtime';
@@ -8,38 +8,27 @@ import { hostNetworkError, removeNetworkPolicies, removeOverlay, removeServiceRu
 import { readIdentity } from '../cluster/cluster-state';
 import { type DataDirectory } from './data-directory';
 import { type DirectoryContents, inspectDirectory } from './directory-contents';
-import { unmountTree } from './mounts';
+import { explainRemaining, removeData, type VolumeSelection } from './remove-data';
 import { networkPlan } from '../cluster/network-plan';
 import { isUnprivileged, namespaceFolder, ownNamespace } from '../rootless/rootless';
 import { UserError } from '../user-error';
 
-const identityFile = 'cluster.json';
-
-/** Why a file or directory cannot be removed, by error code. */
-const reasons: Readonly<Record<string, string>> = {
-  EACCES: 'no permission to change its parent directory',
-  EPERM: 'the operation is not permitted',
-  EBUSY: 'it is a mount point',
-  EROFS: 'the file system is read-only',
-};
-
 /**
- * Removes everything that `up` created: containers, networks, images, packet filter rules, routes, mounts and data. Removes the
- * directory itself only if nothing else is in it.
+ * Removes everything that `up` created: containers, networks, images, packet filter rules, routes, mounts and data, but only the
+ * selected local volumes. Removes the directory itself only if nothing else is in it.
  * @throws UserError if Docker or the file system refuses to remove something. Everything else is removed then, and the message has the commands that
  * remove the rest. After any other error the data remains, so that the purge can be repeated.
  */
 export async function purge(
   directory: DataDirectory,
   { own, foreign }: DirectoryContents,
+  volumes: VolumeSelection,
   progress: (activity: string) => void,
 ): Promise<void> {
   const { root } = directory;
   // Removing containers writes a few files, and the disk may be full.
-  await removeEntries(
-    root,
-    own.filter((name) => /^nestor\.(reserve|log)/.test(name)),
-  );
+  const spare = own.filter((name) => /^nestor\.(reserve|log)/.test(name));
+  await removeData(root, spare, [], () => undefined);
   const identity = await readIdentity(directory);
   let leftovers: readonly Leftover[] = [];
   // A cluster in a container has created nothing on this machine except files.
@@ -50,30 +39,13 @@ export async function purge(
     leftovers = await removeFromHost({ cluster: identity.name, ...network, dataDirs: [root] }, progress);
   }
   const isOutside = ownNamespace() === undefined;
-  if (isOutside) progress(`removing ${foreign.length === 0 ? root : `the data in ${root}`}`);
+  if (isOutside) progress(`removing ${foreign.length === 0 && volumes === 'all' ? root : `the data in ${root}`}`);
   // The folder of the namespace that this process runs in is removed from outside.
-  const data = own.filter((name) => name !== identityFile && (isOutside || name !== namespaceFolder));
-  const remaining = await removeEntries(root, data);
-  // Last, because a purge that is repeated recognises the directory by it.
-  if (remaining.length === 0 && own.includes(identityFile))
-    remaining.push(...(await removeEntries(root, [identityFile])));
+  const data = own.filter((name) => isOutside || name !== namespaceFolder);
+  const remaining = await removeData(root, data, volumes, progress);
   if (isOutside && remaining.length === 0) remaining.push(...(await removeIfEmpty(root)));
   reportLeftovers(leftovers);
   reportRemaining(remaining);
-}
-
-/**
- * Removes entries of a directory. What is mounted in them is unmounted first, and keeps its data.
- * @returns what cannot be removed, with the reasons
- */
-export async function removeEntries(root: string, names: readonly string[]): Promise<string[]> {
-  const remaining: string[] = [];
-  for (const name of names) {
-    const path = join(root, name);
-    await unmountTree(path);
-    await rm(path, { recursive: true, force: true }).catch((error: unknown) => remaining.push(explain(error, path)));
-  }
-  return remaining;
 }
 
 async function removeIfEmpty(root: string): Promise<string[]> {
@@ -81,16 +53,8 @@ async function removeIfEmpty(root: string): Promise<string[]> {
   if (!existsSync(root) || (await lstat(root)).isSymbolicLink() || (await readdir(root)).length > 0) return [];
   return rmdir(root).then(
     () => [],
-    (error: unknown) => [explain(error, root)],
+    (error: unknown) => [explainRemaining(error, root)],
   );
-}
-
-/** Rethrows errors that the user cannot fix. */
-function explain(error: unknown, path: string): string {
-  const { code = '', path: failed = path } = error as NodeJS.ErrnoException;
-  const reason = reasons[code];
-  if (reason === undefined) throw error;
-  return `${failed} (${reason})`;
 }
 
 /** @throws UserError if there are any */

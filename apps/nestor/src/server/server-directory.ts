@@ -9,6 +9,11 @@ export interface ServerDirectory extends DataDirectory {
   readonly server: string;
   /** See `ServerIdentity`. The directory belongs to a server if this file exists. */
   readonly serverFile: string;
+  /**
+   * Without `serverFile`, this file says that a server was half created or half removed, so the next command may remove the rest. Each
+   * line names a volume that is only a copy from a backup.
+   */
+  readonly incompleteFile: string;
   /** The last known list of servers, for a start while the store has no quorum. */
   readonly serversFile: string;
   /** A folder for each component, as `nestor pki init` creates them. */
@@ -47,6 +52,7 @@ export function serverDirectory(path: string): ServerDirectory {
     ...directory,
     server,
     serverFile: join(server, 'server.json'),
+    incompleteFile: join(directory.root, 'nestor.incomplete'),
     serversFile: join(server, 'servers.json'),
     serverPki: join(server, 'pki'),
     authority: join(server, 'pki', 'authority'),
@@ -58,8 +64,8 @@ export function serverDirectory(path: string): ServerDirectory {
 
 /** Also true for the directory of the systemd unit, which only root can look into. */
 export function isServerDirectory(path: string): boolean {
-  const { root, serverFile } = serverDirectory(path);
-  return existsSync(serverFile) || root === unitRoot();
+  const { root, serverFile, incompleteFile } = serverDirectory(path);
+  return existsSync(serverFile) || existsSync(incompleteFile) || root === unitRoot();
 }
 
 /** The data directory of this machine's server, if it has one: that of the systemd unit, or the default. */

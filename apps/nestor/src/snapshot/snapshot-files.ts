@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, unlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { isAbsolute, join, resolve } from 'node:path';
+import { ignoreCodes, ignoreMissing } from '#process/host';
 import { identify } from '../data-directory/process-identity';
 import { UserError } from '../user-error';
 
@@ -44,12 +44,17 @@ export async function snapshotNames(): Promise<string[]> {
   return names.filter(isSnapshotName).sort();
 }
 
-/** The path under which this process writes a snapshot. Removes the drafts that killed processes have left for the same file. */
-export async function draftFile(file: string): Promise<string> {
-  for (const name of await readdir(dirname(file))) {
-    const [, owner, pid] = /^(.+)\.nestor-(\d+)\.part$/.exec(name) ?? [];
-    if (owner === basename(file) && identify(Number(pid)) === undefined)
-      await rm(join(dirname(file), name), { force: true });
-  }
+/** The path under which this process writes a snapshot. */
+export function draftFile(file: string): string {
   return `${file}.nestor-${process.pid}.part`;
+}
+
+/** Removes the drafts that killed processes of this user have left in a folder. */
+export async function removeAbandonedDrafts(folder: string): Promise<void> {
+  for (const name of (await readdir(folder).catch(ignoreMissing)) ?? []) {
+    const pid = Number(/\.nestor-(\d+)\.part$/.exec(name)?.[1]);
+    // In a container, each run may get the same process ID.
+    if (pid === process.pid || (pid > 0 && identify(pid) === undefined))
+      await unlink(join(folder, name)).catch(ignoreCodes('ENOENT', 'EPERM', 'EACCES'));
+  }
 }

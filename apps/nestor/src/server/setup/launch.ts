@@ -1,19 +1,18 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { resources } from '#api';
 import { ApiError, delay, errorMessage, findCondition, systemClock } from '#machinery';
-import { holdHostMutex } from '#process';
+import { writeFileAtomically } from '#pki';
 import { asAdministrator } from '../../client/administrator';
-import { stopCluster } from '../../commands/down';
-import { inspectDirectory } from '../../data-directory/directory-contents';
+import { createDataDirectory } from '../../data-directory/data-directory';
 import { holderOf } from '../../data-directory/directory-holder';
-import { purge } from '../../data-directory/purge';
 import { UserError } from '../../user-error';
 import { type RunningServer, serveUntilStopped, startServer } from '../run-server';
 import { readServerIdentity, type ServerDirectory } from '../server-directory';
 import { type ServerStatus } from '../server-status';
 import { askServer, NoResponseError } from '../supervisor-client';
+import { removeIncompleteServer, removeServer, withSetupLock } from './removal';
 import { installUnit, journalTail, removeUnit } from './systemd';
 
 /** How to create a server, and how to take that back. */
@@ -22,8 +21,10 @@ export interface Setup {
   prepare(): Promise<void>;
   /** After a failure, while the processes still run. */
   withdraw?(): Promise<void>;
-  /** After a failure, when the processes have stopped. */
-  undo(): Promise<void>;
+  /** For a directory that had a cluster before: restores it after a failure. Absent: the server is removed, and volumes are kept. */
+  undo?(): Promise<void>;
+  /** The volumes that `prepare` unpacks from a backup. A rollback deletes only these. */
+  readonly copiedVolumes?: readonly string[];
   /** Called when the server is ready. */
   finish(): Promise<void>;
 }
@@ -38,22 +39,21 @@ const LOG_LINES = 5;
 /**
  * Creates a server, starts it under systemd or in this process, and waits until it can run pods. A failure or an interruption before that
  * is rolled back. In the foreground it resolves when the server has stopped.
+ * @param plan checks the machine, while no other command creates a server in the directory
  */
 export async function launchServer(
   directory: ServerDirectory,
-  setup: Setup,
+  plan: () => Promise<Setup>,
   isForeground: boolean,
   signal: AbortSignal,
 ): Promise<void> {
-  // The rollback of a second command would delete the server of the first.
-  const mutex = await holdHostMutex(`server setup ${directory.root}`);
-  try {
-    if (mutex === undefined || existsSync(directory.serverFile))
-      throw new UserError(`another command is creating a server in ${directory.root}`);
-    await launch(directory, setup, isForeground, signal);
-  } finally {
-    await mutex?.release();
-  }
+  const running = await withSetupLock(directory, async () => {
+    if (existsSync(directory.serverFile))
+      throw new UserError(`another command has just created a server in ${directory.root}`);
+    await removeIncompleteServer(directory);
+    return launch(directory, await plan(), isForeground, signal);
+  });
+  if (running !== undefined) await serveUntilStopped(running, directory.root, signal);
 }
 
 async function launch(
@@ -61,10 +61,14 @@ async function launch(
   setup: Setup,
   isForeground: boolean,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<RunningServer | undefined> {
+  const { copiedVolumes = [] } = setup;
   let running: RunningServer | undefined;
   try {
+    await createDataDirectory(directory);
+    if (setup.undo === undefined) await writeFileAtomically(directory.incompleteFile, copiedVolumes.join('\n'));
     await setup.prepare();
+    await rm(directory.incompleteFile, { force: true });
     if (isForeground) running = await startServer(directory.root);
     else await installUnit(directory);
     await waitUntilReady(directory, isForeground, signal);
@@ -73,7 +77,7 @@ async function launch(
       await setup.withdraw?.();
       running?.stop();
       await (running?.stopped ?? removeUnit(directory));
-      await setup.undo();
+      await (setup.undo?.() ?? removeServer(directory, copiedVolumes));
     } catch (failure) {
       running?.stop();
       const advice = 'nestor server leave --force cleans this machine';
@@ -81,28 +85,38 @@ async function launch(
     }
     throw new UserError(`${errorMessage(error)}\nAll changes were rolled back.`, { cause: error });
   }
-  await setup.finish().catch((error: unknown) => console.error(`nestor: ${errorMessage(error)}`));
-  if (running !== undefined) await serveUntilStopped(running, directory.root, signal);
+  await setup.finish().catch(printError);
+  return running;
 }
 
-/** Starts a server that an earlier command has created. Rolls nothing back. */
+/**
+ * Starts a server that an earlier command has created. Rolls nothing back.
+ * @param finish what that command had left to do; called when the server is ready
+ */
 export async function resumeServer(
   directory: ServerDirectory,
   isForeground: boolean,
   signal: AbortSignal,
+  finish = async (): Promise<void> =>
+    console.log('It is ready. nestor server token prints the command for another server.'),
 ): Promise<void> {
   console.log(`This machine is the server ${readServerIdentity(directory).name} already.`);
-  if (isForeground) return serveUntilStopped(await startServer(directory.root), directory.root, signal);
-  if ((await holderOf(directory)) === undefined) await installUnit(directory);
-  await waitUntilReady(directory, false, signal);
-  console.log('It is ready. nestor server token prints the command for another server.');
+  if (!isForeground) {
+    if ((await holderOf(directory)) === undefined) await installUnit(directory);
+    return waitUntilReady(directory, false, signal).then(finish);
+  }
+  const running = await startServer(directory.root);
+  const ended = new AbortController();
+  // It keeps running if it is not ready: the other servers may start much later.
+  const waiting = waitUntilReady(directory, true, ended.signal)
+    .then(finish)
+    .catch((error: unknown) => ended.signal.aborted || printError(error));
+  await serveUntilStopped(running, directory.root, signal).finally(() => ended.abort());
+  await waiting;
 }
 
-/** Stops the server, and removes its unit, its pods and its data from this machine. */
-export async function removeServer(directory: ServerDirectory, progress: (activity: string) => void): Promise<void> {
-  await removeUnit(directory);
-  await stopCluster(directory);
-  await purge(directory, await inspectDirectory(directory.root), progress);
+function printError(error: unknown): void {
+  console.error(`nestor: ${errorMessage(error)}`);
 }
 
 async function waitUntilReady(directory: ServerDirectory, isForeground: boolean, signal: AbortSignal): Promise<void> {

@@ -11,6 +11,7 @@ import { type RuntimeOption } from '../../cluster/runtime-choice';
 import { checkSocketPath } from '../../commands/up';
 import { type ClusterConfig, labelOf } from '../../config/cluster-config';
 import { someOf, inspectDirectory } from '../../data-directory/directory-contents';
+import { hasOnlyVolumes } from '../../data-directory/stored-volumes';
 import { compareVersions } from '../../installation';
 import { UserError } from '../../user-error';
 import { type ServerDirectory, type ServerIdentity } from '../server-directory';
@@ -40,9 +41,11 @@ export async function checkMachine(directory: ServerDirectory, isForeground: boo
   if (!isForeground) checkSystemd(directory);
 }
 
-export async function checkEmptyDirectory({ root }: ServerDirectory, allowed: readonly string[] = []): Promise<void> {
+/** Allows volumes that were kept or moved here, and the temporary file of a killed command. */
+export async function checkEmptyDirectory({ root, nodes }: ServerDirectory): Promise<void> {
   const { isDataDirectory, own, foreign } = await inspectDirectory(root);
-  const used = isDataDirectory ? own.filter((name) => name !== 'cluster.yaml' && !allowed.includes(name)) : foreign;
+  const allowed = ['cluster.yaml', ...(hasOnlyVolumes(nodes) ? ['nodes'] : [])];
+  const used = isDataDirectory ? own.filter((name) => !allowed.includes(name) && !name.endsWith('.tmp')) : foreign;
   if (used.length > 0) throw new UserError(`${root} is not empty (${someOf(used)}); choose another --data-dir`);
 }
 
