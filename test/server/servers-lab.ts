@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { removeDirectory } from '#process/host';
 import { Machine, removeCgroups } from '../network/machine';
 import { NamespaceLab } from '../network/namespace-lab';
 import { eventually } from '../tools/eventually';
@@ -168,11 +169,11 @@ export class ServersLab extends NamespaceLab {
   /** Replaces a host by an empty one with the same name and address. */
   async reinstall(host: string): Promise<void> {
     await this.crash(host);
-    rmSync(this.path(host), { recursive: true, force: true });
+    for (const folder of [this.path(host), join(this.directory, host, 'units')]) await removeDirectory(folder);
     // The network namespace outlives a crash.
     await this.must(
       host,
-      `nft flush ruleset; ip route flush dev lo
+      `nft flush ruleset; ip route flush dev lo; ip address flush dev eth0 dynamic
        for link in $(ip -brief link | sed 's/[@ ].*//' | grep -vxE 'lo|eth0'); do ip link delete $link || true; done`,
     );
     await this.boot(host);

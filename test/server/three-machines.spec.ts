@@ -1,8 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterStatus } from '../../apps/nestor/src/server/cluster-status';
 import { eventually } from '../tools/eventually';
 import { describeWith, fakeTimeLibrary } from '../tools/requirements';
+import { Database } from './database';
 import { ServersLab, START_MS } from './servers-lab';
 
 const page = readFileSync(join(__dirname, '../../docs/three-machines.md'), 'utf8');
@@ -17,15 +18,50 @@ function stepsOf(heading: string): { host: string; script: string }[] {
   return steps;
 }
 
-jest.setTimeout(2 * START_MS);
+/** Drops everything from other machines except the ports in the page's table. */
+function firewall(): string {
+  const cells = [...page.slice(page.indexOf('\n## Ports')).matchAll(/^\| (\d[^|]*)/gm)].map(([, cell = '']) => cell);
+  const ports = (isOpen: (cell: string) => boolean): string =>
+    cells
+      .filter(isOpen)
+      .flatMap((cell) => cell.replace('–', '-').match(/[\d-]+/g))
+      .join();
+  return `nft -f - <<END
+table inet firewall {
+  chain input {
+    type filter hook input priority 0; policy drop;
+    iifname != eth0 accept
+    ct state established,related accept
+    tcp dport { ${ports((cell) => cell.includes('tcp') || !cell.includes('udp'))} } accept
+    udp dport { ${ports((cell) => cell.includes('udp'))} } accept
+  }
+}
+END`;
+}
 
-// The tests follow the page from top to bottom, with one cluster.
-describeWith(['nats', 'root', 'nft', 'ip', 'faketime'], 'the commands of docs/three-machines.md', () => {
+const VIRTUAL_ADDRESS = '10.0.0.100';
+
+jest.setTimeout(3 * START_MS);
+
+// The tests follow the page from top to bottom, with one cluster. On the way it is backed up, upgraded, lost and restored.
+describeWith(['nats', 'root', 'nft', 'ip', 'faketime', 'postgres'], 'the commands of docs/three-machines.md', () => {
   let lab: ServersLab;
   let token = '';
+  let database: Database;
+  const file = (name: string): string => join(lab.directory, name);
 
   beforeAll(async () => {
     lab = await ServersLab.create(3);
+    database = new Database(lab, 'host2');
+    for (const host of lab.hosts) await lab.sh(host, firewall());
+    writeFileSync(file('key'), 'the key of this cluster');
+    const settings = {
+      virtualAddress: VIRTUAL_ADDRESS,
+      backupLocation: file('backups'),
+      backupKeyFile: file('key'),
+      backupSchedule: 'off',
+    };
+    writeFileSync(file('cluster.yaml'), JSON.stringify(settings));
   });
   afterAll(() => lab?.destroy());
 
@@ -48,7 +84,10 @@ describeWith(['nats', 'root', 'nft', 'ip', 'faketime'], 'the commands of docs/th
   };
 
   it('creates the first server, and prints the next command', async () => {
-    expect(await run(stepsOf('Create the cluster')[0]!)).toContain('sudo nestor server join nestor1:10.0.0.11:sha256:');
+    const { host, script } = stepsOf('Create the cluster')[0]!;
+    expect(await run({ host, script: `${script.trim()} --config ${file('cluster.yaml')}` })).toContain(
+      'sudo nestor server join nestor1:10.0.0.11:sha256:',
+    );
   });
 
   it('names the cause of a join that cannot work, and changes nothing', async () => {
@@ -100,6 +139,70 @@ describeWith(['nats', 'root', 'nft', 'ip', 'faketime'], 'the commands of docs/th
     await run(stepsOf('Change a setting')[0]!);
     await lab.waitUntilHealthy('host1');
     expect(await containers()).toBe(before);
+  });
+
+  it('serves the metrics API through every server', async () => {
+    for (const host of lab.hosts) {
+      const top = `kubectl --server https://${ServersLab.ipOf(host)}:6443 top nodes --request-timeout 10s`;
+      await eventually(async () => expect(await lab.sh(host, top)).toContain('host2'), START_MS);
+    }
+  });
+
+  it('runs PostgreSQL, which sees a forwarded port as its own loopback', async () => {
+    await database.start();
+    await database.query('create table orders as select generate_series(1, 10000) as n');
+    expect(await database.query('select inet_client_addr()')).toBe('127.0.0.1');
+  });
+
+  it('upgrades without restarting the database, whatever another namespace does to the backup', async () => {
+    await lab.sh(
+      'host1',
+      `kubectl apply -f test/server/careless-tenant.yaml
+       kubectl wait -n tenant --for=condition=Ready pod/careless --timeout 200s
+       kubectl exec -n tenant careless -c main -- node -e "fs.writeFileSync('/data/shallow', 'kept')"`,
+    );
+    const started = await database.query('select pg_postmaster_start_time()');
+    await lab.waitUntilHealthy('host1');
+    const output = await lab.sh('host1', 'nestor upgrade 2>&1');
+    expect(output.match(/is healthy/g)).toHaveLength(3);
+    expect(output).toContain('has an incomplete copy of the volume tenant/deep on host1');
+    await lab.waitUntilHealthy('host3');
+    expect(await lab.sh('host3', 'nestor status')).toMatch(/namespace tenant: the post hook .*\\x1b\[31m/);
+    expect(await database.query('select pg_postmaster_start_time()')).toBe(started);
+  });
+
+  it('moves the virtual address away from a server that is lost', async () => {
+    const addresses = await Promise.all(lab.hosts.map((host) => lab.sh(host, 'ip -brief address show eth0')));
+    const holders = lab.hosts.filter((_, index) => addresses[index]!.includes(VIRTUAL_ADDRESS));
+    expect(holders).toHaveLength(1);
+    await lab.setCable(holders[0]!, 'down');
+    const client = lab.hosts.find((host) => host !== holders[0])!;
+    const request = `kubectl --server https://${VIRTUAL_ADDRESS}:6443 --request-timeout 5s get secret postgres`;
+    await eventually(() => lab.sh(client, request), START_MS).finally(() => lab.setCable(holders[0]!, 'up'));
+  });
+
+  it('restores the encrypted backup onto three empty machines, with the rows of the database', async () => {
+    for (const host of lab.hosts) {
+      await lab.reinstall(host);
+      await lab.sh(host, firewall());
+    }
+    await run({
+      host: 'host1',
+      script: `nestor server restore ${file('backups')}/*.enc --address 10.0.0.11 --key-file ${file('key')}`,
+    });
+    await expect(lab.sh('host1', 'nestor server leave --force')).rejects.toThrow('restored-volumes/host2');
+    await Promise.all(stepsOf('Create the cluster').slice(1).map(run));
+    await database.start();
+    expect(await database.query('select count(*), sum(n) from orders')).toBe('10000|50005000');
+    expect(await lab.sh('host1', 'cat /var/lib/nestor/nodes/host1/local-volumes/*/shallow')).toBe('kept');
+  });
+
+  it('deletes the volumes of deleted claims', async () => {
+    await lab.sh('host1', 'kubectl delete namespace/tenant statefulset/postgres pvc/data-postgres-0');
+    for (const host of ['host1', 'host2'])
+      await eventually(async () =>
+        expect(await lab.sh(host, `ls /var/lib/nestor/nodes/${host}/local-volumes`)).toBe(''),
+      );
   });
 
   it('fails the status for a lost server, and removes it', async () => {
