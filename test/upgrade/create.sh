@@ -16,14 +16,13 @@ ip route add default via 192.0.2.1
 
 NESTOR_HOME=$(mktemp -d)
 export NESTOR_HOME KUBECONFIG=$NESTOR_HOME/kubeconfig
-export KUBECONFIG=/dev/null
-up() { node "$old/bin/nestor" up --runtime fake --detach; }
+up() { KUBECONFIG=/dev/null node "$old/bin/nestor" up --runtime fake --detach; }
 down() { node "$old/bin/nestor" down; }
 mkdir -p "$target"
 
 # A local volume, history and logs need a real pod.
 if node "$old/bin/nestor" up --help | grep -q -- --dashboard; then
-  node "$old/bin/nestor" up --runtime native --dashboard --logs --detach
+  KUBECONFIG=/dev/null node "$old/bin/nestor" up --runtime native --dashboard --logs --detach
   sleep 5
   kubectl apply --server-side -f "$here/with-data.yaml"
   kubectl wait --for=condition=Ready pod/writer --timeout=60s
@@ -38,6 +37,8 @@ if node "$old/bin/nestor" up --help | grep -q -- --dashboard; then
   down
   # PostgreSQL's files suit only one major version. The runtime creates the others again.
   rm -r "$NESTOR_HOME"/{postgres,images,native}
+  # The next start saves settings without the dashboard.
+  rm -f "$NESTOR_HOME"/{cluster.yaml,nestor.last}
 fi
 
 up
