@@ -57,7 +57,7 @@ export function takeBackup(server: LocalServer, request: BackupRequest): Promise
     const unverified = [...(state.unverified ?? []), name].slice(-MAX_UNVERIFIED);
     await writeState(store, server, { last, attempt, unverified });
     try {
-      await withLocation(locationOptionsOf(server), async (location) => {
+      await withLocation({ ...locationOptionsOf(server), signal: request.signal }, async (location) => {
         last = await writeVerified(
           server,
           location,

@@ -91,7 +91,7 @@ async function stage(
     await createDataDirectory(directory);
     await removeDirectory(directory.restore);
     console.log(`Reading ${url}`);
-    const staged = await withLocation({ ...options, location }, (opened) =>
+    const staged = await withLocation({ ...options, location, signal }, (opened) =>
       stageBackup(directory, { location: opened, name, key }, warn, signal),
     );
     return await planServer(
