@@ -13,7 +13,7 @@ const SLOWEST = 12;
  * Converts jest's report to a result for each suite. A suite that fails to load has one failure, named after the suite.
  * @param label replaces the suite's path
  */
-export function suiteResults(report, root, label) {
+export function suiteResults(report, root, label, isLong) {
   if (report === undefined || !existsSync(report)) return [];
   const { testResults } = JSON.parse(readFileSync(report, 'utf8'));
   return testResults.map(({ name, startTime, endTime, message, assertionResults }) => {
@@ -24,15 +24,18 @@ export function suiteResults(report, root, label) {
       message: failureMessages.join('\n'),
     }));
     if (failures.length === 0 && message !== '') failures.push({ name: path, message });
-    const skipped = of('pending', 'skipped', 'todo', 'disabled').length;
-    return { path, seconds: (endTime - startTime) / 1000, passed: of('passed').length, skipped, failures };
+    const notRun = of('pending', 'skipped', 'todo', 'disabled');
+    // See `onlyInLongRun` in test/tools/run-settings.ts.
+    const long = isLong ? 0 : notRun.filter(({ ancestorTitles }) => ancestorTitles.includes('(long)')).length;
+    const skipped = notRun.length - long;
+    return { path, seconds: (endTime - startTime) / 1000, passed: of('passed').length, skipped, long, failures };
   });
 }
 
 /** The result of a whole process, which counts as one test. It has passed if there is no message. */
 export function singleResult(name, seconds, message) {
   const failures = message === undefined ? [] : [{ name, message }];
-  return { path: name, seconds, passed: 1 - failures.length, skipped: 0, failures };
+  return { path: name, seconds, passed: 1 - failures.length, skipped: 0, long: 0, failures };
 }
 
 export function writeReport(file, seed, suites) {
@@ -56,6 +59,7 @@ export function printSummary(suites, seed) {
     failed += skipped;
   }
   if (skipped > 0) say(`${skipped} skipped: this machine lacks what they need (see SKIPPED above)`);
+  if (count('long') > 0) say(`${count('long')} skipped: only npm run test:long runs them`);
   say(`NESTOR_SEED=${seed} repeats the random choices of this run`);
   say(`tests: ${passed} passed, ${failed} failed`);
   return failed === 0 && passed > 0;

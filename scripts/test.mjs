@@ -1,6 +1,6 @@
 // Runs tests and prints one closing line that counts them. CONTRIBUTING.md describes the three levels.
 //
-//   node scripts/test.mjs [--all | --long] [--check] [-t <test name>] [<path pattern> …]
+//   node scripts/test.mjs [--all | --long [--part <name>]] [--check] [-t <test name>] [<path pattern> …]
 //
 // `--check` also runs the linters, and counts each as a test. Nothing runs twice: the first result counts.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
@@ -13,7 +13,6 @@ import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { printSummary, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
-const results = join(root, 'test-results');
 const jest = join(root, 'node_modules/jest/bin/jest.js');
 const preload = join(root, 'tools/jest/optimize-late.cjs');
 
@@ -34,6 +33,19 @@ const HEAVY =
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
 /** Suites that run on the Node in NESTOR_TEST_NODE, if that is set. */
 const OTHER_NODE = /^test\/e2e\/main-job-auto\./;
+/** The parts of `--long`, each of at most an hour on two cores. A job belongs to the first that takes it. */
+const PARTS = {
+  fuzz: ({ name }) => name.endsWith('coverage guidance'),
+  unit: ({ project }) => project === 'unit',
+  docker: ({ usesDocker }) => usesDocker,
+  endurance: ({ name }) => name.startsWith('test/endurance/'),
+  failover: ({ name }) => name.startsWith('test/server/failover/chaos'),
+  servers: ({ name }) => name.startsWith('test/server/'),
+  processes: ({ name }) => /^test\/(cluster|network)\//.test(name),
+  store: ({ name }) => /^test\/(store|chaos|bus)\//.test(name),
+  install: ({ isOnline }) => isOnline,
+  e2e: () => true,
+};
 const CHECKS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 
 /** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one, or half of one. */
@@ -62,9 +74,20 @@ const ISOLATE = [
 
 const flag = { type: 'boolean', default: false };
 const { values: options, positionals: patterns } = parseArgs({
-  options: { all: flag, long: flag, check: flag, testNamePattern: { type: 'string', short: 't' } },
+  options: {
+    all: flag,
+    long: flag,
+    part: { type: 'string' },
+    check: flag,
+    testNamePattern: { type: 'string', short: 't' },
+  },
   allowPositionals: true,
 });
+if (options.part !== undefined && !(options.long && Object.hasOwn(PARTS, options.part))) {
+  say(`--part needs --long, and one of these names: ${Object.keys(PARTS).join(', ')}`);
+  process.exit(2);
+}
+const results = join(root, 'test-results', options.part ?? '');
 const seed = process.env.NESTOR_SEED ?? String(randomInt(2 ** 31));
 const environment = {
   ...process.env,
@@ -79,7 +102,7 @@ const environment = {
 /** For jobs that download nothing. Each start of Node takes three times as long if it must parse a system's CAs. */
 const OFFLINE = { NODE_EXTRA_CA_CERTS: undefined };
 /** Ends a job that hangs. */
-const jobLimitMs = (options.long ? 180 : 20) * 60_000;
+const jobLimitMs = (options.long ? 60 : 20) * 60_000;
 
 function isSelected(path) {
   return patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));
@@ -153,7 +176,11 @@ function planJobs() {
     .map((args) => ['test/fresh-machine/run.mjs', ...args])
     .filter(([path]) => isSelected(path))
     .map((args) => ({ name: args.join(' '), command: [process.execPath, ...args], slots: SLOTS, isOnline: true }));
-  return [...checks, ...endToEnd, ...unit, ...fuzzers, ...machines];
+  return [...checks, ...endToEnd, ...unit, ...fuzzers, ...machines].filter(isInPart);
+}
+
+function isInPart(job) {
+  return options.part === undefined || Object.keys(PARTS).find((part) => PARTS[part](job)) === options.part;
 }
 
 /** Runs a fuzzer guided by the coverage of its folder (tools/jest/guided-fuzzing.cjs). */
@@ -203,7 +230,8 @@ async function runJob(job) {
   const failure = await execute(command ?? jestCommand(), { env, log, report, limitMs });
   const seconds = (performance.now() - start) / 1000;
   const output = stripVTControlCharacters(readFileSync(log, 'utf8'));
-  const suites = suiteResults(report, root, paths?.length === 1 && name.startsWith(paths[0]) ? name : undefined);
+  const label = paths?.length === 1 && name.startsWith(paths[0]) ? name : undefined;
+  const suites = suiteResults(report, root, label, options.long);
   const hasFailedTests = suites.some(({ failures }) => failures.length > 0);
   if (project === undefined || (failure !== undefined && !hasFailedTests))
     suites.push(singleResult(name, seconds, failure));
@@ -237,7 +265,7 @@ async function runJobs(jobs) {
 }
 
 rmSync(results, { recursive: true, force: true });
-mkdirSync(results);
+mkdirSync(results, { recursive: true });
 say(`NESTOR_SEED=${seed}`);
 const suites = await runJobs(planJobs());
 writeReport(join(results, 'report.json'), seed, suites);

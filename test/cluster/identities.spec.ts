@@ -7,7 +7,7 @@ import { Random } from '#testing';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
-import { isLong, podRuntime, podRuntimeNeeds, seed } from '../tools/run-settings';
+import { isLong, onlyInLongRun, podRuntime, podRuntimeNeeds, seed } from '../tools/run-settings';
 import { electedApps, ProcessCluster } from './process-cluster';
 
 const largest = 3;
@@ -103,7 +103,7 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
   process.stdout.write(`killed: ${killed.join(', ')}\n`);
 }
 
-if (isLong)
+onlyInLongRun(() => {
   describeWith([...podRuntimeNeeds, 'nats'], 'a StatefulSet while processes are killed', () => {
     let cluster: ProcessCluster;
     const controllers = [
@@ -143,6 +143,7 @@ if (isLong)
       await runThroughKills({ directory: cluster.directory, kubectl, restart }, 20);
     });
   });
+});
 
 describeWith(podRuntimeNeeds, 'a StatefulSet while its cluster is killed', () => {
   const cluster = new NestorCluster();

@@ -7,7 +7,7 @@ import { seededRandom } from '#testing';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
-import { isLong, seed } from '../tools/run-settings';
+import { isLong, onlyInLongRun, seed } from '../tools/run-settings';
 import { electedApps, ProcessCluster } from './process-cluster';
 
 const completions = 60;
@@ -74,7 +74,7 @@ async function runThroughKills({ directory, kubectl, restart }: Victim, kills: n
   process.stdout.write(`${kills} kills: ${succeeded.length} pods succeeded, ${status?.failed ?? 0} failed\n`);
 }
 
-if (isLong)
+onlyInLongRun(() => {
   describeWith(['nats'], 'a Job whose controller is killed', () => {
     let cluster: ProcessCluster;
     beforeAll(async () => {
@@ -98,6 +98,7 @@ if (isLong)
       await runThroughKills({ directory: cluster.directory, kubectl, restart }, 10);
     });
   });
+});
 
 describe('a Job whose cluster is killed', () => {
   const cluster = new NestorCluster({ runtime: 'fake', nodes: 2 });

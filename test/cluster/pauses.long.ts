@@ -4,7 +4,7 @@ import { type ClosableObjectClient } from '#client';
 import { seededRandom } from '#testing';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { isLong, seed } from '../tools/run-settings';
+import { seed } from '../tools/run-settings';
 import { informersAgree } from './agreement';
 import { ClusterLoad, deploymentOf, type LoadReport } from './load';
 import { ProcessCluster } from './process-cluster';
@@ -69,7 +69,7 @@ describeWith(['nats'], 'a cluster of which processes stand still for a while', (
     await cluster?.stop();
   });
 
-  it.each((isLong ? groups : groups.slice(0, 1)).map((group) => [group.join(', '), group] as const))(
+  it.each(groups.map((group) => [group.join(', '), group] as const))(
     'responds to clients that retry, and converges afterwards, while these are paused: %s',
     async (what, group) => {
       const report = await pause(await Promise.all(group.map(nameOf)));
@@ -101,7 +101,7 @@ describeWith(['nats'], 'a cluster of which processes stand still for a while', (
     const { items } = await api.list(resources.configMaps, { namespace: 'default' });
     const names = new Set(items.map(({ metadata }) => metadata?.name));
     expect(written.filter((name) => !names.has(name))).toEqual([]);
-    expect(written.length).toBeGreaterThan(isLong ? 100 : 5);
+    expect(written.length).toBeGreaterThan(100);
   });
 
   it('has informers that agree with the API, object by object', async () => {

@@ -3,14 +3,12 @@ import { type ObjectClient } from '#client';
 import { ApiError, hasReason } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { isLong } from '../tools/run-settings';
 import { electedApps, ProcessCluster, requiredApps } from './process-cluster';
 
 /** Short, so that another replica replaces a killed leader within seconds. */
 const election = { LEASE_DURATION: '4s', RENEW_DEADLINE: '3s', RETRY_PERIOD: '500ms' };
 
 /** All controllers elect their leader with the same code. */
-const leaders = isLong ? requiredApps : ['scheduler', 'deployment-controller'];
 
 describeWith(['nats'], 'a cluster of processes', () => {
   let cluster: ProcessCluster;
@@ -65,7 +63,7 @@ describeWith(['nats'], 'a cluster of processes', () => {
     await eventually(async () => expect(await found()).toEqual(wanted), 15_000);
   });
 
-  it.each(leaders)('transfers leadership of %s at once when its leader is stopped', async (app) => {
+  it.each(requiredApps)('transfers leadership of %s at once when its leader is stopped', async (app) => {
     const leader = await cluster.leaderOf(app);
     expect(await cluster.stopProcess(leader)).toBe(0);
     // Before the lease would have expired.
@@ -119,7 +117,7 @@ describeWith(['nats'], 'a cluster of processes', () => {
     await kubectl('delete', 'daemonset', 'agent');
   });
 
-  it.each(['gateway-0', 'store', 'nats', 'node-agent-0', 'dns', ...(isLong ? ['gateway-1', 'node-agent-1'] : [])])(
+  it.each(['gateway-0', 'store', 'nats', 'node-agent-0', 'dns', 'gateway-1', 'node-agent-1'])(
     'goes on when %s is killed and started again',
     async (name) => {
       await cluster.restart(name);

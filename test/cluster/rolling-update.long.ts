@@ -5,7 +5,7 @@ import { type ClosableObjectClient } from '#client';
 import { hostAddresses } from '#process';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { isLong, podRuntime, podRuntimeNeeds } from '../tools/run-settings';
+import { podRuntime, podRuntimeNeeds } from '../tools/run-settings';
 import { Traffic } from '../tools/traffic';
 import { electedApps, ProcessCluster } from './process-cluster';
 import { isWhole } from './wholeness';
@@ -104,7 +104,7 @@ describeWith([...podRuntimeNeeds, 'nats'], 'a rolling update by many processes',
     await ends('undisturbed');
   });
 
-  it.each(isLong ? victims : victims.slice(0, 1))(
+  it.each(victims)(
     'completes without duplicate pods or failed requests when %s and %s are killed',
     async (first, second, seconds) => {
       await update(seconds);

@@ -4,7 +4,6 @@ import { resources } from '#api';
 import { type ClosableObjectClient } from '#client';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { isLong } from '../tools/run-settings';
 import { informersAgree } from './agreement';
 import { ClusterLoad, deploymentOf } from './load';
 import { ProcessCluster } from './process-cluster';
@@ -124,4 +123,4 @@ function mainJob(store: 'nestor' | 'etcd', megabytes: number): void {
 
 describeWith(['nats'], 'a cluster on our store', () => mainJob('nestor', 1));
 // Started with a higher --max-request-bytes. etcd's default is the same as our store's.
-if (isLong) describeWith(['nats', 'etcd'], 'a cluster on a real etcd', () => mainJob('etcd', 2));
+describeWith(['nats', 'etcd'], 'a cluster on a real etcd', () => mainJob('etcd', 2));

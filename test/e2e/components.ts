@@ -8,7 +8,7 @@ import { ManagedProcess } from '../cluster/managed-process';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
 import { NestorCluster } from '../tools/nestor';
-import { has } from '../tools/requirements';
+import { describeWith } from '../tools/requirements';
 
 const web = `
 apiVersion: apps/v1
@@ -305,12 +305,10 @@ export function describeComponents(cluster: NestorCluster): void {
     },
     // Its other tests are in test/dashboard.
     dashboard: async () => {
-      if (!has('postgres')) return void process.stderr.write('SKIPPED: the dashboard: needs postgres\n');
       expect((await cluster.nestor('dashboard', '--url')).stdout).toMatch(/^https:\/\/localhost:\d+\/login#code=\S+$/m);
     },
     // Its other tests are in test/logs.
     logs: async () => {
-      if (!has('postgres')) return void process.stderr.write('SKIPPED: the log service: needs postgres\n');
       await eventually(async () => {
         const { stdout } = await cluster.nestor('logs', 'serving', '--selector', 'app=web');
         expect(stdout).toMatch(/^web-\S+ main serving$/m);
@@ -341,11 +339,15 @@ export function describeComponents(cluster: NestorCluster): void {
   });
 
   // All end-to-end tests cover `nestor`, the command line.
-  it.each(components.map(({ name }) => name))('%s', async (name) => {
+  const testComponent = async (name: string): Promise<void> => {
     const test = tests[name];
     if (test === undefined) throw new Error(`apps/${name} has no end-to-end test: add one to ${__filename}`);
     await test();
-  });
+  };
+  for (const { name } of components) {
+    const needs = ['dashboard', 'logs'].includes(name) ? (['postgres'] as const) : [];
+    describeWith(needs, name, () => it('works', () => testComponent(name)));
+  }
 }
 
 const greedy = JSON.stringify({

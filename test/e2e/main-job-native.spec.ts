@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { NestorCluster } from '../tools/nestor';
 import { linkPrograms } from '../tools/programs';
 import { describeWith, type Requirement } from '../tools/requirements';
-import { isLong } from '../tools/run-settings';
+import { isLong, onlyInLongRun } from '../tools/run-settings';
 import { describeBadPods } from './bad-pods';
 import { describeExamples } from './examples';
 import { nativeMachine } from './machines';
@@ -38,7 +38,7 @@ describe.each(machines.filter(({ id }) => isLong || id === 'own'))('with $name',
 
     // With runc, the contract tests of the runtime cover what these need.
     if (id !== 'runc') {
-      if (isLong) describe('the examples', () => describeExamples(cluster));
+      onlyInLongRun(() => describe('the examples', () => describeExamples(cluster)));
       describe('pods that cannot run', () => describeBadPods(cluster));
     }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
-import { itLong } from '../tools/run-settings';
+import { onlyInLongRun } from '../tools/run-settings';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 
 const image = 'local.test/busybox:1';
@@ -98,9 +98,8 @@ describeWith(['root'], 'snapshots of a user without root', () => {
     expect(existsSync(join(cluster.home, 'restore'))).toBe(false);
   }, 120_000);
 
-  itLong(
-    'copy a stopped cluster with --ha',
-    async () => {
+  onlyInLongRun(() => {
+    it('copy a stopped cluster with --ha', async () => {
       const [original, copy] = [newCluster('ha', { runtime: 'fake', ha: true }), newCluster('copy')];
       await original.up();
       await original.kubectl('create', 'configmap', 'saved');
@@ -110,7 +109,6 @@ describeWith(['root'], 'snapshots of a user without root', () => {
       await copy.nestor('snapshot', 'restore', 'ha');
       await copy.kubectl('delete', 'configmap/saved');
       await original.kubectl('get', 'configmap/saved');
-    },
-    180_000,
-  );
+    }, 180_000);
+  });
 });

@@ -6,7 +6,7 @@ import { endureSimulated } from './simulated';
 const env = (name: string, otherwise: number): number => Number(process.env[name] ?? otherwise);
 
 /** Set by `npm run endurance`. */
-const minutes = env('ENDURANCE_MINUTES', 60);
+const minutes = env('ENDURANCE_MINUTES', 45);
 const seed = env('ENDURANCE_SEED', runSeed);
 const say = (line: string): void =>
   void process.stderr.write(`endurance (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);

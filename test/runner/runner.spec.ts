@@ -62,3 +62,12 @@ it('finds by coverage an input that chance would miss', () => {
   expect(stdout).toContain('Counterexample: [[3,17,11,9,7]]');
   expect(stdout).toContain('tests: 1 passed, 1 failed');
 });
+
+it('counts tests of the long run as skipped, which only there is a failure in CI', () => {
+  const files = { 'libs/a.spec.ts': `it('runs', () => {}); describe.skip('(long)', () => it('waits', () => {}));` };
+  expect(runTests(files, [], { CI: 'true' })).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('1 skipped'),
+  });
+  expect(runTests(files, ['--long', '--part', 'unit'], { CI: 'true' }).stdout).toContain('1 passed, 1 failed');
+});

@@ -13,7 +13,7 @@ export const podRuntime = process.env['NESTOR_TEST_RUNTIME'] === 'docker' ? 'doc
 export const podRuntimeNeeds: readonly Requirement[] =
   podRuntime === 'docker' ? ['docker', 'root', 'ip', 'nft'] : ['root', 'ip', 'nft'];
 
-/** Declares a test that only `npm run test:long` runs. */
-export function itLong(name: string, test: () => Promise<void>, timeoutMs?: number): void {
-  if (isLong) it(name, test, timeoutMs);
+/** Declares tests that only `npm run test:long` runs. Other runs count them as skipped, and recognise them by this name. */
+export function onlyInLongRun(declare: () => void): void {
+  (isLong ? describe : describe.skip)('(long)', declare);
 }

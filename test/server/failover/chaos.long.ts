@@ -8,7 +8,7 @@ import { expectAgreeingCaches, expectWholeBus } from './consistency';
 import { type FaultName, faults } from './faults';
 import { INIT_FLAGS, LoadedCluster, SERVERS } from './loaded-cluster';
 
-const minutes = Number(process.env['SERVER_CHAOS_MINUTES'] ?? 60);
+const minutes = Number(process.env['SERVER_CHAOS_MINUTES'] ?? 45);
 const say = (line: string): void =>
   void process.stderr.write(`servers (seed ${seed}, ${process.uptime().toFixed(0)} s): ${line}\n`);
 
