@@ -173,7 +173,7 @@ export class ServersLab extends NamespaceLab {
     // The network namespace outlives a crash.
     await this.must(
       host,
-      `nft flush ruleset; ip route flush dev lo; ip address flush dev eth0 dynamic
+      `nft flush ruleset; ip route flush dev lo; ip address flush dev lo dynamic
        for link in $(ip -brief link | sed 's/[@ ].*//' | grep -vxE 'lo|eth0'); do ip link delete $link || true; done`,
     );
     await this.boot(host);

@@ -163,7 +163,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'faketime', 'postgres'], 'the command
     );
     const started = await database.query('select pg_postmaster_start_time()');
     await lab.waitUntilHealthy('host1');
-    const output = await lab.sh('host1', 'nestor upgrade 2>&1');
+    const output = await run({ host: 'host1', script: 'nestor upgrade 2>&1' });
     expect(output.match(/is healthy/g)).toHaveLength(3);
     expect(output).toContain('has an incomplete copy of the volume tenant/deep on host1');
     await lab.waitUntilHealthy('host3');
@@ -172,9 +172,12 @@ describeWith(['nats', 'root', 'nft', 'ip', 'faketime', 'postgres'], 'the command
   });
 
   it('moves the virtual address away from a server that is lost', async () => {
-    const addresses = await Promise.all(lab.hosts.map((host) => lab.sh(host, 'ip -brief address show eth0')));
-    const holders = lab.hosts.filter((_, index) => addresses[index]!.includes(VIRTUAL_ADDRESS));
-    expect(holders).toHaveLength(1);
+    const holders = await eventually(async () => {
+      const addresses = await Promise.all(lab.hosts.map((host) => lab.sh(host, 'ip -brief address')));
+      const found = lab.hosts.filter((_, index) => addresses[index]!.includes(VIRTUAL_ADDRESS));
+      expect(found).toHaveLength(1);
+      return found;
+    });
     await lab.setCable(holders[0]!, 'down');
     const client = lab.hosts.find((host) => host !== holders[0])!;
     const request = `kubectl --server https://${VIRTUAL_ADDRESS}:6443 --request-timeout 5s get secret postgres`;

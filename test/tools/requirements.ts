@@ -6,7 +6,6 @@ import path from 'node:path';
 const checks = {
   docker: () => execFileSync('docker', ['version', '--format', '{{.Server.Version}}'], { stdio: 'pipe' }),
   dockerd: () => execFileSync('dockerd', ['--version'], { stdio: 'pipe' }),
-  compose: () => execFileSync('docker-compose', ['version'], { stdio: 'pipe' }),
   composeReference: () => accessSync(composeReference()),
   redis: () => execFileSync('which', ['redis-server', 'redis-cli'], { stdio: 'pipe' }),
   nginx: () => execFileSync('which', ['nginx'], { stdio: 'pipe' }),
@@ -14,7 +13,6 @@ const checks = {
   debootstrap: () => execFileSync('which', ['debootstrap'], { stdio: 'pipe' }),
   runc: () => execFileSync('runc', ['--version'], { stdio: 'pipe' }),
   crun: () => execFileSync('crun', ['--version'], { stdio: 'pipe' }),
-  conmon: () => execFileSync('conmon', ['--version'], { stdio: 'pipe' }),
   registry: () => execFileSync('docker-registry', ['--version'], { stdio: 'pipe' }),
   nats: () => execFileSync('nats-server', ['--version'], { stdio: 'pipe' }),
   etcd: () => {
