@@ -72,7 +72,10 @@ export function useHelloCluster() {
     await eventually(
       () => kubectl('wait', '--for=condition=Ready', 'node/node-0', 'node/node-1', '--timeout=60s'),
       240_000,
-    );
+    ).catch(async (error: unknown) => {
+      process.stdout.write(await project.compose('logs', '--tail=10'));
+      throw error;
+    });
     // Print the duration, so that regressions are visible in the log.
     process.stdout.write(`bench: compose, from up to two nodes Ready: ${((Date.now() - start) / 1000).toFixed(1)} s\n`);
     const manifest = join(project.directory, 'hello.yaml');
