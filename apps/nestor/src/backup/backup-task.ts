@@ -38,8 +38,8 @@ class BackupTask {
       stop: async () => void (await loops),
       status: () => this.status(),
       requests: {
-        list: async () =>
-          withLocation(locationOptionsOf(await readLocalServer(directory.root)), (location) =>
+        list: async (_: unknown, signal) =>
+          withLocation({ ...locationOptionsOf(await readLocalServer(directory.root)), signal }, (location) =>
             listBackups(location, (message) => logger.warn(message)),
           ),
         volumes: (claims: unknown, signal) =>
