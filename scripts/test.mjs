@@ -28,7 +28,7 @@ const ANY_RUNTIME =
 const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY =
-  /^test\/(server|cluster|compose\/compose|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
+  /^test\/(server|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
 /** Suites that mostly wait for a timer. */
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
 /** Suites that run on the Node in NESTOR_TEST_NODE, if that is set. */
@@ -123,6 +123,8 @@ function suitesOf(project) {
 }
 
 function slotsOf(path) {
+  // Its containers share one cgroup, which gets little processor time beside other suites.
+  if (path.startsWith('test/compose/compose.')) return SLOTS;
   if (HEAVY.test(path)) return 2;
   return WAITING.test(path) ? 0.5 : 1;
 }
