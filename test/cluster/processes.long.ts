@@ -74,7 +74,7 @@ describeWith(['nats'], 'a cluster of processes', () => {
 
   it('still works afterwards', () => converges());
 
-  it.each(leaders)('still works when the leader of %s is killed', async (app) => {
+  it.each(requiredApps)('still works when the leader of %s is killed', async (app) => {
     const leader = await cluster.leaderOf(app);
     await cluster.kill(leader);
     await converges();

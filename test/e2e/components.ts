@@ -8,7 +8,7 @@ import { ManagedProcess } from '../cluster/managed-process';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
 import { NestorCluster } from '../tools/nestor';
-import { describeWith } from '../tools/requirements';
+import { describeWith, has } from '../tools/requirements';
 
 const web = `
 apiVersion: apps/v1
