@@ -1,9 +1,12 @@
+import { existsSync } from 'node:fs';
 import { resources, type Service } from '#api';
 import { roleLabel } from '#compose';
 import { type DeepReadonly, systemClock } from '#machinery';
 import { hostPortsOf } from '#pods';
+import { anyAddress, loopback } from '../cluster/listen-address';
+import { namespaceOf } from '../rootless/rootless';
 import { alignColumns } from '../terminal/columns';
-import { type ClusterOptions, withRunningProject } from './cluster';
+import { type Cluster, type ClusterOptions, withRunningProject } from './cluster';
 import { type LivePod, type PodState, podStateOf } from './pod-state';
 import { type ProjectObjects, serviceOf } from './project-objects';
 import { checkServiceNames, replicaPods } from './replicas';
@@ -38,9 +41,9 @@ interface Replica {
 }
 
 export function ps(named: readonly string[], options: PsOptions): Promise<void> {
-  return withRunningProject(options, async (objects) => {
+  return withRunningProject(options, async (objects, cluster) => {
     await checkServiceNames(objects, named, options);
-    const replicas = (await listReplicas(objects, named)).filter(
+    const replicas = (await listReplicas(objects, cluster, named)).filter(
       ({ State }) => options.all === true || State !== 'exited',
     );
     for (const line of linesOf(replicas, options)) console.log(line);
@@ -53,7 +56,20 @@ function linesOf(replicas: readonly Replica[], { services, quiet, format }: PsOp
   return format === 'json' ? replicas.map((replica) => JSON.stringify(replica)) : [formatReplicas(replicas)];
 }
 
-export async function listReplicas(objects: ProjectObjects, named: readonly string[] = []): Promise<Replica[]> {
+/** Where the user's machine has the ports that are published on all addresses of the node. */
+async function readListenAddress({ directory }: Cluster): Promise<string> {
+  if (directory === undefined || ![directory.containerFile, namespaceOf(directory)].some(existsSync)) return anyAddress;
+  const { resolveConfig } = await import('../config/resolve-config.js');
+  return (await resolveConfig(directory, {}, {})).config.options.listenAddress ?? loopback;
+}
+
+export async function listReplicas(
+  objects: ProjectObjects,
+  cluster: Cluster,
+  named: readonly string[] = [],
+): Promise<Replica[]> {
+  const address = await readListenAddress(cluster);
+  const onMachine = (port: Publisher): Publisher => (port.URL === anyAddress ? { ...port, URL: address } : port);
   const services = await objects.list(resources.services);
   const forwarders = (await objects.list(resources.pods)).filter(({ metadata }) => metadata?.labels?.[roleLabel]);
   return (await replicaPods(objects, named)).map(({ service, pod }) => {
@@ -71,7 +87,7 @@ export async function listReplicas(objects: ProjectObjects, named: readonly stri
       Health: state.health ?? '',
       ExitCode: state.exitCode ?? 0,
       Status: statusOf(state),
-      Publishers: state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared],
+      Publishers: state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared].map(onMachine),
     };
   });
 }

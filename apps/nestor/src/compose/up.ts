@@ -74,7 +74,7 @@ async function deploy(project: Project, cluster: Cluster, request: Request): Pro
   }).run();
   await remove(gone.filter((object) => !isWorkload(object)));
   observer.say(
-    `\n${formatReplicas(await listReplicas(objects))}\n\nProject ${project.name} is in the namespace ${namespace}`,
+    `\n${formatReplicas(await listReplicas(objects, cluster))}\n\nProject ${project.name} is in the namespace ${namespace}`,
   );
 }
 

@@ -20,7 +20,7 @@ const maxFileBytes = 2 ** 20;
 const outputs = /\.(AUDIT_LOG_PATH|HOST_ROOT)$/;
 const nodeName = 'components.node-agent.NODE_NAME';
 const ports = ['port', 'registryPort', 'components.ingress.HTTP_PORT', 'components.ingress.HTTPS_PORT'];
-const clientKeys = ['mergeKubeconfig', 'switchContext', 'components.dashboard.LISTEN_ADDRESS'];
+const clientKeys = ['listenAddress', 'mergeKubeconfig', 'switchContext', 'components.dashboard.LISTEN_ADDRESS'];
 
 /**
  * Reads `cluster.yaml` and the files that it names.

@@ -75,6 +75,8 @@ export function checkSupportedKeys({ values, options }: ClusterConfig): void {
     if (value !== undefined && value.text !== value.key.setting.default)
       throw new UserError(`${labelOf(value)} is only for nestor up; a server does not support it`);
   }
+  if (options.listenAddress === '127.0.0.1')
+    throw new UserError('listenAddress is only for nestor up; other machines must reach a server');
   if (options.port === 0) throw new UserError('a server needs a fixed port for the API; set --port');
 }
 
