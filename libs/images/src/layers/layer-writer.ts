@@ -13,7 +13,7 @@ import {
 } from './layer-tree';
 import { lowerDirectory, lowerEntries, type LowerLayers } from './lower-layers';
 import { type SpecialFiles } from './special-files';
-import { isWanted, setXattrs } from './xattrs';
+import { isPreserved, isWanted, setXattrs } from './xattrs';
 
 /** How to handle device nodes in images. Ignoring them is harmless, because every container gets its own /dev. */
 export type DevicePolicy = 'ignore' | 'refuse' | 'create';
@@ -103,7 +103,7 @@ export class LayerWriter {
       }
       throw new UnsafeLayerError(`${JSON.stringify(header.path)} is a device, and devices are not allowed`);
     }
-    const node = nodeOf(parent, name, header);
+    const node = nodeOf(parent, name, header, this.xattrsOf(header));
     const path = this.pathOf(node);
     await this.replace(existing, path);
     parent.children.set(name, node);
@@ -187,7 +187,7 @@ export class LayerWriter {
 
   private describe(directory: DirectoryNode, header: TarHeader): void {
     directory.attributes = { mode: header.mode, uid: header.uid, gid: header.gid, mtime: header.mtime };
-    directory.xattrs = xattrsOf(header);
+    directory.xattrs = this.xattrsOf(header);
   }
 
   /** Creates a directory with mode 0700, which `finish` changes to the final one. Removes what it replaces. */
@@ -237,13 +237,18 @@ export class LayerWriter {
     }
   }
 
+  private xattrsOf({ xattrs }: TarHeader): LayerNode['xattrs'] {
+    const wanted = [...xattrs].filter(([name]) => (this.source === 'tree' ? isPreserved(name) : isWanted(name)));
+    return wanted.length === 0 ? undefined : new Map(wanted);
+  }
+
   private pathOf(node: LayerNode): Buffer {
     return kernelPath(this.root, pathOf(node));
   }
 }
 
-function nodeOf(parent: DirectoryNode, name: string, header: TarHeader): LayerNode {
-  const common = { name, parent, xattrs: xattrsOf(header) };
+function nodeOf(parent: DirectoryNode, name: string, header: TarHeader, xattrs: LayerNode['xattrs']): LayerNode {
+  const common = { name, parent, xattrs };
   if (header.type === 'symlink') {
     if (header.linkPath === '' || header.linkPath.includes('\0') || header.linkPath.length > 4095) {
       throw new UnsafeLayerError(`${JSON.stringify(header.path)} is a symbolic link with an invalid target`);
@@ -251,11 +256,6 @@ function nodeOf(parent: DirectoryNode, name: string, header: TarHeader): LayerNo
     return { ...common, kind: 'symlink', target: header.linkPath };
   }
   return { ...common, kind: header.type === 'file' ? 'file' : 'special' };
-}
-
-function xattrsOf({ xattrs }: TarHeader): ReadonlyMap<string, Buffer> | undefined {
-  const wanted = [...xattrs].filter(([name]) => isWanted(name));
-  return wanted.length === 0 ? undefined : new Map(wanted);
 }
 
 function isIn(node: LayerNode, directory: LayerNode): boolean {

@@ -15,6 +15,11 @@ export function isWanted(name: string): boolean {
   return name === 'security.capability' || (name.startsWith('user.') && !name.startsWith('user.overlay.'));
 }
 
+/** Whether an archive of a tree has the attribute. Without its ACL, a file would give its group the permissions of the ACL's mask. */
+export function isPreserved(name: string): boolean {
+  return isWanted(name) || name === 'system.posix_acl_access' || name === 'system.posix_acl_default';
+}
+
 /** Attributes by path relative to the layer's root. Each character of a path is a byte (latin1). */
 export type XattrsByPath = ReadonlyMap<string, ReadonlyMap<string, Buffer>>;
 
@@ -42,13 +47,19 @@ export async function setXattrs(root: string, wanted: XattrsByPath): Promise<str
 }
 
 /**
- * Reads the wanted attributes in a tree, without following links. Empty if `getfattr` (Debian: `attr`) is not installed.
+ * Reads the preserved attributes in a tree, without following links. Empty if `getfattr` (Debian: `attr`) is not installed.
  * @throws if they are too large to hold in memory
  */
 export async function getXattrs(root: string): Promise<XattrsByPath> {
   if (!(await hasProgram('getfattr'))) return new Map();
   // Its exit code is ignored, because it is not 0 if a file has disappeared meanwhile.
-  const args = ['-RPh', '--dump', '--match=^user[.]|^security[.]capability$', '--encoding=hex', '.'];
+  const args = [
+    '-RPh',
+    '--dump',
+    '--match=^(user[.]|security[.]capability|system[.]posix_acl_)',
+    '--encoding=hex',
+    '.',
+  ];
   const child = spawn('getfattr', args, { cwd: root, stdio: ['ignore', 'pipe', 'ignore'] });
   const tooLarge = (): Error => new Error(`they have more than ${maxDumpBytes / 2 ** 21} MiB`);
   const reading = readAtMost(child.stdout, maxDumpBytes, tooLarge).finally(() => child.kill());
@@ -58,7 +69,7 @@ export async function getXattrs(root: string): Promise<XattrsByPath> {
     const path = shown.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
     const attributes = [...lines.matchAll(/^(.*)=0x(\w*)$/gm)]
       .map(([, name = '', hex = '']) => [name, Buffer.from(hex, 'hex')] as const)
-      .filter(([name]) => isWanted(name));
+      .filter(([name]) => isPreserved(name));
     if (attributes.length > 0) found.set(path === '.' ? '' : path, new Map(attributes));
   }
   return found;

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -110,6 +110,19 @@ it('writes the size of a file of more than 8 GiB', async () => {
       }
     });
     await fc.assert(property, { numRuns: 30, examples: [[deepest], [old]] });
+  });
+
+  (spawnSync('setfattr', ['--version']).status === 0 ? it : it.skip)('keeps POSIX ACLs', async () => {
+    // user::rwx, user:1234:rwx, group::---, mask::rwx, other::---
+    const acl = '0x0200000001000700ffffffff02000700d204000004000000ffffffff10000700ffffffff20000000ffffffff';
+    const names = ['system.posix_acl_access', 'system.posix_acl_default'];
+    const [source, target] = [fs.mkdtempSync(join(work, 'from-')), fs.mkdtempSync(join(work, 'to-'))];
+    for (const name of names) execFileSync('setfattr', ['-n', name, '-v', acl, source]);
+    const writer = new LayerWriter(target, new SpecialFiles(work), 'create', 'tree');
+    for await (const entry of readTar(packTree(source, 'tree'))) await writer.add(entry);
+    expect(await writer.finish([])).toBeUndefined();
+    const shown = execFileSync('getfattr', ['-dm-', '-ehex', 'tree'], { cwd: target, encoding: 'utf8' });
+    for (const name of names) expect(shown).toContain(`${name}=${acl}`);
   });
 
   it.each(Object.entries(unpackers))('is unpacked by %s with owners, modes, links and holes', async (name, unpack) => {
