@@ -1,6 +1,8 @@
+import { type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { packDirectory, packFile } from '#images/tar';
 import { errorMessage, systemClock } from '#machinery';
+import { createLogger } from '#telemetry';
 import { version } from '../installation';
 import { type LocalServer } from '../server/local-server';
 import { readKnownServers, storeAddressOf } from '../server/server-access';
@@ -25,11 +27,11 @@ import {
 import { type BackupState, readState, writeState } from './backup-state';
 import { type ClusterVolume, listClusterVolumes, listWorkers } from './cluster-volumes';
 import { encrypt } from './encryption';
-import { exportVolumes } from './export-volumes';
 import { type BackupLocation, type WriteChunk } from './location';
 import { locationOptionsOf, readKey, withLocation } from './open-location';
 import { gapsOf, packReport, readBackup, reportFile, type ServerReport } from './read-backup';
-import { SILENCE_MS, workerSource } from './worker-source';
+import { streamFromCommand } from './volume-command';
+import { SILENCE_MS } from './worker-source';
 
 const MAX_UNVERIFIED = 200;
 
@@ -180,27 +182,40 @@ async function writeArchive(
   await archive.add(packKeys(directory.authority));
   await archive.add([packDirectory('nodes')]);
   const volumesOf = ({ name }: ServerAddress): ClusterVolume[] => volumes.filter(({ node }) => node === name);
-  for (const source of servers) await archive.add(entriesOf(server, source, volumesOf(source), signal));
-  for (const worker of workers) await addWorker(server, worker, volumesOf(worker), archive, signal);
+  for (const machine of [...servers, ...workers]) {
+    const open = servers.includes(machine) ? openServer : openWorker;
+    await archive.add(
+      entriesOf(machine.name, volumesOf(machine), signal, (ended) => open(server, machine, volumesOf(machine), ended)),
+    );
+  }
   await archive.end();
 }
 
-/** The server runs the hooks, because a node may not execute commands in pods. */
-async function addWorker(
+async function openServer(
+  { directory }: LocalServer,
+  { address }: ServerAddress,
+  claims: readonly ClusterVolume[],
+  signal: AbortSignal,
+): Promise<Readable> {
+  await askServer(directory, address, 'supervisor/status', {}, { signal });
+  const entries = await streamFromServer(directory, address, 'backup/volumes', claims, {
+    signal,
+    timeoutMs: SILENCE_MS,
+  });
+  // Notices a machine that has lost its power, without waiting for `SILENCE_MS`.
+  entries.socket?.setKeepAlive(true, 10_000);
+  return entries;
+}
+
+/** A node may not execute commands in pods, so a child of this process runs the hooks. It runs the post hooks also if this one is killed. */
+function openWorker(
   { directory }: LocalServer,
   worker: ServerAddress,
-  volumes: readonly ClusterVolume[],
-  archive: ArchiveWriter,
+  claims: readonly ClusterVolume[],
   signal: AbortSignal,
-): Promise<void> {
-  let source;
-  try {
-    source = await workerSource(directory, worker, signal);
-  } catch (error) {
-    signal.throwIfAborted();
-    return archive.add(entriesOfSkipped(worker.name, volumes, error));
-  }
-  await exportVolumes({ dataDir: directory.root }, source, volumes, (chunk) => archive.add([chunk]), signal);
+): Promise<Readable> {
+  const logger = createLogger('nestor', { level: 'warn', destination: process.stderr });
+  return streamFromCommand(directory, ['server', 'backup', 'volumes'], { worker, claims }, logger, signal);
 }
 
 /** The records make pods wait after a restore, instead of starting with empty volumes. */
@@ -209,29 +224,27 @@ function entriesOfSkipped(node: string, volumes: readonly ClusterVolume[], error
   return [...packNodeFolders(node), ...volumes.flatMap(packVolumeRecord), ...packReport(node, report)];
 }
 
-/** A server that is down gets a report that says so. One that fails while it sends its volumes fails the backup. */
+/** A machine that is down gets a report that says so. One that fails while it sends its volumes fails the backup. */
 async function* entriesOf(
-  { directory }: LocalServer,
-  { name, address }: ServerAddress,
+  name: string,
   volumes: readonly ClusterVolume[],
   signal: AbortSignal,
+  open: (signal: AbortSignal) => Promise<Readable>,
 ): AsyncGenerator<Buffer> {
+  const ended = new AbortController();
   let entries;
   try {
-    await askServer(directory, address, 'supervisor/status', {}, { signal });
-    entries = await streamFromServer(directory, address, 'backup/volumes', volumes, { signal, timeoutMs: SILENCE_MS });
+    entries = await open(AbortSignal.any([signal, ended.signal]));
   } catch (error) {
     signal.throwIfAborted();
     return yield* entriesOfSkipped(name, volumes, error);
   }
-  // Notices a machine that has lost its power, without waiting for `SILENCE_MS`.
-  entries.socket?.setKeepAlive(true, 10_000);
   try {
     yield* entries as AsyncIterable<Buffer>;
   } catch (cause) {
     signal.throwIfAborted();
-    throw new UserError(`${name} stopped sending its volumes (${errorMessage(cause)}); see the log of its supervisor`, {
-      cause,
-    });
+    throw new UserError(`${name} stopped sending its volumes (${errorMessage(cause)}); see its log`, { cause });
+  } finally {
+    if (!entries.readableEnded) ended.abort();
   }
 }

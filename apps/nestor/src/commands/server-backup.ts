@@ -11,9 +11,11 @@ import { type LocationOptions, readKey, withLocation } from '../backup/open-loca
 import { takeBackup } from '../backup/take-backup';
 import { writeToParent } from '../backup/volume-command';
 import { localSource } from '../backup/volume-source';
+import { workerSource } from '../backup/worker-source';
 import { type LocalServer, readLocalServer } from '../server/local-server';
 import { withInterruption } from '../server/run-server';
 import { readKnownServers } from '../server/server-access';
+import { type ServerAddress } from '../server/server-directory';
 import { LockHeldError } from '../server/store-lock';
 import { askServer } from '../server/supervisor-client';
 import { type BackupManifest } from '../snapshot/archive';
@@ -68,12 +70,17 @@ export async function runScheduledBackup({ dataDir }: ServerOptions): Promise<vo
   }
 }
 
-/** Started by the supervisor. Reads the claims from standard input, and writes tar entries to standard output. */
+type Claims = BackupManifest['volumes'];
+
+/** Started by the supervisor, or by a backup for a worker. Reads the claims from standard input, and writes tar entries to standard output. */
 export async function sendVolumes({ dataDir }: ServerOptions): Promise<void> {
-  const claims = (await json(process.stdin)) as BackupManifest['volumes'];
+  const request = (await json(process.stdin)) as Claims | { worker: ServerAddress; claims: Claims };
+  const { worker, claims } = 'worker' in request ? request : { worker: undefined, claims: request };
   const { directory, self, cluster } = await readLocalServer(dataDir);
   await withInterruption(async (signal) => {
-    const source = await localSource(directory, { ...self, cluster: cluster.name }, signal);
+    const source = worker
+      ? await workerSource(directory, worker, signal)
+      : await localSource(directory, { ...self, cluster: cluster.name }, signal);
     await exportVolumes({ dataDir }, source, claims, writeToParent, signal);
   });
 }
