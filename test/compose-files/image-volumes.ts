@@ -59,6 +59,7 @@ export function describeImageVolumes(cluster: NestorCluster, directory: () => st
         await inside('echo second >>/data/rows');
         await expect(compose({}, 'up')).rejects.toThrow('replacing the container would delete it');
         expect(await inside('cat /data/rows')).toBe('first\nsecond\n');
+        expect((await compose({}, 'down')).stdout).toContain('Deleted the data of db in /data');
       },
       SLOW_MS,
     );

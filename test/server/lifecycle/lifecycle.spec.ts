@@ -104,8 +104,8 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a random sequence of lifecycle comm
     const output = await complete(step, command, isKilled);
     state = after;
     await expectState();
-    if (!isKilled && !step.command.startsWith('snapshot')) {
-      const hasLost = before[step.host].length > after[step.host].length;
+    if (!isKilled) {
+      const hasLost = before[step.host].some((mark) => !after[step.host].includes(mark));
       expect(output.includes('deleted the local volumes')).toBe(hasLost);
     }
     if (!isRepeated) return;

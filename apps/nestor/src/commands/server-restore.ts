@@ -63,7 +63,7 @@ export async function restoreServer(backup: string, options: RestoreOptions): Pr
     const record = JSON.parse(text ?? 'null') as RestoreRecord | null;
     if (record?.url !== backupAt(backup).url)
       throw new UserError(
-        'this machine is a server; a restore needs an empty one. nestor server leave --force empties it',
+        'this machine is a server; a restore needs an empty one. nestor server leave --force --delete-volumes empties it',
       );
     await resumeServer(directory, options.foreground, signal, () => finish(directory, record));
   });

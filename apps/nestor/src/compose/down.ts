@@ -7,6 +7,7 @@ import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from
 import { isClaim, isWorkload, type LiveObject, ProjectObjects, serviceOf, shownName } from './project-objects';
 import { formatServices, isDeclared, type Scope, selectClaims, selectRemovable, uses } from './removal';
 import { dependsOnAnnotation } from './revisions';
+import { describeTarget } from './target';
 
 export interface DownOptions extends ClusterOptions {
   readonly volumes?: boolean;
@@ -18,18 +19,29 @@ export interface DownOptions extends ClusterOptions {
 /** Removes the services of the files, each before those that it depends on. Volumes go only with `--volumes`. */
 export async function down(options: DownOptions): Promise<void> {
   const { name, files, project } = await withProjectErrors(() => readProject(options));
-  await withCluster(options, async ({ client }) => {
+  await withCluster(options, async (cluster) => {
+    const { client, directory } = cluster;
     const objects = new ProjectObjects(client, name, namespaceOf(name, options), files);
     const scope = { objects, project, removesOrphans: options.removeOrphans === true || files === undefined };
     const owned = await objects.owned();
     if (owned.length === 0) console.log(`Project ${name} has nothing in the namespace ${objects.namespace}`);
     const removable = selectRemovable(scope, owned);
+    const hasImages = directory !== undefined && !(await describeTarget(cluster, objects.namespace)).isSimulated;
+    const inContainers = hasImages
+      ? await (await import('./image-volumes.js')).findContainerData(objects, directory)
+      : [];
     for (let remaining = removable.filter(isWorkload); remaining.length > 0;) {
       const next = withoutDependents(remaining);
       await stop(objects, next, options.timeout);
       remaining = remaining.filter((workload) => !next.includes(workload));
     }
     await objects.remove(removable.filter((object) => !isWorkload(object)));
+    for (const [service, paths] of inContainers) {
+      if (removable.some((object) => serviceOf(object) === service))
+        console.log(
+          `Deleted the data of ${service} in ${paths.join(', ')}, which was in its container and in no volume`,
+        );
+    }
     const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
     reportKeptServices(staying, project);
     await removeOrKeepClaims(scope, owned, staying, options);

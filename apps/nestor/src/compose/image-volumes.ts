@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { type Container, resources } from '#api';
 import { isReplicated, labelValue, type Project, roleLabel, type ServicePlan, type Warn } from '#compose';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, groupBy } from '#machinery';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { type ImageRuntime, isEngine, readImageVolumes, runtimeOf } from '../images/cluster-images';
 import { type VolumeCopier } from './copy-volumes';
@@ -31,15 +31,7 @@ export async function findImageVolumes(
 ): Promise<ImageVolumes> {
   const runtime = await runtimeOf(directory);
   const read = (image = '') => readImageVolumes(directory, runtime, image);
-  const pods = (await objects.list(resources.pods))
-    .filter(({ metadata }) => metadata?.deletionTimestamp === undefined && !metadata?.labels?.[roleLabel])
-    .filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
-    .flatMap(splitByService);
-  const findInContainer = async (name: string): Promise<string[]> => {
-    const [pod, ...replicas] = pods.filter((one) => serviceOf(one) === labelValue(name));
-    if (pod?.status?.containerStatuses?.[0]?.state?.running === undefined || replicas.length > 0) return [];
-    return unmountedPaths(await read(pod.status?.containerStatuses?.[0]?.imageID), pod.spec?.containers[0], runtime);
-  };
+  const containerData = await findContainerData(objects, directory);
   const found: ImageVolumes = { claimed: new Map(), inContainer: new Map() };
   const searches = services.map(async ({ name, container, pullPod }) => {
     const all = (await read(container.image)) ?? (await copier.run(name, pullPod).then(() => read(container.image)));
@@ -50,7 +42,7 @@ export async function findImageVolumes(
       );
     const paths = unmountedPaths(all, container, runtime);
     const service = project.services[name] ?? {};
-    const inContainer = service.deploy?.mode === 'global' ? [] : await findInContainer(name);
+    const inContainer = service.deploy?.mode === 'global' ? [] : (containerData.get(labelValue(name)) ?? []);
     if (inContainer.length > 0) found.inContainer.set(name, inContainer);
     else if (paths.length === 0) return;
     else if (!isReplicated(service)) found.claimed.set(name, paths);
@@ -59,6 +51,30 @@ export async function findImageVolumes(
   // Each search removes its pod before the first failure ends the command.
   await Promise.allSettled(searches);
   await Promise.all(searches);
+  return found;
+}
+
+/** The `VOLUME`s whose data is in the only running container of a service, by the label of the service. */
+export async function findContainerData(
+  objects: ProjectObjects,
+  directory: DataDirectory,
+): Promise<Map<string, string[]>> {
+  const pods = (await objects.list(resources.pods))
+    .filter(({ metadata }) => metadata?.deletionTimestamp === undefined && !metadata?.labels?.[roleLabel])
+    .filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
+    .flatMap(splitByService);
+  const runtime = await runtimeOf(directory);
+  const found = new Map<string, string[]>();
+  for (const [service, [pod, ...replicas]] of groupBy(pods, (one) => serviceOf(one) ?? '')) {
+    const [status] = pod?.status?.containerStatuses ?? [];
+    if (status?.state?.running === undefined || replicas.length > 0) continue;
+    const paths = unmountedPaths(
+      await readImageVolumes(directory, runtime, status.imageID),
+      pod?.spec?.containers[0],
+      runtime,
+    );
+    if (paths.length > 0) found.set(service, paths);
+  }
   return found;
 }
 

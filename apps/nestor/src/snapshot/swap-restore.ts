@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rename } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { adoptImages, type ImageSelection } from '#images';
 import { readPrivateFile } from '#pki';
 import { withHostMutex } from '#process';
@@ -11,6 +11,7 @@ import { type DataDirectory } from '../data-directory/data-directory';
 import { lockDirectory } from '../data-directory/directory-lock';
 import { unmountTree } from '../data-directory/mounts';
 import { removeFromHost, reportLeftovers } from '../data-directory/purge';
+import { describeVolumes, storedVolumes } from '../data-directory/stored-volumes';
 import { UserError } from '../user-error';
 import { imagesEntry } from './archive-layout';
 
@@ -52,8 +53,12 @@ export async function swapRestore(directory: DataDirectory, warn: (message: stri
     }
     // `cluster.json` first: without it, the other entries do not count as Nestor's.
     for (const name of ['cluster.json', ...replacedEntries, 'native', 'registry']) await move(name, incoming, root);
+    const lost = storedVolumes(join(replaced, 'nodes'))
+      .map((path) => join(root, relative(replaced, path)))
+      .filter((path) => !existsSync(path));
     // First, because adding images needs a little space.
     await removeDirectory(replaced);
+    if (lost.length > 0) warn(`deleted the local volumes ${describeVolumes(lost)}, which the snapshot does not have`);
     const selection = await readPrivateFile(join(incoming, imagesEntry));
     if (selection !== undefined) {
       const images = JSON.parse(selection) as ImageSelection;
