@@ -438,7 +438,7 @@ describe('bad input', () => {
       const before = memory();
       const watcher = await api.connect();
       watcher.pause();
-      watcher.write(`GET ${configMaps}?watch=1 HTTP/1.1\r\nHost: a\r\n\r\n`);
+      watcher.write(`GET ${configMaps}?watch=1 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n`);
       const reader = await api.connect();
       reader.pause();
       for (let i = 0; i < 100; i++) reader.write(`GET ${configMaps}/heavy HTTP/1.1\r\nHost: a\r\n\r\n`);
@@ -449,6 +449,8 @@ describe('bad input', () => {
         );
       }
       expect(memory() - before).toBeLessThan(300 * megabyte);
+      const terminated = /^apiserver_terminated_watchers_total\{.*configmaps.*\} 1$/m;
+      await eventually(async () => expect((await api.request('GET', '/metrics')).text).toMatch(terminated));
       // `closed` resumes reading: the end arrives after the buffered data.
       await closed(watcher);
       reader.destroy();

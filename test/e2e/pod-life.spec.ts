@@ -253,6 +253,8 @@ describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
 
   it('reports why an image cannot be pulled', async () => {
     await lab.event('no-image', 'Normal BackOff: Back-off pulling image "registry.invalid/none:1"');
+    // The last of these events.
+    await lab.event('no-image', 'Warning Failed: Error: ImagePullBackOff');
     const events = await lab.events('no-image');
     expect(events).toEqual(
       expect.arrayContaining([
