@@ -4,7 +4,7 @@ import { type ClusterStatus } from '../../apps/nestor/src/server/cluster-status'
 import { eventually } from '../tools/eventually';
 import { describeWith, fakeTimeLibrary } from '../tools/requirements';
 import { Database } from './database';
-import { ServersLab, START_MS } from './servers-lab';
+import { type HostCommand, ServersLab, START_MS } from './servers-lab';
 
 const page = readFileSync(join(__dirname, '../../docs/three-machines.md'), 'utf8');
 
@@ -47,6 +47,7 @@ jest.setTimeout(3 * START_MS);
 describeWith(['nats', 'root', 'nft', 'ip', 'faketime', 'postgres'], 'the commands of docs/three-machines.md', () => {
   let lab: ServersLab;
   let token = '';
+  let agent: HostCommand;
   let database: Database;
   const file = (name: string): string => join(lab.directory, name);
 
@@ -225,7 +226,8 @@ describeWith(['nats', 'root', 'nft', 'ip', 'faketime', 'postgres'], 'the command
   it('adds a worker', async () => {
     const [create, worker] = stepsOf('Add a worker');
     const command = await run(create!);
-    await lab.start(worker!.host, worker!.script.replace('nestor node join …\n', command)).printed(/has joined/);
+    agent = lab.start(worker!.host, `exec ${worker!.script.replace('nestor node join …\n', command)}`);
+    await agent.printed(/has joined/);
     await eventually(() => lab.sh('host1', 'kubectl wait --for=condition=Ready node/host3'), START_MS);
   });
 
@@ -238,5 +240,39 @@ describeWith(['nats', 'root', 'nft', 'ip', 'faketime', 'postgres'], 'the command
     });
     await lab.sh('host1', 'kubectl rollout status deployment/hello --timeout 100s');
     await expect(lab.sh('host1', 'nestor server leave')).rejects.toThrow('host1 is the last server');
+  });
+
+  it("runs the post hook of a worker's pod although the backup is killed, and backs up its volume", async () => {
+    const hook = (phase: string, script: string): string =>
+      `'${phase}.hook.backup.velero.io/command=${JSON.stringify(['node', '-e', script])}'`;
+    const pre = hook(
+      'pre',
+      'fs.writeFileSync("/data/locked", ""); setInterval(() => fs.existsSync("/data/go") && process.exit(), 50)',
+    );
+    await lab.sh(
+      'host1',
+      `sed s/host1/host3/ test/server/careless-tenant.yaml | kubectl apply -f -
+       kubectl annotate -n tenant pod/careless --overwrite ${pre} ${hook('post', 'fs.rmSync("/data/locked")')}
+       kubectl wait -n tenant --for=condition=Ready pod/careless --timeout 200s`,
+    );
+    const inVolume = (script: string): Promise<string> =>
+      lab.sh('host3', `cd ~/.nestor/nodes/host3/local-volumes/*; ${script}`);
+    const backup = lab.start('host1', 'exec nestor server backup');
+    await eventually(() => inVolume('test -e locked'), START_MS);
+    await backup.stop('SIGKILL');
+    await inVolume('touch go');
+    await eventually(() => inVolume('test ! -e locked'));
+    await expect(lab.sh('host1', 'nestor server backup')).rejects.toThrow(
+      /Verified .* volumes: 1[^]*incomplete copy of the volume tenant.deep on host3/,
+    );
+  });
+
+  it('resets only a stopped worker, and keeps its volume', async () => {
+    await expect(lab.sh('host3', 'nestor node reset')).rejects.toThrow('nestor node join is running');
+    await agent.stop();
+    await expect(lab.sh('host3', 'nestor node reset --cluster-name default')).rejects.toThrow('belongs to the cluster');
+    expect(await lab.sh('host3', 'nestor node reset')).toContain('kept the local volumes pvc-');
+    await expectClean('host3');
+    await lab.sh('host3', 'test -e ~/.nestor/nodes/host3/local-volumes/*/go');
   });
 });

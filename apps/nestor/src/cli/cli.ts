@@ -342,12 +342,15 @@ function addNodeCommands(node: Command, dataDir: () => Option): void {
   node
     .command('reset')
     .description('remove containers, networks, packet filter rules and files of stopped node agents from this machine')
-    .requiredOption(
+    .option(
       '--data-dir <directory>',
-      'DATA_DIR of the agent, or a directory with those of several agents; other files in it are kept',
+      'DATA_DIR of the agent, or a directory with those of several agents; other files in it are kept (default: as for node join)',
     )
-    .requiredOption('--cluster-name <name>', 'CLUSTER_NAME')
-    .requiredOption('--cluster-cidr <network>', 'CLUSTER_CIDR', '10.244.0.0/16')
+    .option('--cluster-name <name>', 'CLUSTER_NAME of the agent (default: what node join has recorded)')
+    .option(
+      '--cluster-cidr <network>',
+      'CLUSTER_CIDR of the agent (default: what node join has recorded, or 10.244.0.0/16)',
+    )
     .option('--delete-volumes', 'also delete local volumes', false)
     .action(lazyCommand(async () => (await import('../commands/node-reset.js')).resetNode));
 }

@@ -5,12 +5,12 @@ import { kubeconfig, writeFileAtomically } from '#pki';
 import { hostAddresses, readSettings } from '#process';
 import { createLogger } from '#telemetry';
 import { nodeAgent } from '../../../components';
-import { type LocalNode } from '../backup/volume-source';
 import { ensureNodeIdentity, type NodeIdentity } from '../cluster/cluster';
 import { runtimeCandidates, type RuntimeOption } from '../cluster/runtime-choice';
 import { dataDirectory } from '../data-directory/data-directory';
 import { agentEnvironment, agentProgram, identityDirectory, runAgent } from '../server/node-process';
 import { checkedRuntime } from '../server/setup/machine-checks';
+import { lockWorker, writeWorkerNetwork } from '../server/worker-record';
 import { UserError } from '../user-error';
 
 export interface JoinOptions {
@@ -44,6 +44,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
   let identity: NodeIdentity | undefined;
   let stopServing: (() => void) | undefined;
+  let lock: Awaited<ReturnType<typeof lockWorker>>;
   try {
     identity = await ensureNodeIdentity({
       nodeName,
@@ -70,11 +71,18 @@ export async function joinNode(options: JoinOptions): Promise<void> {
       ...settings,
       ...agentEnvironment({ name: nodeName, address, dataDir, servers }),
     };
-    if (options.backups) {
+    const values =
+      program === undefined ? undefined : readSettings(nodeAgent.settings, { ...process.env, ...settings });
+    if (values !== undefined) {
+      lock = await lockWorker(dataDir);
+      if (lock === undefined) throw new UserError(`another nestor node join is running on ${dataDir}`);
+      await writeWorkerNetwork(dataDir, { clusterName: values.CLUSTER_NAME, clusterCidr: values.CLUSTER_CIDR.join() });
+    }
+    if (values !== undefined && options.backups) {
       const { serveVolumes } = await import('../backup/worker-service.js');
       stopServing = await serveVolumes({
         directory: dataDirectory(dataDir),
-        node: localNode(nodeName, settings),
+        node: { name: nodeName, cluster: values.CLUSTER_NAME, runtime: values.RUNTIME },
         address,
         servers: servers.map((url) => new URL(url).hostname),
         logger,
@@ -97,16 +105,9 @@ export async function joinNode(options: JoinOptions): Promise<void> {
   } finally {
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
     stopServing?.();
+    await lock?.release();
     await identity?.stop();
   }
-}
-
-function localNode(name: string, variables: Record<string, string>): LocalNode {
-  const { CLUSTER_NAME: cluster, RUNTIME: runtime } = readSettings(nodeAgent.settings, {
-    ...process.env,
-    ...variables,
-  });
-  return { name, cluster, runtime };
 }
 
 /** The variables for `--set` and `--runtime`. @throws UserError */

@@ -1,19 +1,19 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { rmdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { defaultDataDirectory } from '../data-directory/data-directory';
 import { deletedPrefix, inspectDirectory, someOf } from '../data-directory/directory-contents';
 import { removeFromHost, reportLeftovers, reportRemaining } from '../data-directory/purge';
 import { removeData } from '../data-directory/remove-data';
-import { storedVolumes } from '../data-directory/stored-volumes';
+import { hasOnlyVolumes, storedVolumes } from '../data-directory/stored-volumes';
+import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../server/worker-record';
 import { UserError } from '../user-error';
 
 /** What a node agent creates in its `DATA_DIR`. */
 const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];
 
-export interface ResetOptions {
-  readonly dataDir: string;
-  readonly clusterName: string;
-  readonly clusterCidr: string;
+export interface ResetOptions extends Partial<WorkerNetwork> {
+  readonly dataDir?: string;
   readonly deleteVolumes: boolean;
 }
 
@@ -23,14 +23,16 @@ export interface ResetOptions {
  * which may be a mount point.
  */
 export async function resetNode(options: ResetOptions): Promise<void> {
-  const { dataDir, clusterName: cluster, clusterCidr: ranges, deleteVolumes } = options;
+  const { dataDir = defaultDataDirectory(process.env), deleteVolumes } = options;
   const progress = (activity: string): void => console.log(activity);
   const root = resolve(dataDir);
   if (!existsSync(root)) throw new UserError(`${root} does not exist`);
   const agents = await findAgents(root);
-  const [clusterCidr = '', ipv6ClusterCidr] = ranges.split(',');
   const dataDirs = agents.map(({ directory }) => directory);
-  const leftovers = await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDirs }, progress);
+  const { clusterName: cluster, clusterCidr: ranges = '10.244.0.0/16' } = await checkAgents(dataDirs, options);
+  const [clusterCidr = '', ipv6ClusterCidr] = ranges.split(',');
+  const leftovers =
+    cluster === undefined ? [] : await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDirs }, progress);
   const remaining: string[] = [];
   for (const { directory, folders } of agents) {
     progress(`removing the agent's files in ${directory}`);
@@ -46,6 +48,33 @@ export async function resetNode(options: ResetOptions): Promise<void> {
   reportRemaining(remaining);
 }
 
+/**
+ * @returns the network to remove. It has no name if an earlier reset has left only volumes
+ * @throws UserError if an agent is running, or if a wrong or unknown name would leave its devices and rules behind
+ */
+async function checkAgents(
+  dataDirs: readonly string[],
+  given: Partial<WorkerNetwork>,
+): Promise<Partial<WorkerNetwork>> {
+  let { clusterName, clusterCidr } = given;
+  for (const directory of dataDirs) {
+    const lock = await lockWorker(directory);
+    if (lock === undefined) throw new UserError(`nestor node join is running on ${directory}; stop it first`);
+    await lock.release();
+    const recorded = await readWorkerNetwork(directory);
+    clusterName ??= recorded?.clusterName;
+    clusterCidr ??= recorded?.clusterCidr;
+    if (recorded !== undefined && recorded.clusterName !== clusterName)
+      throw new UserError(`${directory} belongs to the cluster ${recorded.clusterName}, not to ${clusterName}`);
+    if (
+      clusterName === undefined &&
+      (existsSync(join(directory, 'native')) || !hasOnlyVolumes(join(directory, 'nodes')))
+    )
+      throw new UserError(`${directory} does not name its cluster; give the agent's CLUSTER_NAME as --cluster-name`);
+  }
+  return { clusterName, clusterCidr };
+}
+
 /** The directories of agents: `root` itself, and those directly in it. The data directory of `nestor up` is none. */
 async function findAgents(root: string): Promise<{ directory: string; folders: string[] }[]> {
   const { foreign } = await inspectDirectory(root);
@@ -55,7 +84,7 @@ async function findAgents(root: string): Promise<{ directory: string; folders: s
     const { own } = await inspectDirectory(directory);
     if (own.includes('cluster.json')) {
       if (directory === root)
-        throw new UserError(`${root} has a cluster of nestor up; remove it with nestor down --purge`);
+        throw new UserError(`${root} has a whole cluster; nestor down --purge or nestor server leave removes it`);
     } else {
       const folders = own.filter((name) => agentFolders.includes(name) || name.startsWith(deletedPrefix));
       // Images alone may wait for the first `nestor up`.

@@ -15,7 +15,16 @@ export type VolumeSelection = 'all' | readonly string[];
  * The order in which entries go, so that a killed removal leaves no server without its store, and no store without its volumes or keys.
  * The last ones let a repeated command recognise the directory.
  */
-const order = ['server', 'store', 'store-members', 'store-members.json', '*', 'cluster.json', 'nestor.incomplete'];
+const order = [
+  'server',
+  'store',
+  'store-members',
+  'store-members.json',
+  '*',
+  'identity',
+  'cluster.json',
+  'nestor.incomplete',
+];
 
 /** Why a file or directory cannot be removed, by error code. */
 const reasons: Readonly<Record<string, string>> = {
