@@ -19,7 +19,7 @@ export interface DirectorySize {
 export async function removeDirectory(directory: string): Promise<void> {
   if ((await lstat(directory).catch(ignoreMissing)) === undefined) return;
   const remove = async (): Promise<unknown> =>
-    (await measureIfSmall(directory)) === undefined
+    process.platform !== 'win32' && (await measureIfSmall(directory)) === undefined
       ? runProgram('rm', ['-rf', '--', directory])
       : rm(directory, { recursive: true, force: true });
   try {
