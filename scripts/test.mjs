@@ -29,6 +29,8 @@ const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY =
   /^test\/(server|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
+/** Suites that measure delays, or whose many containers get too little processor time beside other suites. */
+const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/failover\/)/;
 /** Suites that mostly wait for a timer. */
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
 /** Suites that run on the Node in NESTOR_TEST_NODE, if that is set. */
@@ -43,6 +45,7 @@ const PARTS = {
   servers: ({ name }) => name.startsWith('test/server/'),
   processes: ({ name }) => /^test\/(cluster|network)\//.test(name),
   store: ({ name }) => /^test\/(store|chaos|bus)\//.test(name),
+  explore: ({ name }) => name.startsWith('test/testing/'),
   install: ({ isOnline }) => isOnline,
   e2e: () => true,
 };
@@ -123,8 +126,7 @@ function suitesOf(project) {
 }
 
 function slotsOf(path) {
-  // Its containers share one cgroup, which gets little processor time beside other suites.
-  if (path.startsWith('test/compose/compose.')) return SLOTS;
+  if (ALONE.test(path) || (options.long && path.startsWith('test/runtime/leaks.'))) return SLOTS;
   if (HEAVY.test(path)) return 2;
   return WAITING.test(path) ? 0.5 : 1;
 }
