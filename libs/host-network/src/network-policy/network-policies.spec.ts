@@ -117,3 +117,17 @@ test('filters bridged packets separately if they do not pass the firewall', asyn
   expect(await pass()).toContain('add rule bridge nestor-t/policies ingress ether type != ip accept\n');
   expect(host.existing).toEqual(['ip nestor-t/policies', 'bridge nestor-t/policies']);
 });
+
+test('applies a policy that is added while the tables are checked', async () => {
+  const { cluster, host, pass } = await start();
+  cluster.add(deny);
+  await pass();
+  let endCheck = (): void => undefined;
+  const check = new Promise<boolean>((resolve) => (endCheck = () => resolve(true)));
+  host.isCurrent = () => check;
+  await pass(10_000);
+  cluster.add({ ...deny, metadata: { namespace: 'default', name: 'late' } });
+  await settle();
+  endCheck();
+  expect(await pass()).toContain('default/late');
+});

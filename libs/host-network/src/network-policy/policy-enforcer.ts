@@ -148,13 +148,13 @@ export class PolicyEnforcer {
   }
 
   private async update(): Promise<ReconcileResult | void> {
-    const policies = this.policies.lister.list();
-    if (policies.length === 0) return this.rest();
+    if (this.policies.lister.list().length === 0) return this.rest();
     const { pods, namespaces } = (this.watched ??= this.watch());
     await Promise.all([pods.waitFor(0), namespaces.waitFor(0), this.slices.waitFor(0)]);
     const { clock, host } = this.deps;
     if (clock.monotonic() - this.verifiedAt >= VERIFY_MS) await this.verify();
-    const compiled = (this.compiled ??= this.compile(policies, namespaces.lister.list()));
+    // Read after the waits above: the result is cached, so a policy that changed during them would never be applied.
+    const compiled = (this.compiled ??= this.compile(this.policies.lister.list(), namespaces.lister.list()));
     const all = [...pods.lister.list(), ...this.startingPods(pods)];
     for (const { family, addresses, name } of this.parts) {
       const compiledTable = compiled.get(addresses)?.table(all, family);
