@@ -35,7 +35,7 @@ const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/failover\/)/;
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
 /** Suites that run on the Node in NESTOR_TEST_NODE, if that is set. */
 const OTHER_NODE = /^test\/e2e\/main-job-auto\./;
-/** The parts of `--long`, each of at most an hour on two cores. A job belongs to the first that takes it. */
+/** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),
   unit: ({ project }) => project === 'unit',
