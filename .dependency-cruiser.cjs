@@ -9,7 +9,22 @@ const gatewayRules = gatewayGroups.map((group, position) => ({
   to: { path: `^apps/gateway/src/(?!config[.]ts$|(${gatewayGroups.slice(0, position + 1).join('|')})/)` },
 }));
 
-/** Layering: libs know nothing of apps; apps know nothing of each other, except the one composition root. */
+/** The apps that are no components, and the apps that each may import. */
+const launchers = {
+  nestor: 'server|local|test-kit|composition',
+  server: 'composition',
+  local: 'composition',
+  'test-kit': 'composition',
+};
+const launcherNames = Object.keys(launchers).join('|');
+const launcherRules = Object.entries(launchers).map(([name, allowed]) => ({
+  name: `${name}-to-apps-below-it`,
+  severity: 'error',
+  from: { path: `^apps/${name}/` },
+  to: { path: `^apps/(?!(${name}|${allowed})/|components[.]ts$)` },
+}));
+
+/** Layering: libs know nothing of apps, and components know nothing of each other. */
 module.exports = {
   forbidden: [
     {
@@ -23,8 +38,15 @@ module.exports = {
       name: 'apps-are-islands',
       comment: 'Only the composition root may use other apps.',
       severity: 'error',
-      from: { path: '^apps/([^/]+)/', pathNot: '^apps/nestor/src/cluster/' },
+      from: { path: '^apps/([^/]+)/', pathNot: `^apps/(${launcherNames}|composition)/` },
       to: { path: '^apps/', pathNot: '^apps/($1/|components[.]ts$)' },
+    },
+    ...launcherRules,
+    {
+      name: 'apps-by-their-index',
+      severity: 'error',
+      from: { path: '^apps/([^/]+)/' },
+      to: { path: '^apps/(server|local|composition)/src/', pathNot: '^apps/$1/' },
     },
     ...gatewayRules,
     {
@@ -36,9 +58,9 @@ module.exports = {
     },
     {
       name: 'list-of-components-is-for-all-of-them',
-      comment: 'The gateway grants permissions on the bus by this list, and apps/nestor makes certificates by it.',
+      comment: 'The gateway grants permissions on the bus by this list, and apps/server makes certificates by it.',
       severity: 'error',
-      from: { path: '^apps/', pathNot: '^apps/(nestor/|gateway/(main|worker)[.]ts$)' },
+      from: { path: '^apps/', pathNot: `^apps/((${launcherNames}|composition)/|gateway/(main|worker)[.]ts$)` },
       to: { path: '^apps/components[.]ts$' },
     },
     {

@@ -13,16 +13,16 @@ const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const dist = join(root, 'dist');
 const output = join(dist, 'bundle');
 
-const apps = readdirSync(join(dist, 'apps'), { withFileTypes: true })
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name);
-const host = 'apps/nestor/testing/host.js';
+const apps = readdirSync(join(dist, 'apps')).filter((name) => existsSync(join(dist, 'apps', name, 'main.js')));
+const host = 'apps/test-kit/src/host.js';
 const programs = [...apps.map((name) => `apps/${name}/main.js`), 'apps/gateway/worker.js', host];
 const cli = 'apps/nestor/src/cli/cli.js';
 /** What the commands `up`, `status` and `down` load besides a cluster. */
-const preloaded = ['commands/up', 'commands/status', 'commands/down', 'up/foreground', 'config/resolve-config'].map(
-  (name) => `apps/nestor/src/${name}.js`,
-);
+const preloaded = [
+  ...['up', 'status', 'down'].map((name) => `apps/nestor/src/cluster/${name}.js`),
+  'apps/local/src/up/foreground.js',
+  'apps/composition/src/config/resolve-config.js',
+];
 /** Packages that are loaded on first use, from `node_modules`. */
 const unbundled = ['dockerode', 'pg', 'typeorm'];
 
@@ -119,6 +119,8 @@ async function toFunctions(codes) {
 
 /** A package is one part. In our own code each folder is one, down to those in `src`. */
 function partOf(path) {
+  // Each command needs the flags of all groups, but not their actions.
+  if (/^dist\/apps\/nestor\/.*-commands\.js$/.test(path)) return posix.dirname(`dist/${cli}`);
   const [inPackage] = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [];
   return inPackage ?? posix.dirname(path).split('/').slice(0, 5).join('/');
 }

@@ -34,7 +34,7 @@ const packages = {
     },
   },
   testing: {
-    entry: 'apps/nestor/testing/index.ts',
+    entry: 'apps/test-kit/index.ts',
     manifest: { description: 'A Kubernetes cluster inside a test.' },
     addFiles: addCluster,
   },
@@ -88,7 +88,7 @@ async function addCluster(directory) {
   for (const file of ['bundle', 'libs/process/bundle/index.js']) {
     cpSync(join(dist, file), join(directory, file), { recursive: true });
   }
-  const host = "module.exports = require('./libs/process/bundle').loadEntry('apps/nestor/testing/host.js');\n";
+  const host = "module.exports = require('./libs/process/bundle').loadEntry('apps/test-kit/src/host.js');\n";
   writeFileSync(join(directory, 'host.js'), host);
   const thread = 'apps/gateway/src/core/codec/yaml-thread';
   const ofThread = await bundle(`${thread}.ts`, join(directory, `${thread}.js`), []);

@@ -42,7 +42,7 @@ function bundlePage() {
 
 function buildPackages(sources) {
   const builders = ['scripts/packages.mjs', 'scripts/declarations.mjs', 'package.json'].map(at);
-  const outputs = ['dist/apps/nestor/testing/index.d.ts', 'dist/packages'].map(at);
+  const outputs = ['dist/apps/test-kit/index.d.ts', 'dist/packages'].map(at);
   return once('packages', digest([...sources, ...builders], true), outputs, () =>
     runScript('building packages', 'scripts/packages.mjs'),
   );

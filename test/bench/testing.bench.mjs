@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { report } from './cluster.mjs';
 
 const require = createRequire(import.meta.url);
-const { Cluster, resources } = require('../../dist/apps/nestor/testing');
+const { Cluster, resources } = require('../../dist/apps/test-kit');
 const { KubeClient, Operator, Reconciler, startOperator } = require('../../dist/libs/operator');
 
 const ROUNDS = 7;

@@ -11,7 +11,7 @@ function evaluate(code: string, { cwd = root, flags = [] as string[] } = {}): st
   const prelude = `
     const fs = require('node:fs');
     const { Bundle } = require('./dist/libs/process/bundle');
-    const host = 'apps/nestor/testing/host.js';`;
+    const host = 'apps/test-kit/src/host.js';`;
   return execFileSync(process.execPath, [...flags, '-e', prelude + code], { cwd, encoding: 'utf8' });
 }
 
@@ -46,7 +46,7 @@ describe('dist/bundle', () => {
         const lines = fs.readFileSync(file, 'utf8').split('\\n').slice(0, Number(line));
         console.log(lines.findLast((text) => text.startsWith('// dist/')), lines.at(-1).includes('timeoutMs'));
       });`;
-    expect(evaluate(code)).toBe('// dist/apps/nestor/testing/host.js true\n');
+    expect(evaluate(code)).toBe('// dist/apps/test-kit/src/host.js true\n');
   });
 
   it('loads more parts after an upgrade has deleted its files', () => {

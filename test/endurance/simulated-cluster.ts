@@ -1,19 +1,24 @@
 import { type Bus, createInProcessBus } from '#bus';
 import { type ClosableObjectClient } from '#client';
+import { type ClusterPki, networkPlan } from '#cluster';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory, type InformerDump } from '#controller';
 import { ClientFactory, type ComponentContext, ComponentDependencies, settingsWith, users } from '#process';
 import { createFakeRuntime } from '#runtime';
 import { openStore } from '#store';
 import { Registry, type RunningComponent, silentLogger } from '#telemetry';
 import { type Random } from '#testing';
-import { createNodeAgent } from '../../apps/node-agent';
 import { electedComponents, gateway } from '../../apps/components';
-import { type ClusterPki } from '../../apps/nestor/src/cluster/cluster-state';
-import { gatewaySettings, keyPairOf, keySettings, networkSettings } from '../../apps/nestor/src/cluster/wiring';
-import { networkPlan } from '../../apps/nestor/src/cluster/network-plan';
-import { Quiescence } from '../../apps/nestor/testing/quiescence';
-import { stateInMemory } from '../../apps/nestor/testing/state-in-memory';
-import { TestClock } from '../../apps/nestor/testing/test-clock';
+import {
+  certificateRequests,
+  gatewaySettings,
+  keyPairOf,
+  keySettings,
+  networkSettings,
+} from '../../apps/composition/src/cluster/wiring';
+import { createNodeAgent } from '../../apps/node-agent';
+import { Quiescence } from '../../apps/test-kit/src/quiescence';
+import { stateInMemory } from '../../apps/test-kit/src/state-in-memory';
+import { TestClock } from '../../apps/test-kit/src/test-clock';
 import { SimulatedFiles } from '../../libs/store/src/simulated-files.fixture';
 import { Connection } from './connection';
 
@@ -81,7 +86,7 @@ export class SimulatedCluster {
       () => undefined,
       () => undefined,
     );
-    cluster.pki = await state.pki(plan, nodes[0] ?? '', { clock, logger });
+    cluster.pki = await state.pki(certificateRequests(plan, nodes[0] ?? ''), { clock, logger });
     for (const name of cluster.components) await cluster.launch(name);
     return cluster;
   }

@@ -1,10 +1,10 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { electedComponents } from '../../apps/components';
-import { ensureDeploymentPki } from '../../apps/nestor/src/server/deployment-pki';
+import { ensureDeploymentPki } from '../../apps/server/src/keys/deployment-pki';
 import { ManagedProcess } from '../cluster/managed-process';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';

@@ -104,7 +104,7 @@ afterAll(async () => {
 test('the package contains no tests, sources or source maps', async () => {
   const files = await readdir(join(project, 'node_modules/nestor'), { recursive: true });
   expect(files).toEqual(expect.arrayContaining(['bin/nestor', 'dist/apps/nestor/main.js', 'LICENSE']));
-  expect(files).toContain('dist/apps/nestor/testing/index.d.ts');
+  expect(files).toContain('dist/apps/test-kit/index.d.ts');
   expect(
     files.filter(
       (file) =>

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ClusterStatus } from '../../apps/nestor/src/server/cluster-status';
+import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
 import { eventually } from '../tools/eventually';
 import { describeWith, fakeTimeLibrary } from '../tools/requirements';
 import { Database } from './database';

@@ -1,4 +1,4 @@
-import { freePorts } from '../../apps/nestor/src/cluster/free-ports';
+import { freePorts } from '#cluster';
 
 export { freePorts };
 

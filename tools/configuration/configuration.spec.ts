@@ -1,7 +1,7 @@
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { components } from '../../apps/components';
-import { clusterSchema } from '../../apps/nestor/src/config/json-schema';
+import { clusterSchema } from '../../apps/composition/src/config/json-schema';
 import { settingsSections } from './settings-tables';
 
 const root = join(__dirname, '../..');

@@ -1,12 +1,12 @@
 import { stringify } from 'yaml';
 import { type AnyComponent, type ComponentContext, readSettings, type Setting } from '#process';
 import { components } from '../../apps/components';
-import { Launcher } from '../../apps/nestor/src/cluster/launcher';
-import { ClusterConfig } from '../../apps/nestor/src/config/cluster-config';
-import { ConfigFile } from '../../apps/nestor/src/config/config-file';
-import { keys } from '../../apps/nestor/src/config/keys';
-import { startHost } from '../../apps/nestor/testing/host';
+import { Launcher } from '../../apps/composition/src/cluster/launcher';
+import { ClusterConfig } from '../../apps/composition/src/config/cluster-config';
+import { ConfigFile } from '../../apps/composition/src/config/config-file';
+import { keys } from '../../apps/composition/src/config/keys';
 import { pullSettings } from '../../apps/node-agent/src/images/pull-settings';
+import { startHost } from '../../apps/test-kit/src/host';
 
 /** A value of each kind that is no setting's default. */
 const samples: Readonly<Record<Setting['kind'], string>> = {

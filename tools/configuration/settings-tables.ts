@@ -9,7 +9,7 @@ import {
   type SettingsTable,
 } from '#process';
 import { components } from '../../apps/components';
-import { clusterOptions, keys } from '../../apps/nestor/src/config/keys';
+import { clusterOptions, keys } from '../../apps/composition/src/config/keys';
 
 const columns = ['name', 'type', 'if absent', 'description'];
 const { API_SERVERS } = busSettings;

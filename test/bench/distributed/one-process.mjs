@@ -8,13 +8,8 @@ const { createInProcessBus } = require('../../../dist/libs/bus/index.js');
 const { systemClock: clock } = require('../../../dist/libs/machinery/index.js');
 const { users } = require('../../../dist/libs/process/index.js');
 const { silentLogger } = require('../../../dist/libs/telemetry/index.js');
-const { startCluster } = require('../../../dist/apps/nestor/src/cluster/cluster.js');
-const { ClusterConfig } = require('../../../dist/apps/nestor/src/config/cluster-config.js');
-const { stateOnDisk } = require('../../../dist/apps/nestor/src/cluster/cluster-state.js');
-const {
-  dataDirectory,
-  ensureDataDirectory,
-} = require('../../../dist/apps/nestor/src/data-directory/data-directory.js');
+const { ClusterConfig, startCluster } = require('../../../dist/apps/composition/index.js');
+const { dataDirectory, ensureDataDirectory, stateOnDisk } = require('../../../dist/libs/cluster/index.js');
 
 const { directory: home, nodes } = JSON.parse(process.env.BENCH);
 const directory = dataDirectory(home);

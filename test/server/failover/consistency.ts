@@ -1,7 +1,7 @@
 import { type ObjectClient } from '#client';
+import { healthPorts } from '#cluster';
 import { type InformerDump } from '#controller';
 import { electedComponents } from '../../../apps/components';
-import { healthPorts } from '../../../apps/nestor/src/server/server-ports';
 import { informersAgree } from '../../cluster/agreement';
 import { eventually } from '../../tools/eventually';
 import { type ServersLab } from '../servers-lab';

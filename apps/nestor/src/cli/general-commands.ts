@@ -1,6 +1,6 @@
 import { Argument, type Command } from 'commander';
-import { lazyCommand } from './lazy-command';
-import { outputOption } from './output-option';
+import { outputOption } from '../options/common-options';
+import { lazyCommand } from '../options/lazy-command';
 
 /** Adds the commands that concern no single cluster. */
 export function addGeneralCommands(root: Command): void {
@@ -9,12 +9,12 @@ export function addGeneralCommands(root: Command): void {
     .alias('ls')
     .description('print all clusters, running or stopped')
     .addOption(outputOption('name'))
-    .action(lazyCommand(async () => (await import('../commands/list.js')).listClusters));
+    .action(lazyCommand(async () => (await import('../cluster/list.js')).listClusters));
   root
     .command('version')
     .description('print the versions of Nestor, its Kubernetes API and Node')
     .addOption(outputOption())
-    .action(lazyCommand(async () => (await import('../commands/version.js')).printVersion));
+    .action(lazyCommand(async () => (await import('./version.js')).printVersion));
   root
     .command('completion')
     .description('print a script that completes commands, flags and cluster names')

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { defaultName, directoryOfName, isClusterName, namedDirectories } from '../data-directory/cluster-names';
-import { clustersFolder } from '../data-directory/directory-contents';
+import { clustersFolder, defaultName, directoryOfName, isClusterName, namedDirectories } from '#cluster';
 
 /**
  * Adds `--name` to each command that has the `--data-dir` of a cluster. Actions and hooks get the directory of the name as `dataDir`.

@@ -1,13 +1,13 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { type DataDirectory } from '#cluster';
 import { type Build, type ServicePlan, type Warn } from '#compose';
-import { builderFor, copyImage } from '../commands/image';
-import { buildImage } from '../commands/image-build';
-import { type DataDirectory } from '../data-directory/data-directory';
-import { imageIdIn } from '../images/builder';
-import { runtimeOf } from '../images/cluster-images';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
+import { imageIdIn } from '../image/builder';
+import { runtimeOf } from '../image/cluster-images';
+import { builderFor, copyImage } from '../image/image';
+import { buildImage } from '../image/image-build';
 
 export interface BuildRequest {
   readonly directory: DataDirectory;

@@ -8,10 +8,10 @@ import {
   type ObjectClient,
   streamOptionsOf as requestOptionsOf,
 } from '#client';
+import { dataDirectory, type DataDirectory } from '#cluster';
 import { projectNameOf } from '#compose';
 import { ApiError, errorMessage, hasReason } from '#machinery';
-import { type DataDirectory, dataDirectory } from '../data-directory/data-directory';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, withProjectErrors } from './options';
 import { ProjectObjects } from './project-objects';
 

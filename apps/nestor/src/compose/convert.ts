@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { convertProject, formatManifests, loadProject, manifestsOf } from '#compose';
 import { errorMessage } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 export interface ConvertOptions extends ComposeOptions {

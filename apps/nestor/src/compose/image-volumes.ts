@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
 import { type Container, resources } from '#api';
+import { type DataDirectory } from '#cluster';
 import { isReplicated, labelValue, type Project, roleLabel, type ServicePlan, type Warn } from '#compose';
 import { type DeepReadonly, groupBy } from '#machinery';
-import { type DataDirectory } from '../data-directory/data-directory';
-import { type ImageRuntime, isEngine, readImageVolumes, runtimeOf } from '../images/cluster-images';
+import { type ImageRuntime, isEngine, readImageVolumes, runtimeOf } from '../image/cluster-images';
 import { type VolumeCopier } from './copy-volumes';
 import { splitByService } from './pod-members';
 import { type ProjectObjects, serviceOf } from './project-objects';

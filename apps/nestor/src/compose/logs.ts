@@ -1,13 +1,13 @@
 import { once, setMaxListeners } from 'node:events';
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { type ClusterAccess } from '#client';
 import { delay, errorMessage, formatTime, systemClock } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type ClusterOptions, messageOfResponse, podUrl, streamOptionsOf, withRunningProject } from './cluster';
 import { checkServiceNames, type ReplicaPod, replicaPods } from './replicas';
+import http, { type IncomingMessage } from 'node:http';
+import https from 'node:https';
 
 export interface LogsOptions extends ClusterOptions {
   readonly follow?: boolean;

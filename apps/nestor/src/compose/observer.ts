@@ -2,9 +2,7 @@ import { resources } from '#api';
 import { causesOf, diagnose, formatCauses } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import { formatDuration, systemClock } from '#machinery';
-import { ProgressLine } from '../terminal/progress-line';
-import { terminalText } from '../terminal/terminal-text';
-import { UserError } from '../user-error';
+import { ProgressLine, terminalText, UserError } from '#terminal';
 import { type LiveObject, type ProjectObjects } from './project-objects';
 import { type Observation } from './service-state';
 

@@ -1,7 +1,6 @@
 import { relative } from 'node:path';
 import { ComposeError, objectName, type Position, type ProjectOptions, type Warn } from '#compose';
-import { terminalText } from '../terminal/terminal-text';
-import { UserError } from '../user-error';
+import { terminalText, UserError } from '#terminal';
 
 /** The flags that all `nestor compose` commands have. */
 export interface ComposeOptions {

@@ -2,7 +2,7 @@ import { type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
 import { type DeepReadonly, delay, formatDuration, ignoring, type KubernetesObject, systemClock } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 
 export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: string };
 export type Change = 'created' | 'updated' | 'unchanged';

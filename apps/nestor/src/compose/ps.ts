@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { resources, type Service } from '#api';
+import { namespaceOf } from '#cluster';
 import { roleLabel } from '#compose';
 import { type DeepReadonly, systemClock } from '#machinery';
 import { hostPortsOf } from '#pods';
-import { anyAddress, loopback } from '../cluster/listen-address';
-import { namespaceOf } from '../rootless/rootless';
-import { alignColumns } from '../terminal/columns';
+import { alignColumns } from '#terminal';
+import { anyAddress, loopback } from '../../../composition';
 import { type Cluster, type ClusterOptions, withRunningProject } from './cluster';
 import { type LivePod, type PodState, podStateOf } from './pod-state';
 import { type ProjectObjects, serviceOf } from './project-objects';
@@ -59,7 +59,7 @@ function linesOf(replicas: readonly Replica[], { services, quiet, format }: PsOp
 /** Where the user's machine has the ports that are published on all addresses of the node. */
 async function readListenAddress({ directory }: Cluster): Promise<string> {
   if (directory === undefined || ![directory.containerFile, namespaceOf(directory)].some(existsSync)) return anyAddress;
-  const { resolveConfig } = await import('../config/resolve-config.js');
+  const { resolveConfig } = await import('../../../composition/index.js');
   return (await resolveConfig(directory, {}, {})).config.options.listenAddress ?? loopback;
 }
 

@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { labelValue, loadProject, suggestion } from '#compose';
 import { compareText, groupBy } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type ComposeOptions, projectOptionsOf, withProjectErrors } from './options';
 import { splitByService } from './pod-members';
 import { type LivePod } from './pod-state';

@@ -5,7 +5,7 @@ import { type PodTemplateSpec, resources } from '#api';
 import { type Manifest, type Target } from '#compose';
 import { type DeepReadonly, ignoring } from '#machinery';
 import { hostPortsOf } from '#pods';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type Cluster } from './cluster';
 import { type ProjectObjects } from './project-objects';
 

@@ -1,5 +1,5 @@
 import { convertProject, loadProject, objectId, type Plan, type Project, type Target, type Warn } from '#compose';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type Cluster, type ClusterOptions, withCluster } from './cluster';
 import { VolumeCopier } from './copy-volumes';
 import { type ImageVolumes, type ImageVolumesRequest } from './image-volumes';

@@ -1,7 +1,7 @@
 import { type Cause, diagnose, finding, type ObjectRef, refKey, refOf, type Snapshot, toCause } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
 import { isObject, type KubernetesObject } from '#machinery';
-import { startInMemory, stopInMemory } from '../../testing/in-memory-cluster';
+import { startInMemory, stopInMemory } from '../../../test-kit/src/in-memory-cluster';
 import { judge, type TargetCluster } from './assumptions';
 import { type Location, type Manifest, type ManifestSet } from './manifests';
 import { type Applied, Simulation } from './simulation';

@@ -1,7 +1,7 @@
 import { CommanderError } from 'commander';
 import { KubeconfigError } from '#client';
 import { ApiError } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 
 /** Runs a command that counts causes. As with diff, the exit code is 1 if there are any, and 2 if the command fails. */
 export async function exitByCauses(run: () => Promise<number>): Promise<void> {

@@ -14,7 +14,7 @@ import {
 } from '#diagnosis';
 import { gather, type Gathered, type Unread } from '#diagnosis/gather';
 import { controllerOf, type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { type Target, TargetResolver } from './targets';
 
 /** What `nestor why` prints, also as JSON. */

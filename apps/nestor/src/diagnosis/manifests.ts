@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import { type Field } from '#diagnosis';
 import { errorMessage, isObject, type KubernetesObject, parseYamlDocuments, readAtMost } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 
 const largestInput = 64 * 1024 * 1024;
 const extensions = /\.(ya?ml|json)$/;

@@ -10,8 +10,8 @@ import {
   jsonEquals,
   type KubernetesObject,
 } from '#machinery';
-import { Discovery } from '../../testing/discovery';
-import { type ClusterInMemory } from '../../testing/in-memory-cluster';
+import { Discovery } from '../../../test-kit/src/discovery';
+import { type ClusterInMemory } from '../../../test-kit/src/in-memory-cluster';
 import { type Manifest } from './manifests';
 
 export interface Rejection {

@@ -2,8 +2,8 @@ import { formatGroupVersion, type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { type ObjectRef } from '#diagnosis';
 import { ApiError, errorMessage, type KubernetesObject } from '#machinery';
-import { Discovery } from '../../testing/discovery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
+import { Discovery } from '../../../test-kit/src/discovery';
 
 export interface Target {
   readonly resource: Resource<KubernetesObject>;

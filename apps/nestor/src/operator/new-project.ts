@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { packageRoot, version } from '#cluster';
 import { errorMessage, isDns1035Label } from '#machinery';
-import { packageRoot, version } from '../installation';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { packDirectory } from './pack';
 
 const template = join(packageRoot, 'examples/operator');

@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { errorMessage } from '#machinery';
+import { UserError } from '#terminal';
 import { formatYaml } from '#yaml-printer';
-import { UserError } from '../user-error';
 
 /** The method that `@Operator` gives its class. So the project's own version of the framework writes the manifests. */
 const MANIFESTS = Symbol.for('nestor.operator.manifests');

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { type CustomResourceDefinition } from '#api';
 import { errorMessage, isObject, type JsonValue, parseYamlDocuments } from '#machinery';
-import { UserError } from '../user-error';
+import { UserError } from '#terminal';
 import { typesOf } from './crd-types';
 
 /** `nestor operator types` */

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { serverDirectory } from '../server/server-directory';
+import { serverDirectory } from '#cluster';
 import { collectBundle } from './collect';
 import type * as hostFacts from './host-facts';
 

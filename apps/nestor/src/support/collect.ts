@@ -1,11 +1,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
+import { asAdministrator, isServerDirectory, packageRoot, type ServerDirectory } from '#cluster';
 import { errorMessage, unlessAborted } from '#machinery';
 import { formatYaml } from '#yaml-printer';
-import { asAdministrator } from '../client/administrator';
-import { packageRoot } from '../installation';
-import { isServerDirectory, type ServerDirectory } from '../server/server-directory';
 import { ClusterObjects } from './cluster-objects';
 import { hostFacts, outputOf, tailOf } from './host-facts';
 import { Redactor } from './redactor';

@@ -1,5 +1,5 @@
 import { appendTo } from '#machinery';
-import { withoutPasswords } from '../config/cluster-config';
+import { withoutPasswords } from '../../../composition';
 
 const MASK = '***';
 /** Shorter values occur in any text. */

@@ -2,15 +2,11 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { commandFor, holderOf, namespaceFolder, runtimeCandidates, type ServerDirectory } from '#cluster';
 import { nodeNameOf } from '#machinery';
 import { frontProxyCa, makePrivateDirectory, readClusterInfo, readPrivateFile, writeFileAtomically } from '#pki';
-import { runtimeCandidates } from '../../cluster/runtime-choice';
-import { commandFor } from '../../data-directory/cluster-names';
-import { holderOf } from '../../data-directory/directory-holder';
-import { namespaceFolder } from '../../rootless/rootless';
-import { UserError } from '../../user-error';
-import { identityDirectory } from '../node-process';
-import { type ServerDirectory } from '../server-directory';
+import { UserError } from '#terminal';
+import { identityDirectory } from '../../../../server';
 
 /** Turns a cluster of `nestor up` into the first server. Its store, pods and volumes stay where they are. */
 export class Adoption {

@@ -2,16 +2,18 @@ import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { resources } from '#api';
+import { asAdministrator, createDataDirectory, holderOf, readServerIdentity, type ServerDirectory } from '#cluster';
 import { ApiError, delay, errorMessage, findCondition, systemClock } from '#machinery';
 import { writeFileAtomically } from '#pki';
-import { asAdministrator } from '../../client/administrator';
-import { createDataDirectory } from '../../data-directory/data-directory';
-import { holderOf } from '../../data-directory/directory-holder';
-import { UserError } from '../../user-error';
-import { type RunningServer, serveUntilStopped, startServer } from '../run-server';
-import { readServerIdentity, type ServerDirectory } from '../server-directory';
-import { type ServerStatus } from '../server-status';
-import { askServer, NoResponseError } from '../supervisor-client';
+import { UserError } from '#terminal';
+import {
+  askServer,
+  NoResponseError,
+  type RunningServer,
+  type ServerStatus,
+  serveUntilStopped,
+  startServer,
+} from '../../../../server';
 import { removeIncompleteServer, removeServer, withSetupLock } from './removal';
 import { installUnit, journalTail, removeUnit } from './systemd';
 

@@ -1,20 +1,24 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import {
+  compareVersions,
+  hasOnlyVolumes,
+  inspectDirectory,
+  type NetworkPlan,
+  type RuntimeOption,
+  type ServerDirectory,
+  type ServerIdentity,
+  someOf,
+} from '#cluster';
 import { hostNetworkError } from '#host-network';
 import { isDns1123Subdomain, nodeNameOf } from '#machinery';
 import { blocksOverlap, requireIpv4Block } from '#network';
 import { hostAddresses } from '#process';
 import { hasProgram, tryProgram } from '#process/host';
 import { connectToDocker, RuntimeError } from '#runtime';
-import { type NetworkPlan } from '../../cluster/network-plan';
-import { type RuntimeOption } from '../../cluster/runtime-choice';
-import { checkSocketPath } from '../../commands/up';
-import { type ClusterConfig, labelOf } from '../../config/cluster-config';
-import { someOf, inspectDirectory } from '../../data-directory/directory-contents';
-import { hasOnlyVolumes } from '../../data-directory/stored-volumes';
-import { compareVersions } from '../../installation';
-import { UserError } from '../../user-error';
-import { type ServerDirectory, type ServerIdentity } from '../server-directory';
+import { UserError } from '#terminal';
+import { type ClusterConfig, labelOf } from '../../../../composition';
+import { checkSocketPath } from '../../cluster/up';
 import { checkSystemd } from './systemd';
 
 // These checks only read. Each throws a UserError with the cause and the next step.

@@ -1,12 +1,17 @@
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
+import {
+  deletedPrefix,
+  inspectDirectory,
+  purge,
+  removeData,
+  reportRemaining,
+  type ServerDirectory,
+  type VolumeSelection,
+} from '#cluster';
 import { holdHostMutex } from '#process';
-import { stopCluster } from '../../commands/down';
-import { deletedPrefix, inspectDirectory } from '../../data-directory/directory-contents';
-import { purge, reportRemaining } from '../../data-directory/purge';
-import { removeData, type VolumeSelection } from '../../data-directory/remove-data';
-import { UserError } from '../../user-error';
-import { type ServerDirectory } from '../server-directory';
+import { UserError } from '#terminal';
+import { stopCluster } from '../../cluster/down';
 import { removeUnit } from './systemd';
 
 const say = (line: string): void => console.log(`  ${line}`);

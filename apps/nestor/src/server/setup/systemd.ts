@@ -1,13 +1,12 @@
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { nestorProgram, type ServerDirectory, unitFile, unitRoot } from '#cluster';
 import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { runProgram, tryProgram } from '#process/host';
-import { UserError } from '../../user-error';
-import { nestorProgram } from '../process-commands';
-import { RESTART_CODE, restartVariable } from '../run-server';
-import { type ServerDirectory, unitFile, unitRoot } from '../server-directory';
+import { UserError } from '#terminal';
+import { RESTART_CODE, restartVariable } from '../../../../server';
 
 export const unitName = 'nestor-server';
 

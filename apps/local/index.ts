@@ -1,0 +1,18 @@
+export { readContainerRecord } from './src/container/container-record';
+export { purgeContainers } from './src/container/on-volume';
+export { serveContainer } from './src/container/serve-container';
+export { ClusterContext } from './src/contexts/cluster-context';
+export { readKubeconfigDocument } from './src/contexts/kubeconfig-files';
+export { runOnClusterFiles } from './src/files/cluster-files';
+export { completeRestore, type PendingRestore, resumeRestore } from './src/files/pending-restore';
+export {
+  purgeNamespace,
+  rerunInNamespace,
+  runCommandInNamespace,
+  startInNamespace,
+} from './src/rootless/user-namespace';
+export { startDetached } from './src/up/detach';
+export { runForeground } from './src/up/foreground';
+export { describe, describeChanges } from './src/up/report';
+export { explainStartError } from './src/up/start-error';
+export { inspectCluster, summarize } from './src/up/summary';

@@ -1,0 +1,61 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { open, readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ask, type DataDirectory } from '#cluster';
+import { type OutputOptions, UserError } from '#terminal';
+import { printStart } from './report';
+
+const POLL_MS = 50;
+const LOG_TAIL_LINES = 20;
+
+/** Runs `nestor up` in the background. Resolves when the cluster is ready, or rejects with the last lines of its output. */
+export async function startDetached(directory: DataDirectory, output: OutputOptions): Promise<void> {
+  const outputFile = `${directory.root}/nestor.out`;
+  const { child, start } = await spawnUp(outputFile);
+  let exit: string | undefined;
+  child.once('exit', (code, signal) => (exit = signal ?? `exit code ${code}`));
+  child.once('error', (error) => (exit = error.message));
+  let activity = '';
+  for (;;) {
+    const report = await ask(directory.socket, 'report');
+    if (report?.phase === 'ready') {
+      printStart(report, output);
+      break;
+    }
+    if (report !== undefined && report.activity !== activity) {
+      activity = report.activity;
+      console.log(`  ${activity}`);
+    }
+    // Exit code 0 means that a concurrent start holds the lock: wait until that one is ready.
+    if (exit !== undefined && (exit !== 'exit code 0' || report === undefined)) {
+      const lines = (await readFile(outputFile)).subarray(start).toString('utf8').trim().split('\n');
+      throw new UserError(`the cluster did not start (${exit}):\n${lines.slice(-LOG_TAIL_LINES).join('\n')}`);
+    }
+    await sleep(POLL_MS);
+  }
+  child.removeAllListeners();
+  child.unref();
+}
+
+/** Starts the process. Its output is in the file, from byte `start` on. */
+async function spawnUp(outputFile: string): Promise<{ child: ChildProcess; start: number }> {
+  // Append, because a concurrent start may write to the same file.
+  const output = await open(outputFile, 'a', 0o600);
+  try {
+    // Allocates a block, so that the reason for a failure can be written to a disk that is almost full.
+    await output.appendFile('\n');
+    const { size } = await output.stat();
+    const child = spawn(
+      process.execPath,
+      process.argv.slice(1).filter((argument) => argument !== '--detach'),
+      {
+        detached: true,
+        windowsHide: true,
+        stdio: ['ignore', output.fd, output.fd],
+      },
+    );
+    return { child, start: size };
+  } finally {
+    await output.close();
+  }
+}

@@ -1,0 +1,90 @@
+import { rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  ask,
+  type ClusterReport,
+  commandFor,
+  ControlSocket,
+  type DataDirectory,
+  holderOf,
+  lockDirectory,
+  ownNamespace,
+  releaseStartupMemory,
+  RotatingLog,
+} from '#cluster';
+import { createLogger } from '#telemetry';
+import { type OutputOptions, UserError } from '#terminal';
+import { type ResolvedConfig } from '../../../composition';
+import { ClusterRun } from './cluster-run';
+import { printStart } from './report';
+
+/** Time limit for the response of the process that holds the lock. */
+const RESPONSE_MS = 3_000;
+const POLL_MS = 50;
+const EXIT_GRACE_MS = 2_000;
+const logLimits = { maxBytes: 10 * 2 ** 20, keep: 4 };
+
+/** Runs a cluster until a signal or `nestor down` stops it. If one already runs on the data directory, resolves with its status. */
+export async function runForeground(
+  directory: DataDirectory,
+  resolved: ResolvedConfig,
+  output: OutputOptions,
+): Promise<ClusterReport | undefined> {
+  const { options } = resolved.config;
+  if (options.dualStack && ownNamespace() !== undefined) throw new UserError('--dual-stack needs root');
+  const lock = await lockDirectory(directory);
+  if (lock === undefined) return askHolder(directory);
+  const stopping = new AbortController();
+  const onSignal = (): void => stopping.abort();
+  process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
+  const log = new RotatingLog(directory.logFile, {
+    ...logLimits,
+    // Keep running on a full disk: log lines are lost, and the error is printed once.
+    onError: (error) => console.error(`nestor: cannot write ${directory.logFile}: ${error.message}`),
+  });
+  const logger = createLogger('nestor', { level: options.logLevel, destination: log });
+  const run = new ClusterRun(directory, resolved, logger, stopping.signal);
+  process.on('unhandledRejection', (error) => run.noteInternalError(error, 'unhandled rejection'));
+  process.on('uncaughtException', (error) => run.noteInternalError(error, 'uncaught exception'));
+  let control: ControlSocket | undefined;
+  try {
+    control = await ControlSocket.listen(
+      directory.socket,
+      () => run.report(),
+      { stop: onSignal, logs: () => void run.startLogs(), dashboard: () => void run.startDashboard() },
+      () => run.snapshot(),
+    );
+    await run.start();
+    printStart(run.report(), output);
+    console.log('\nCtrl-C stops the control plane; containers keep running.');
+    releaseStartupMemory(stopping.signal).catch((error: unknown) => {
+      logger.warn({ err: error }, 'cannot return unused memory to the system');
+    });
+    await run.keepRunning();
+  } catch (error) {
+    if (!stopping.signal.aborted) throw error;
+  } finally {
+    await run.stop();
+    await control?.close();
+    await rm(directory.pidFile, { force: true });
+    await lock.release();
+    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    await log.end();
+  }
+  console.log(`Stopped. Containers keep running; ${commandFor(directory, 'up')} manages them again.`);
+  // A component that did not stop in time must not keep the process alive.
+  setTimeout(() => process.exit(), EXIT_GRACE_MS).unref();
+  return undefined;
+}
+
+async function askHolder(directory: DataDirectory): Promise<ClusterReport> {
+  // A process that has just taken the lock may not listen on its socket yet.
+  for (const deadline = Date.now() + RESPONSE_MS; Date.now() < deadline; await sleep(POLL_MS)) {
+    const report = await ask(directory.socket, 'report');
+    if (report !== undefined) return report;
+  }
+  const holder = await holderOf(directory);
+  throw new UserError(
+    `process ${holder?.pid ?? '?'} holds ${directory.root} but does not respond; stop it, or choose another --data-dir`,
+  );
+}

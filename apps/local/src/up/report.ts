@@ -1,0 +1,57 @@
+import { dirname, join } from 'node:path';
+import { type ClusterReport, dataDirectory } from '#cluster';
+import { type OutputOptions, printJson, terminalText } from '#terminal';
+import { describeNextSteps } from './next-steps';
+import { summarize } from './summary';
+
+const maximumListed = 10;
+
+/** Formats the status of a running cluster for `up` and `status`. */
+export function describe(report: ClusterReport, now: number): string {
+  const age = Math.max(0, Math.round((now - report.startedAt) / 1000));
+  const lines = [
+    `Cluster     ${describePhase(report)}`,
+    `API server  ${report.server}`,
+    `Kubeconfig  ${report.kubeconfig}`,
+    ...(report.context === undefined ? [] : [`Context     ${report.context.name} in ${report.context.file}`]),
+    ...describeDashboard(report),
+    ...(report.ingress === undefined
+      ? []
+      : [`Ingress     ports ${report.ingress.httpPort} (HTTP) and ${report.ingress.httpsPort} (HTTPS)`]),
+    ...(report.registry === undefined ? [] : [`Registry    ${report.registry}`]),
+    `Runtime     ${report.runtime}, ${report.nodes} ${report.nodes === 1 ? 'node' : 'nodes'}`,
+    `Process     ${report.pid}, up for ${age} s`,
+    ...labelled('Problem', report.problems),
+    ...labelled('Waiting', report.refusedWrites),
+  ];
+  return [...lines, ...[...report.notes, ...(report.contextNotes ?? [])].map((note) => `\nNote: ${note}`)].join('\n');
+}
+
+function describePhase({ phase, activity, problems = [], refusedWrites = [] }: ClusterReport): string {
+  if (phase !== 'ready') return `${phase} (${activity})`;
+  if (problems.length > 0) return 'degraded';
+  return refusedWrites.length > 0 ? 'ready, but the API refuses writes of components, which retry them' : 'ready';
+}
+
+function labelled(label: string, texts: readonly string[] = []): string[] {
+  const more = texts.length > maximumListed ? [`and ${texts.length - maximumListed} more`] : [];
+  return [...texts.slice(0, maximumListed), ...more].map((text) => `${label.padEnd(12)}${terminalText(text)}`);
+}
+
+function describeDashboard({ dashboard }: ClusterReport): readonly string[] {
+  if (dashboard === undefined) return [];
+  const { url, error } = dashboard;
+  return [`Dashboard   ${url === undefined ? (error ?? 'starting') : `${url} (nestor dashboard opens it)`}`];
+}
+
+/** Prints what `up` has to say when the cluster is ready: the status, its changes, and the commands to try. */
+export function printStart(report: ClusterReport, { output }: OutputOptions): void {
+  if (output === 'json') return printJson(summarize(dataDirectory(dirname(report.kubeconfig)), report));
+  const changes = describeChanges(`\nChanged in ${join(dirname(report.kubeconfig), 'cluster.yaml')}:`, report.changes);
+  console.log(['', describe(report, Date.now()), changes, describeNextSteps(report)].join('\n'));
+}
+
+/** Empty if there are none. */
+export function describeChanges(title: string, changes: readonly string[] = []): string {
+  return changes.length === 0 ? '' : `${title}\n${changes.map((change) => `  ${terminalText(change)}\n`).join('')}`;
+}

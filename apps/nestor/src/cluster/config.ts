@@ -1,0 +1,43 @@
+import { ask, dataDirectory } from '#cluster';
+import { alignColumns, terminalText } from '#terminal';
+import {
+  changesOf,
+  clusterSchema,
+  ineffectiveValues,
+  keys,
+  resolveConfig,
+  withoutPasswords,
+} from '../../../composition';
+import { explainStartError } from '../../../local';
+import { type UpOptions } from './up';
+
+/** Prints the settings with which `nestor up` would start with the same flags, and the source of each. */
+export async function printConfig(
+  options: UpOptions & { readonly schema?: boolean; readonly output?: 'json' },
+): Promise<void> {
+  if (options.schema) return console.log(JSON.stringify(clusterSchema(), null, 2));
+  const directory = dataDirectory(options.dataDir);
+  const { config, notes } = await resolveConfig(directory, options, process.env).catch((error: unknown) => {
+    throw explainStartError(error, directory);
+  });
+  const rows = [...keys.values()].map(({ path: key, setting }) => {
+    const { text = setting.default, source = 'default' } = config.values.get(key) ?? {};
+    return { key, value: text === undefined ? null : withoutPasswords(text), source };
+  });
+  const cells = rows.map(({ key, value, source }) => [
+    key,
+    source,
+    value ?? `(${keys.get(key)?.setting.absent ?? 'not set'})`,
+  ]);
+  console.log(
+    options.output === 'json'
+      ? JSON.stringify(rows, null, 2)
+      : alignColumns([['KEY', 'SOURCE', 'VALUE'], ...cells.map((row) => row.map(terminalText))]),
+  );
+  const running = (await ask(directory.socket, 'report'))?.settings;
+  const pending =
+    running === undefined
+      ? []
+      : changesOf(running, config.values).map((change) => `the running cluster does not have ${change}`);
+  for (const note of [...notes, ...ineffectiveValues(config), ...pending]) console.error(`Note: ${note}`);
+}

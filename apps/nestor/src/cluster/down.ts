@@ -1,0 +1,124 @@
+import { existsSync, statSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  ask,
+  commandFor,
+  dataDirectory,
+  type DataDirectory,
+  type DirectoryContents,
+  hasNamespace,
+  holderOf,
+  inspectDirectory,
+  isSameProcess,
+  namespaceFolder,
+  ownNamespace,
+  type ProcessIdentity,
+  removeEmptyParent,
+  someOf,
+} from '#cluster';
+import { systemClock } from '#machinery';
+import { UserError } from '#terminal';
+
+const POLL_MS = 25;
+
+/**
+ * Stops the control plane. With `purge`, also removes everything that `up` created. Succeeds if no cluster is running.
+ * @throws UserError if the process has not stopped after `timeout` seconds. With `purge` it is killed instead, since its data is removed anyway.
+ */
+export async function down(options: { dataDir: string; purge: boolean; timeout: number }): Promise<void> {
+  const directory = dataDirectory(options.dataDir);
+  if (options.purge && statSync(directory.root, { throwIfNoEntry: false }) === undefined) {
+    // The user may have deleted the directory by hand.
+    const hadContext = await removeContext(directory);
+    console.log(`${directory.root} does not exist. Nothing ${hadContext ? 'else ' : ''}was deleted.`);
+    return;
+  }
+  const contents = options.purge ? await contentsToPurge(directory) : undefined;
+  if (contents !== undefined && ownNamespace() !== undefined) return removeAll(directory, contents);
+  const stopped = await stopHolder(directory, options);
+  await endDatabase(directory);
+  console.log(stopped ? 'Stopped.' : `No cluster is running on ${directory.root}.`);
+  if (contents !== undefined) {
+    // A cluster creates files until it has stopped.
+    const last = await inspectDirectory(directory.root);
+    if (last.own.includes('container.json')) await purgeEngine(directory);
+    await removeContext(directory);
+    if (last.own.includes(namespaceFolder)) await (await import('../../../local/index.js')).purgeNamespace(directory);
+    await removeAll(directory, last);
+    await removeEmptyParent(directory);
+    const kept = last.foreign.length === 0 ? '' : ` that Nestor created. Kept: ${someOf(last.foreign)}`;
+    console.log(`Removed everything in ${directory.root}${kept}.`);
+  } else if (stopped) {
+    console.log(`Containers keep running; ${commandFor(directory, 'down --purge')} removes them and all data.`);
+  }
+}
+
+/** Stops the control plane, if it runs, and prints nothing. @throws UserError if it has not stopped after 30 s */
+export async function stopCluster(directory: DataDirectory): Promise<void> {
+  await stopHolder(directory, { purge: false, timeout: 30 });
+  await endDatabase(directory);
+}
+
+async function contentsToPurge({ root }: DataDirectory): Promise<DirectoryContents> {
+  const contents = await inspectDirectory(root).catch((error: NodeJS.ErrnoException) => {
+    throw new UserError(`cannot read the data directory ${root} (${error.code})`, { cause: error });
+  });
+  if (contents.isDataDirectory) return contents;
+  throw new UserError(
+    `${root} is not a data directory of Nestor: it has no cluster, and other files (${someOf(contents.foreign)}). Nothing was deleted.`,
+  );
+}
+
+async function purgeEngine(directory: DataDirectory): Promise<void> {
+  const { purgeContainers } = await import('../../../local/index.js');
+  await purgeContainers(directory, (activity) => console.log(`  ${activity}`));
+}
+
+/** @returns whether there was one */
+async function removeContext(directory: DataDirectory): Promise<boolean> {
+  const { ClusterContext } = await import('../../../local/index.js');
+  const { files, notes } = await new ClusterContext(directory).remove();
+  for (const file of files) console.log(`  removed the context from ${file}`);
+  for (const note of notes) console.error(`Note: ${note}`);
+  return files.length > 0;
+}
+
+/** The server outlives a cluster that was killed. */
+async function endDatabase(directory: DataDirectory): Promise<void> {
+  const { postgres, clusterFile } = directory;
+  // Without a cluster, a server in this folder is somebody else's.
+  if (!existsSync(postgres) || !existsSync(clusterFile)) return;
+  // Its files and its process belong to a subordinate user.
+  if (hasNamespace(directory)) return (await import('../../../local/index.js')).runOnClusterFiles(directory, ['down']);
+  const { endLocalServer } = await import('#postgres');
+  await endLocalServer(postgres, systemClock);
+}
+
+async function removeAll(directory: DataDirectory, contents: DirectoryContents): Promise<void> {
+  const { purge } = await import('#cluster');
+  await purge(directory, contents, 'all', (activity) => console.log(`  ${activity}`));
+}
+
+async function stopHolder(
+  directory: DataDirectory,
+  { purge, timeout }: { purge: boolean; timeout: number },
+): Promise<boolean> {
+  const holder = await holderOf(directory);
+  if (holder === undefined) return false;
+  if ((await ask(directory.socket, 'stop')) === undefined) process.kill(holder.pid, 'SIGTERM');
+  if (await hasEnded(directory, holder, timeout)) return true;
+  const problem = `process ${holder.pid} has not stopped within ${timeout} s`;
+  if (!purge) throw new UserError(`${problem}; look at ${directory.logFile}`);
+  console.log(`  killing the cluster: ${problem}`);
+  process.kill(holder.pid, 'SIGKILL');
+  if (!(await hasEnded(directory, holder, timeout))) throw new UserError(`process ${holder.pid} cannot be killed`);
+  return true;
+}
+
+/** Waits until the process has exited and the lock is released. False after the timeout. */
+async function hasEnded(directory: DataDirectory, holder: ProcessIdentity, seconds: number): Promise<boolean> {
+  for (const deadline = Date.now() + seconds * 1000; Date.now() < deadline; await sleep(POLL_MS)) {
+    if (!isSameProcess(holder) && (await holderOf(directory)) === undefined) return true;
+  }
+  return false;
+}

@@ -1,8 +1,0 @@
-import { version } from '../installation';
-import { readLocalServer } from '../server/local-server';
-
-/** `nestor server installed`, which the supervisor of the old version runs. Fails if this version rejects the server's files. */
-export async function printInstalledVersion({ dataDir }: { readonly dataDir: string }): Promise<void> {
-  await readLocalServer(dataDir);
-  console.log(version);
-}

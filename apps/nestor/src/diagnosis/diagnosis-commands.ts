@@ -1,0 +1,61 @@
+import { type Command, CommanderError } from 'commander';
+import { dataDir, outputOption } from '../options/common-options';
+import { lazyCommand } from '../options/lazy-command';
+
+const exitCodes =
+  '\nExit codes:\n  0  no cause was found\n  1  at least one cause was found\n  2  the command itself failed';
+
+const whyExamples = `
+Examples:
+  nestor why                                 the whole cluster
+  nestor why -n shop
+  nestor why deployment/web
+  nestor why https://shop.example/cart
+  nestor why --from pod/a --to service/b:80`;
+
+const checkExamples = `
+Examples:
+  nestor check -f manifests/
+  helm template shop ./chart | nestor check -f - -n shop
+  nestor check -R -f deploy/ --storage-class fast-ssd --node-cpu 4 --node-memory 16Gi`;
+
+const repeated = (text: string, earlier: string[] = []): string[] => [...earlier, text];
+const list = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')];
+
+/** Exit code 1 means that there are causes, so a wrong command line gets another. */
+function exitOnUsageError({ exitCode, code, message }: CommanderError): never {
+  throw new CommanderError(exitCode === 0 ? 0 : 2, code, message);
+}
+
+export function addDiagnosisCommands(root: Command): void {
+  root
+    .command('why')
+    .description('say what is wrong in any Kubernetes cluster: each cause, its evidence and the next step')
+    .argument('[target...]', 'deployment/web, deploy web, or a URL; default: everything')
+    .option('-n, --namespace <name>', "default: all; for an object, the context's namespace")
+    .option('-A, --all-namespaces', 'all namespaces, also to look for an object')
+    .option('--from <object>', 'trace a connection from this pod or workload: [namespace/]pod/a')
+    .option('--to <object>', '… to this Service, pod or workload: [namespace/]service/b[:port]')
+    .option('--kubeconfig <file>', 'default: KUBECONFIG, ~/.kube/config, or that in the data directory')
+    .option('--context <name>', 'context of the kubeconfig')
+    .addOption(dataDir())
+    .addOption(outputOption())
+    .addHelpText('after', `${whyExamples}\n${exitCodes}`)
+    .exitOverride(exitOnUsageError)
+    .action(lazyCommand(async () => (await import('./why.js')).why));
+  root
+    .command('check')
+    .description('apply manifests to a simulated cluster, and say what would go wrong, with file and line')
+    .requiredOption('-f, --filename <path>', 'a file, a directory, or - for standard input; can be repeated', repeated)
+    .option('-R, --recursive', 'also read subdirectories')
+    .option('-n, --namespace <name>', 'namespace of the objects that name none', 'default')
+    .option('--storage-class <names>', 'the StorageClasses of your cluster; default: well-known ones', list)
+    .option('--ingress-class <names>', 'the IngressClasses of your cluster; default: well-known ones', list)
+    .option('--existing <objects>', 'objects that your cluster already has: secret/db,configmap/settings', list)
+    .option('--node-cpu <quantity>', 'CPUs of your largest node', '32')
+    .option('--node-memory <quantity>', 'memory of your largest node', '256Gi')
+    .addOption(outputOption())
+    .addHelpText('after', `${checkExamples}\n${exitCodes}`)
+    .exitOverride(exitOnUsageError)
+    .action(lazyCommand(async () => (await import('./check.js')).check));
+}

@@ -1,0 +1,92 @@
+import { type Command } from 'commander';
+import { createHttpClient } from '#client';
+import { formatCauses, formatRef } from '#diagnosis';
+import { type Unread } from '#diagnosis/gather';
+import { groupBy, hasReason, systemClock } from '#machinery';
+import { alignColumns, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
+import { callerAccess, type CallerOptions } from '../options/caller';
+import { countOf, exitByCauses } from './exit-code';
+import { Inquiry, type Report } from './inquiry';
+import { objectNames } from './targets';
+
+interface WhyOptions extends CallerOptions, OutputOptions {
+  readonly namespace?: string;
+  readonly allNamespaces?: boolean;
+  readonly from?: string;
+  readonly to?: string;
+}
+
+/** Prints the causes of what is wrong in a cluster, a namespace, an object, a URL or a connection. */
+export function why(words: readonly string[], options: WhyOptions, command: Command): Promise<void> {
+  return exitByCauses(async () => {
+    const ask = questionOf(words, options);
+    const isChosen = ['dataDir', 'name'].some((option) => command.getOptionValueSource(option) === 'cli');
+    const access = await callerAccess(options, isChosen);
+    const client = createHttpClient({ ...access, clock: systemClock, random: Math.random, userAgent: 'nestor-why' });
+    const { allNamespaces } = options;
+    const scope = {
+      namespace: allNamespaces ? undefined : options.namespace,
+      allNamespaces,
+      home: access.namespace ?? 'default',
+    };
+    try {
+      const report = await ask(new Inquiry(client, scope));
+      if (options.output === 'json') printJson(report);
+      else printReport(report);
+      return report.causes.length;
+    } catch (error) {
+      if (hasReason(error, 'Unauthorized'))
+        throw new UserError(`${access.server} rejects the credentials of the context "${access.context}"`);
+      if (hasReason(error, 'ServiceUnavailable', 'Timeout'))
+        throw new UserError(`cannot read the cluster of the context "${access.context}": ${error.message}`);
+      throw error;
+    } finally {
+      await client.close();
+    }
+  });
+}
+
+function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquiry: Inquiry) => Promise<Report> {
+  if (from !== undefined || to !== undefined) {
+    if (from === undefined || to === undefined || words.length > 0)
+      throw new UserError('give both --from and --to, and no other target');
+    return (inquiry) => inquiry.connection(from, to);
+  }
+  const [first] = words;
+  if (first === undefined) return (inquiry) => inquiry.everything();
+  if (first.includes('://')) {
+    if (words.length > 1 || !/^https?:/i.test(first) || !URL.canParse(first))
+      throw new UserError(`"${words.join(' ')}" is not one http or https URL`);
+    return (inquiry) => inquiry.url(new URL(first));
+  }
+  const names = objectNames(words);
+  return (inquiry) => inquiry.objects(names);
+}
+
+function printReport({ causes, route = [], steps, unread }: Report): void {
+  if (route.length > 0) console.log(`Served by ${route.map(formatRef).join(' → ')} in ${route[0]?.namespace}\n`);
+  if (steps !== undefined)
+    console.log(`${alignColumns(steps.map(({ name, result, detail }) => [name, result, terminalText(detail)]))}\n`);
+  if (causes.length > 0) console.log(`${formatCauses(causes)}\n`);
+  const last = steps?.at(-1);
+  if (last?.result === 'failed') console.log(`The connection stops at: ${last.name}.`);
+  else if (steps?.some(({ result }) => result === 'unknown'))
+    console.log('No problems found in the steps that could be checked.');
+  else console.log(causes.length === 0 ? 'No problems found.' : `${countOf(causes.length, 'cause')} found.`);
+  for (const line of unreadLines(unread)) console.error(terminalText(line));
+}
+
+function unreadLines(unread: readonly Unread[]): string[] {
+  const failures = unread
+    .filter(({ isForbidden }) => !isForbidden)
+    .map(({ resource, message }) => `Could not read ${resource}: ${message}`);
+  const forbidden = groupBy(
+    unread.filter(({ isForbidden }) => isForbidden),
+    ({ namespace }) => namespace,
+  );
+  const denials = [...forbidden].map(([namespace, entries]) => {
+    const names = entries.map(({ resource }) => resource).sort();
+    return `Not checked, because RBAC forbids reading them ${namespace ? `in ${namespace}` : 'cluster-wide'}: ${names.join(', ')}`;
+  });
+  return [...failures, ...denials];
+}

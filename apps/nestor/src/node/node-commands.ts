@@ -1,0 +1,62 @@
+import { Command, Option } from 'commander';
+import { dataDir } from '../options/common-options';
+import { lazyCommand } from '../options/lazy-command';
+
+export function addNodeCommands(node: Command): void {
+  node
+    .command('join')
+    .description('join this machine to a running cluster as a node; nestor token create prints the command')
+    .addOption(dataDir())
+    .requiredOption(
+      '--server <url>',
+      'URL of an API server; can be repeated',
+      (url: string, more: string[]) => [...more, url],
+      [],
+    )
+    .option('--token <token>', 'bootstrap token; not needed once the node has a certificate')
+    .option(
+      '--ca-hash <hash>',
+      "sha256:… of the cluster CA's public key; without it the CA is verified with the token only",
+    )
+    .option('--node-name <name>', "default: the machine's name")
+    .option('--node-ip <address>', "default: the machine's first address")
+    .addOption(
+      new Option('--runtime <runtime>', 'default: RUNTIME, or docker').choices(['auto', 'native', 'docker', 'fake']),
+    )
+    .option(
+      '--set <setting>',
+      'a setting of the node agent, as NAME=value; can be repeated',
+      (text: string, more: string[]) => [...more, text],
+      [],
+    )
+    .option(
+      '--identity-only',
+      "obtain the certificates and print the agent's environment, without running the agent",
+      false,
+    )
+    .addOption(
+      new Option('--backups', 'serve local volumes to the backups of nestor server, and fetch restored ones')
+        .default(false)
+        .conflicts('identityOnly'),
+    )
+    .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
+    .action(lazyCommand(async () => (await import('./node-join.js')).joinNode));
+  node
+    .command('volumes', { hidden: true })
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await import('./node-volumes.js')).copyVolumes));
+  node
+    .command('reset')
+    .description('remove containers, networks, packet filter rules and files of stopped node agents from this machine')
+    .option(
+      '--data-dir <directory>',
+      'DATA_DIR of the agent, or a directory with those of several agents; other files in it are kept (default: as for node join)',
+    )
+    .option('--cluster-name <name>', 'CLUSTER_NAME of the agent (default: what node join has recorded)')
+    .option(
+      '--cluster-cidr <network>',
+      'CLUSTER_CIDR of the agent (default: what node join has recorded, or 10.244.0.0/16)',
+    )
+    .option('--delete-volumes', 'also delete local volumes', false)
+    .action(lazyCommand(async () => (await import('./node-reset.js')).resetNode));
+}

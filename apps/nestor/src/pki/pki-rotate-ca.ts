@@ -1,0 +1,37 @@
+import { readServerIdentity, serverDirectory } from '#cluster';
+import { errorMessage } from '#machinery';
+import { publicKeyPin, readRotation, type RotationPhase } from '#pki';
+import { UserError } from '#terminal';
+import { rotate, ServerCluster } from '../../../server';
+
+interface RotateCaOptions {
+  readonly dataDir: string;
+  readonly until?: RotationPhase;
+  /** Seconds. */
+  readonly timeout: number;
+}
+
+/** Replaces the CAs of a cluster of servers, or resumes doing so. */
+export async function rotateCa({ dataDir, until = 'done', timeout }: RotateCaOptions): Promise<void> {
+  const directory = serverDirectory(dataDir);
+  readServerIdentity(directory);
+  const cluster = new ServerCluster(directory, timeout * 1000, console.log);
+  const { phase, cas } = await rotate(cluster, until).catch(async (cause: unknown) => {
+    const { phase: own } = (await readRotation(directory.authority)) ?? {};
+    const trust = own === 'drop' ? '' : 'The old CA is still trusted. ';
+    throw new UserError(`${errorMessage(cause)}.\n${trust}Run nestor pki rotate-ca again to resume.`, { cause });
+  });
+  if (phase !== 'done') {
+    console.log(`All machines have completed the phase ${phase}. Run nestor pki rotate-ca again to go on.`);
+    return;
+  }
+  console.log(`The CA is replaced. Its hash is ${publicKeyPin(cas['ca']!.next.certificatePem)}.
+
+What you must do:
+- Replace your copies of the administrator's kubeconfig: nestor kubeconfig prints the new one. All client certificates
+  of the old CA are refused now.
+- Create new join commands (nestor token create, nestor server token), and a new backup.
+- Update the caBundle of your own webhooks and APIServices, if the cluster's CA signs their certificates.
+- Before the next rotation, restart pods that read the CA only once, and put the new CA into the kubeconfigs of
+  nestor user add. Until then both keep working, but they still trust the old CA.`);
+}

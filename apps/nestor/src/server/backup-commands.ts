@@ -1,0 +1,80 @@
+import { type Command, Option } from 'commander';
+import { outputOption } from '../options/common-options';
+import { lazyCommand } from '../options/lazy-command';
+import { durationMs } from '../options/parsers';
+
+type CommandFactory = (name: string, description: string) => Command;
+
+/**
+ * Adds `nestor server backup`, `nestor server restore` and `nestor upgrade`.
+ * @param creating adds a subcommand of `server` with the options of `init` and `join`
+ */
+export function addBackupCommands(
+  root: Command,
+  server: Command,
+  creating: CommandFactory,
+  dataDir: () => Option,
+): void {
+  const commands = () => import('./server-backup.js');
+  const backup = server.command('backup').description('take, list and read backups of the cluster');
+  backup
+    .command('create', { isDefault: true })
+    .description('back up the store, keys, settings and local volumes to backupLocation of cluster.yaml')
+    .addOption(dataDir())
+    .addOption(outputOption())
+    .allowExcessArguments()
+    .hook('preAction', (create) => {
+      if (create.args.length > 0) backup.error(`error: unknown command '${create.args[0]}'; use create, list or read`);
+    })
+    .action(lazyCommand(async () => (await commands()).createBackup));
+  withS3Options(backup.command('list'))
+    .alias('ls')
+    .description('print the backups')
+    .argument('[location]', "a directory or s3://bucket/prefix; default: the locations of this cluster's servers")
+    .addOption(dataDir())
+    .addOption(outputOption())
+    .action(lazyCommand(async () => (await commands()).showBackups));
+  withS3Options(backup.command('read'))
+    .description('print a backup as a tar archive, to take single volumes from it')
+    .argument('<backup>', 'a file, or s3://bucket/prefix/name')
+    .option('--key-file <file>', 'file with the key of an encrypted backup')
+    .action(lazyCommand(async () => (await commands()).printBackup));
+  backup
+    .command('scheduled', { hidden: true })
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await commands()).runScheduledBackup));
+  backup
+    .command('volumes', { hidden: true })
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await commands()).sendVolumes));
+  withS3Options(creating('restore', 'make this empty machine the first server of the cluster in a backup'))
+    .argument('<backup>', 'a file, or s3://bucket/prefix/name')
+    .option('--key-file <file>', 'file with the key of an encrypted backup')
+    .action(lazyCommand(async () => (await import('./server-restore.js')).restoreServer));
+  server
+    .command('installed', { hidden: true })
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await import('./server-installed.js')).printInstalledVersion));
+  root
+    .command('upgrade')
+    .description('take a backup, and restart one server at a time with the version that is installed on them')
+    .addOption(dataDir())
+    .option('--no-backup', 'take no backup first')
+    .addOption(
+      new Option('--timeout <duration>', 'time for each server to become healthy')
+        .argParser(durationMs)
+        .default(300_000, '5m'),
+    )
+    .action(lazyCommand(async () => (await import('./upgrade.js')).upgrade));
+}
+
+function withS3Options(command: Command): Command {
+  return command
+    .option('--s3-endpoint <url>', 'URL of the S3 server (default: AWS)')
+    .option('--s3-region <region>', 'region of the bucket (default: us-east-1)')
+    .option(
+      '--s3-credentials-file <file>',
+      'like ~/.aws/credentials (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY)',
+    )
+    .option('--s3-ca-file <file>', 'CA certificate of the S3 server');
+}

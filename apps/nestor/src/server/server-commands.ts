@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs';
+import { type Command, Option } from 'commander';
+import { dataDirectory, defaultServerRoot, isServerDirectory, machineServerRoot } from '#cluster';
+import { UserError } from '#terminal';
+import { lazyCommand } from '../options/lazy-command';
+import { durationMs, integer } from '../options/parsers';
+import { addBackupCommands } from './backup-commands';
+
+/** Commands that create, stop or replace the cluster in a data directory. */
+const changesDirectory = /^(up|down|snapshot \w+|node join|store trio)$/;
+
+/** Adds `nestor server`. Its `--data-dir` has no default here: `addServerDirectory` supplies it. */
+export function addServerCommands(root: Command): void {
+  const server = root.command('server').description('run a cluster for production, with one command on each machine');
+  const dataDir = (): Option =>
+    new Option(
+      '--data-dir <directory>',
+      `directory for state and keys (default: NESTOR_HOME, or ${defaultServerRoot})`,
+    );
+  const command = (name: string, description: string): Command =>
+    server.command(name).description(description).addOption(dataDir());
+  const creating = (name: string, description: string): Command =>
+    command(name, description)
+      .option('--address <ip>', 'IPv4 address at which other machines reach this one')
+      .option('--node-name <name>', 'name of the server and its node (default: the host name)')
+      .addOption(
+        new Option('--runtime <runtime>', 'native: crun or runc').choices(['auto', 'native', 'docker', 'fake']),
+      )
+      .option('--foreground', 'run in this process, instead of installing a systemd unit', false);
+
+  creating('init', 'make this machine the first server, and print the command for the next')
+    .option('--config <file>', 'a cluster.yaml; - for standard input')
+    .option('--port <port>', 'port of the API on all servers (default: 6443)', integer(1, 65_535))
+    .option('--cluster-cidr <cidr>', 'addresses of pods (default: a free range)')
+    .option('--service-cidr <cidr>', 'addresses of Services (default: a free range)')
+    .option(
+      '--tls-san <names>',
+      'additional names and addresses in the certificate of the API',
+      (text: string, earlier?: string) => [earlier ?? [], text].flat().join(','),
+    )
+    .option('--virtual-address <ip>', 'an unused address for the API and the ingress, which moves to a healthy server')
+    .option('--ingress', 'serve Ingresses on the ports 80 and 443 of each server')
+    .option('--logs', 'collect the logs of all containers')
+    .option('--dashboard', 'start the dashboard, too')
+    .option('--log-level <level>', 'trace, debug, info, warn (default), error or silent')
+    .addHelpText('after', '\nIf --data-dir has a stopped cluster of nestor up, that cluster becomes the first server.')
+    .action(lazyCommand(async () => (await import('./server-init.js')).initServer));
+  creating('join', 'make this machine another server')
+    .argument('<token>', 'from nestor server init or nestor server token')
+    .action(lazyCommand(async () => (await import('./server-join.js')).joinServer));
+  command('token', 'print a new command that joins a machine as a server')
+    .option('--ttl <duration>', 'lifetime of the token: 30m, 24h (default), 7d', durationMs)
+    .action(lazyCommand(async () => (await import('./server-token.js')).printJoinCommand));
+  command('leave', "evict this server's pods, take it out of the cluster, and delete its data")
+    .addOption(
+      new Option('--timeout <duration>', 'time for the evictions').argParser(durationMs).default(300_000, '5m'),
+    )
+    .option('--delete-volumes', 'also delete local volumes', false)
+    .option('--force', 'evict nothing, and clean this machine even if it is the last server or cannot leave', false)
+    .action(lazyCommand(async () => (await import('./server-leave.js')).leaveCluster));
+  command('remove', 'take a lost server out of the cluster')
+    .argument('<name>', 'its name or address')
+    .action(lazyCommand(async () => (await import('./server-leave.js')).removeFromCluster));
+  command('run', "run this machine's server in the foreground, as its systemd unit does").action(
+    lazyCommand(async () => (await import('../../../server/index.js')).runServer),
+  );
+  addBackupCommands(root, server, creating, dataDir);
+}
+
+/**
+ * On a server, makes its directory the default of all commands, unless the user has a cluster of `nestor up`. Keeps the commands of
+ * `nestor up` away from a server's directory. Call it after `addNameOption`.
+ */
+export function addServerDirectory(root: Command): void {
+  root.hook('preAction', (_, command) => {
+    if (!command.options.some(({ long }) => long === '--data-dir')) return;
+    const name = [command.parent === root ? [] : command.parent?.name(), command.name()].flat().join(' ');
+    const { dataDir } = command.opts<{ dataDir?: string }>();
+    if (dataDir === undefined && /^(server |backup |upgrade$)/.test(name)) {
+      command.setOptionValue('dataDir', process.env['NESTOR_HOME'] || (machineServerRoot() ?? defaultServerRoot));
+    } else if (dataDir !== undefined && (changesDirectory.test(name) || name === 'node reset')) {
+      if (!isServerDirectory(dataDir)) return;
+      throw new UserError(
+        `${dataDir} belongs to a server, so nestor ${name} cannot use it. systemctl starts and stops nestor-server, and nestor server leave removes it`,
+      );
+    } else if (dataDir !== undefined && command.getOptionValueSource('dataDir') === 'default') {
+      const hasOwn = process.env['NESTOR_HOME'] || existsSync(dataDirectory(dataDir).clusterFile);
+      const fallback = name === 'pki rotate-ca' ? defaultServerRoot : dataDir;
+      if (!hasOwn) command.setOptionValue('dataDir', machineServerRoot() ?? fallback);
+    }
+  });
+}

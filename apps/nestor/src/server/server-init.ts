@@ -1,0 +1,112 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import {
+  checkedPlan,
+  type ClusterIdentity,
+  freePlanIndex,
+  readIdentity,
+  readServerIdentity,
+  serverDirectory,
+  type ServerDirectory,
+  type ServerIdentity,
+} from '#cluster';
+import { makePrivateDirectory, writeFileAtomically } from '#pki';
+import { SettingsError } from '#process';
+import { UserError, withInterruption } from '#terminal';
+import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../composition';
+import { checkNewVirtualAddress, readKey, timesOf, withServerPorts } from '../../../server';
+import { DEFAULT_TOKEN_TTL_MS, joinCommand } from './server-token';
+import { Adoption } from './setup/adoption';
+import { launchServer, resumeServer, type Setup } from './setup/launch';
+import {
+  checkedAddress,
+  checkedName,
+  checkedRuntime,
+  checkEmptyDirectory,
+  checkMachine,
+  checkNetworks,
+  checkSupportedKeys,
+} from './setup/machine-checks';
+
+export type InitOptions = ConfigFlags & {
+  readonly dataDir: string;
+  readonly address?: string;
+  readonly nodeName?: string;
+  readonly foreground: boolean;
+};
+
+/** Makes this machine the first server of a new cluster, or of the cluster of `nestor up` in the data directory. */
+export async function initServer(options: InitOptions): Promise<void> {
+  const directory = serverDirectory(options.dataDir);
+  await checkMachine(directory, options.foreground);
+  await withInterruption(async (signal) => {
+    try {
+      if (existsSync(directory.serverFile)) await resume(directory, options, signal);
+      else await launchServer(directory, () => planServer(directory, options), options.foreground, signal);
+    } catch (error) {
+      throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
+    }
+  });
+}
+
+async function resume(directory: ServerDirectory, options: InitOptions, signal: AbortSignal): Promise<void> {
+  const { name, address } = readServerIdentity(directory);
+  if ((options.address ?? address) !== address || (options.nodeName ?? name) !== name)
+    throw new UserError(`${directory.root} has the server ${name} at ${address}; neither can be changed`);
+  const [stored, wanted] = [await resolveConfig(directory, {}, {}), await resolveConfig(directory, options, {})];
+  if (wanted.changes.join() !== stored.changes.join())
+    throw new UserError(`this machine is a server already; to change it, edit ${directory.configFile} and restart it`);
+  await resumeServer(directory, options.foreground, signal);
+}
+
+async function planServer(directory: ServerDirectory, options: InitOptions): Promise<Setup> {
+  const adoption = await Adoption.of(directory);
+  if (adoption === undefined) await checkEmptyDirectory(directory);
+  // Variables of the shell do not become settings.
+  const resolved = await resolveConfig(directory, { port: adoption?.port, ...options }, {});
+  const { config } = resolved;
+  checkSupportedKeys(config);
+  timesOf(config, options.config ?? directory.configFile, Date.now());
+  await readKey(config.options.backupKeyFile);
+  const agent = config.environmentOf('node-agent');
+  const name = options.nodeName ?? agent['NODE_NAME'];
+  const { runtime } = config.options;
+  const self: ServerIdentity = {
+    name: checkedName(adoption === undefined ? name : adoption.nodeName(name)),
+    address: checkedAddress(options.address ?? agent['NODE_IP']),
+    runtime: await checkedRuntime(runtime === 'auto' ? (adoption?.runtime ?? runtime) : runtime),
+    storeState: 'new',
+  };
+  const cluster = (await readIdentity(directory)) ?? newCluster(config);
+  await checkNewVirtualAddress(config, self);
+  await withServerPorts(config, () => Promise.resolve());
+
+  console.log(`Creating the server ${self.name} at ${self.address}, in ${directory.root}`);
+  const prepare = async (): Promise<void> => {
+    await makePrivateDirectory(directory.root);
+    await writeFileAtomically(directory.clusterFile, `${JSON.stringify(cluster)}\n`);
+    await resolved.save();
+    await makePrivateDirectory(directory.server);
+    await adoption?.copyKeys();
+    await writeFileAtomically(directory.serverFile, `${JSON.stringify(self)}\n`);
+  };
+  const finish = async (): Promise<void> => {
+    await adoption?.finish();
+    console.log(`The server ${self.name} is ready.
+
+Add two more servers, so that any one machine may fail. Within 24 hours, run on each:
+
+  ${await joinCommand(directory, DEFAULT_TOKEN_TTL_MS)}
+
+Workers:  sudo nestor token create
+kubectl:  export KUBECONFIG=${directory.kubeconfig}`);
+  };
+  return { prepare, undo: adoption && (() => adoption.undo()), finish };
+}
+
+function newCluster({ options }: ClusterConfig): ClusterIdentity {
+  const { clusterCidr, serviceCidr, clusterDns } = options;
+  const cluster = { name: randomBytes(4).toString('hex'), plan: freePlanIndex(), clusterCidr, serviceCidr, clusterDns };
+  checkNetworks(checkedPlan(cluster, options), 'choose free ranges with --cluster-cidr and --service-cidr');
+  return cluster;
+}

@@ -1,0 +1,158 @@
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import {
+  checkedPlan,
+  configHeader,
+  readKnownServers,
+  readServerIdentity,
+  type RuntimeOption,
+  serverDirectory,
+  type ServerDirectory,
+  type ServerIdentity,
+} from '#cluster';
+import { errorMessage } from '#machinery';
+import { makePrivateDirectory, writeFileAtomically } from '#pki';
+import { SettingsError } from '#process';
+import { type SavedConfig } from '#snapshot';
+import { UserError, withInterruption } from '#terminal';
+import { ClusterConfig, ConfigFile } from '../../../composition';
+import {
+  askServer,
+  checkVirtualAddress,
+  JoinClient,
+  type JoinToken,
+  NoResponseError,
+  parseJoinToken,
+  withServerPorts,
+} from '../../../server';
+import { LEAVE_MS, quorumNote } from './server-leave';
+import { launchServer, resumeServer, type Setup } from './setup/launch';
+import {
+  checkedAddress,
+  checkedName,
+  checkedRuntime,
+  checkEmptyDirectory,
+  checkMachine,
+  checkNetworks,
+} from './setup/machine-checks';
+
+export interface ServerJoinOptions {
+  readonly dataDir: string;
+  readonly address?: string;
+  readonly nodeName?: string;
+  readonly runtime?: RuntimeOption;
+  readonly foreground: boolean;
+}
+
+/** Settings that describe the inviting machine. */
+const machineKeys = /^components\.(node-agent\.NODE_(NAME|IP)|dashboard\.LISTEN_ADDRESS)$/;
+
+/** Makes this machine a server of an existing cluster. */
+export async function joinServer(text: string, options: ServerJoinOptions): Promise<void> {
+  const token = parseJoinToken(text);
+  const directory = serverDirectory(options.dataDir);
+  await checkMachine(directory, options.foreground);
+  await withInterruption(async (signal) => {
+    if (!existsSync(directory.serverFile))
+      return launchServer(directory, () => planServer(directory, token, options, signal), options.foreground, signal);
+    const self = readServerIdentity(directory);
+    if (!readKnownServers(directory, self).some(({ address }) => token.addresses.includes(address)))
+      throw new UserError(`this machine is the server ${self.name} of another cluster; run nestor server leave first`);
+    await resumeServer(directory, options.foreground, signal);
+  });
+}
+
+async function planServer(
+  directory: ServerDirectory,
+  token: JoinToken,
+  options: ServerJoinOptions,
+  signal: AbortSignal,
+): Promise<Setup> {
+  await checkEmptyDirectory(directory);
+  if (existsSync(directory.configFile))
+    throw new UserError(`${directory.configFile} exists, but a joining server gets the cluster's; remove the file`);
+  const name = checkedName(options.nodeName);
+  const client = await JoinClient.connect(token, signal);
+  const address = checkedAddress(options.address ?? (await client.localAddress()));
+  const invitation = await client.check({ name, address });
+  const { config, files } = localSettings(directory, invitation.config, options.runtime);
+  const runtime = await checkedRuntime(config.options.runtime);
+  const self: ServerIdentity = { name, address, runtime, storeState: 'existing' };
+  checkNetworks(checkedPlan(invitation.cluster, config.options), 'remove that network from this machine');
+  checkVirtualAddress(config, self);
+  const hasVxlan = runtime !== 'fake' && (config.environmentOf('node-agent')['OVERLAY'] ?? 'vxlan') === 'vxlan';
+  await withServerPorts(config, () => client.checkPorts(self, invitation.servers, config.options.port, hasVxlan));
+  signal.throwIfAborted();
+
+  console.log(`Joining as the server ${name} at ${address}, in ${directory.root}`);
+  const prepare = async (): Promise<void> => {
+    await write(directory.clusterFile, `${JSON.stringify(invitation.cluster)}\n`);
+    const { keys, servers } = await client.admit(self, signal);
+    await write(directory.serversFile, `${JSON.stringify(servers)}\n`);
+    for (const [file, content] of files) await write(file, content);
+    for (const [path, content] of Object.entries(keys)) await write(join(directory.authority, path), decode(content));
+    await write(directory.serverFile, `${JSON.stringify(self)}\n`);
+  };
+  const withdraw = async (): Promise<void> => {
+    // A voter must leave while it runs: one of two servers cannot remove the other.
+    if (existsSync(directory.kubeconfig)) {
+      await askServer(directory, address, 'membership/leave', {}, { timeoutMs: LEAVE_MS }).catch((error: unknown) => {
+        if (!(error instanceof NoResponseError)) throw error;
+      });
+    }
+    await client.withdraw(self).catch((error: unknown) => {
+      console.error(`nestor: the cluster will forget this machine in a minute: ${errorMessage(error)}`);
+    });
+  };
+  const finish = (): Promise<void> => {
+    console.log(`The server ${name} is ready. ${quorumNote(readKnownServers(directory, self).length)}`);
+    return Promise.resolve();
+  };
+  return { prepare, withdraw, finish };
+}
+
+/**
+ * Adapts another server's `cluster.yaml` to this machine.
+ * @returns the files to write by path, and the settings without those that name files
+ */
+export function localSettings(
+  directory: ServerDirectory,
+  saved: SavedConfig,
+  runtime: RuntimeOption | undefined,
+  isFirstServer = false,
+): { config: ClusterConfig; files: Map<string, string> } {
+  try {
+    const file = new ConfigFile(saved.text, "the cluster's cluster.yaml");
+    const shared = [...file.values].filter(([path]) => !machineKeys.test(path));
+    const hasDatabase = shared.some(([path]) => path.startsWith('components.logs.DATABASE_URL'));
+    const config = new ClusterConfig(new Map(shared.filter(([path]) => !(path in saved.files)))).with(
+      {
+        ...(runtime === undefined ? {} : { runtime }),
+        // Each server would have its own database, with a part of the lines.
+        ...(hasDatabase || isFirstServer ? {} : { logs: false, dashboard: false }),
+      },
+      'nestor server join',
+    );
+    const values = new Map(config.values);
+    const files = new Map<string, string>();
+    for (const [path, value] of shared.filter(([one]) => one in saved.files)) {
+      const copy = join(directory.settingFiles, path);
+      files.set(copy, decode(saved.files[path]!));
+      values.set(path, { ...value, text: copy });
+    }
+    const text = file.withValues(values);
+    files.set(directory.configFile, text.includes(configHeader) ? text : `${configHeader}\n${text}`);
+    return { config, files };
+  } catch (error) {
+    throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
+  }
+}
+
+function decode(base64: string): string {
+  return Buffer.from(base64, 'base64').toString();
+}
+
+export async function write(file: string, content: string): Promise<void> {
+  await makePrivateDirectory(dirname(file));
+  await writeFileAtomically(file, content);
+}

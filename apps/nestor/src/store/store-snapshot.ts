@@ -1,0 +1,112 @@
+import { open, rename, rm } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import {
+  findMembers,
+  operate,
+  snapshotOfCluster,
+  type StoreConnectionOptions,
+  toUserError,
+  verifiedSnapshot,
+} from '#cluster';
+import { draftFile, removeAbandonedDrafts } from '#snapshot';
+import { parseInitialCluster, restoreSnapshot, snapshotStatus } from '#store';
+import { bytes, type OutputOptions, printJson, UserError } from '#terminal';
+import { idOf } from './store-member';
+
+/** Downloads a snapshot and verifies its checksum. The file appears only when it is complete. */
+export async function saveSnapshot(file: string, options: StoreConnectionOptions): Promise<void> {
+  const members = await findMembers(options);
+  const size =
+    members === undefined
+      ? await save(await snapshotOfCluster(options.dataDir), file)
+      : await operate(members, (operator) => save(operator.snapshot(), file));
+  console.log(`Snapshot saved at ${file}: ${bytes(size)}. It contains all Secrets: keep it private.`);
+}
+
+async function save(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
+  const unfinished = draftFile(file);
+  try {
+    await removeAbandonedDrafts(dirname(file));
+    const size = await download(chunks, unfinished);
+    await rename(unfinished, file);
+    return size;
+  } catch (error) {
+    await rm(unfinished, { force: true });
+    throw toUserError(error);
+  }
+}
+
+async function download(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
+  const target = await open(file, 'w', 0o600);
+  try {
+    let size = 0;
+    for await (const chunk of verifiedSnapshot(chunks)) {
+      await target.writeFile(chunk);
+      size += chunk.length;
+    }
+    await target.sync();
+    return size;
+  } finally {
+    await target.close();
+  }
+}
+
+export async function showSnapshot(
+  file: string,
+  options: OutputOptions & { readonly skipHashCheck: boolean },
+): Promise<void> {
+  const status = await snapshotStatus(file, { isBare: options.skipHashCheck }).catch((error: unknown) => {
+    throw toUserError(error);
+  });
+  if (options.output === 'json') return printJson(status);
+  console.log(`revision   ${status.revision}`);
+  console.log(`compacted  ${status.compactRevision < 0 ? 'never' : status.compactRevision}`);
+  console.log(`keys       ${status.keys}`);
+  console.log(`size       ${bytes(status.bytes)}`);
+  console.log(`hash       ${status.hash.toString(16).padStart(8, '0')}`);
+  console.log(`members    ${status.members.join(', ') || '<one, alone>'}`);
+}
+
+export interface RestoreCommandOptions {
+  readonly dataDir: string;
+  readonly name: string;
+  readonly initialCluster?: readonly string[];
+  readonly initialClusterToken: string;
+  readonly initialPeerUrls?: readonly string[];
+  readonly bumpRevision?: number;
+  readonly skipHashCheck: boolean;
+}
+
+/** Creates the data directory of a member of a new cluster from a snapshot. */
+export async function restore(file: string, options: RestoreCommandOptions): Promise<void> {
+  const directory = resolve(options.dataDir);
+  try {
+    const cluster = clusterOf(options);
+    const restored = await restoreSnapshot({
+      file,
+      directory,
+      ...(options.bumpRevision === undefined ? {} : { revisionBump: options.bumpRevision }),
+      isBare: options.skipHashCheck,
+      ...(cluster === undefined ? {} : { cluster }),
+    });
+    const { revision, members } = restored;
+    console.log(`Restored to ${directory}: member ${idOf({ id: restored.memberId })} of ${members.length}.`);
+    console.log(`The new cluster begins at revision ${revision}.\n\nStart it with:\n\nSTORE_DATA_DIR=${directory}`);
+    if (options.initialCluster !== undefined) {
+      console.log(`STORE_NAME=${options.name}\nSTORE_INITIAL_CLUSTER=${options.initialCluster.join(',')}`);
+      console.log('\nRestore the same file on every other member before they start.');
+    }
+  } catch (error) {
+    throw toUserError(error);
+  }
+}
+
+function clusterOf({ name, initialCluster, initialClusterToken: token, initialPeerUrls }: RestoreCommandOptions) {
+  if (initialCluster === undefined) {
+    if (initialPeerUrls === undefined) return undefined;
+    throw new UserError('--initial-peer-urls needs --initial-cluster');
+  }
+  const members = parseInitialCluster(initialCluster, name, { list: '--initial-cluster', name: '--name' });
+  const own = members.filter((member) => member.name === name).map(({ peerUrl }) => peerUrl);
+  return { initialCluster: members, token, peerUrls: initialPeerUrls ?? own };
+}

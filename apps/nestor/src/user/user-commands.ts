@@ -1,0 +1,32 @@
+import { type Command } from 'commander';
+import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
+import { lazyCommand } from '../options/lazy-command';
+
+export function addUserCommands(root: Command): void {
+  const user = root.command('user').description('give people access to the cluster, and end it');
+  const command = (name: string, description: string): Command =>
+    user.command(name).description(description).addOption(dataDir()).option('--kubeconfig <file>', kubeconfigHelp);
+
+  command('add', 'create a user with a role, and print their kubeconfig')
+    .argument('<user>', 'name of the user')
+    .requiredOption(
+      '--role <role>',
+      'view, edit, admin, cluster-admin, another ClusterRole, or a Role of the namespace',
+    )
+    .option(
+      '-n, --namespace <names>',
+      'where the role applies; can be repeated (default: the whole cluster)',
+      (text: string, earlier: string[] = []) => [...earlier, ...text.split(',')],
+    )
+    .option('--server <url>', "URL of the API in the kubeconfig (default: the administrator's)")
+    .addHelpText('after', '\nExample:\n  nestor user add ann --role edit --namespace shop > ann.kubeconfig')
+    .action(lazyCommand(async () => (await import('./user.js')).addUser));
+  command('list', 'print the users and their roles')
+    .alias('ls')
+    .addOption(outputOption())
+    .action(lazyCommand(async () => (await import('./user.js')).listUsers));
+  command('remove', "end a user's access; their kubeconfig never works again")
+    .alias('rm')
+    .argument('<user>', 'name of the user')
+    .action(lazyCommand(async () => (await import('./user.js')).removeUser));
+}

@@ -1,0 +1,61 @@
+import { type ClusterAccess } from '#client';
+import { type AdministratorOptions, isServerDirectory, readCredentials, withCluster } from '#cluster';
+import { ApiError } from '#machinery';
+import { kubeconfig } from '#pki';
+import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
+import { readLocalServer } from '../../../server';
+import { Users } from './users';
+
+interface AddUserOptions extends AdministratorOptions {
+  readonly role: string;
+  readonly namespace?: readonly string[];
+  readonly server?: string;
+}
+
+/** Prints the kubeconfig, and nothing else, to standard output. */
+export async function addUser(name: string, options: AddUserOptions): Promise<void> {
+  const { role, namespace: namespaces = [] } = options;
+  const access = await readCredentials(options);
+  const server = options.server ?? (await virtualServer(options)) ?? access.server;
+  if (!URL.canParse(server) || new URL(server).protocol !== 'https:')
+    throw new UserError(`--server ${server} is no HTTPS URL, such as https://10.0.0.11:6443`);
+  const token = await withUsers(access, (users) => users.add(name, role, namespaces));
+  // Not proxy-url, which belongs to the administrator's network and may have a password.
+  const tls = { 'tls-server-name': access.servername, 'insecure-skip-tls-verify': access.isInsecure || undefined };
+  const cluster = server === access.server ? tls : {};
+  process.stdout.write(
+    kubeconfig({ name, server, caPem: access.ca, cluster, credentials: { token }, namespace: namespaces[0] }),
+  );
+  const where = namespaces.length === 0 ? 'the whole cluster' : namespaces.join(', ');
+  console.error(`# ${name} has the role ${role} in ${where}. The kubeconfig is a secret, and is printed only once.`);
+}
+
+export async function listUsers(options: AdministratorOptions & OutputOptions): Promise<void> {
+  const found = await withUsers(await readCredentials(options), (users) => users.list());
+  if (options.output === 'json') return printJson(found);
+  const rows = found.map(({ name, roles, created }) => [
+    name,
+    [...new Set(roles.map(({ role }) => role))].join(',') || '<none>',
+    roles.map(({ namespace }) => namespace ?? '<all>').join(',') || '<none>',
+    created,
+  ]);
+  console.log(alignColumns([['NAME', 'ROLE', 'NAMESPACES', 'CREATED'], ...rows]));
+}
+
+export async function removeUser(name: string, options: AdministratorOptions): Promise<void> {
+  await withUsers(await readCredentials(options), (users) => users.remove(name));
+  console.log(`user "${name}" removed`);
+}
+
+function withUsers<T>(access: ClusterAccess, use: (users: Users) => Promise<T>): Promise<T> {
+  return withCluster(access, (client) => use(new Users(client))).catch((error: unknown) => {
+    throw error instanceof ApiError ? new UserError(error.message, { cause: error }) : error;
+  });
+}
+
+/** The API at the virtual address, if this machine is a server of a cluster that has one. */
+async function virtualServer({ dataDir, kubeconfig: given }: AdministratorOptions): Promise<string | undefined> {
+  if (given !== undefined || !isServerDirectory(dataDir)) return undefined;
+  const { virtualAddress, port } = (await readLocalServer(dataDir)).config.options;
+  return virtualAddress && `https://${virtualAddress}:${port}`;
+}

@@ -1,0 +1,160 @@
+import { type ClusterRoleBinding, type Resource, resources, type RoleBinding } from '#api';
+import { type ObjectClient } from '#client';
+import { type DeepReadonly, hasReason, ignoring, isDns1123Subdomain } from '#machinery';
+import { UserError } from '#terminal';
+
+/** A role, and where it applies. */
+export interface Grant {
+  readonly role: string;
+  /** Null: the whole cluster. */
+  readonly namespace: string | null;
+}
+
+export interface User {
+  readonly name: string;
+  /** The name in RBAC and in the audit log. */
+  readonly username: string;
+  readonly created: string;
+  readonly roles: readonly Grant[];
+}
+
+type Binding = DeepReadonly<RoleBinding | ClusterRoleBinding>;
+
+/** Not the user's own namespace, whose editors may act as each of its ServiceAccounts. */
+const HOME = 'nestor-users';
+/** Marks the objects of a user. Others are never changed. */
+const LABEL = 'nestor.dev/user';
+const MAX_NAME_LENGTH = 63;
+const TOKEN_SECONDS = 3650 * 86_400;
+const RBAC = 'rbac.authorization.k8s.io';
+
+/**
+ * A user is a ServiceAccount with role bindings. Kubernetes cannot revoke a certificate, but a token names the UID of its
+ * ServiceAccount, so it ends with that object and does not fit a later one of the same name.
+ */
+export class Users {
+  constructor(private readonly client: ObjectClient) {}
+
+  /**
+   * @param namespaces none: the whole cluster
+   * @returns the user's token, which the cluster does not store
+   * @throws UserError if the user exists, or the role or a namespace does not
+   */
+  async add(name: string, role: string, namespaces: readonly string[]): Promise<string> {
+    requireUserName(name);
+    const scopes = namespaces.length === 0 ? [undefined] : [...new Set(namespaces)];
+    const bindings = await Promise.all(scopes.map((namespace) => this.bindingFor(name, role, namespace)));
+    await this.createAccount(name);
+    try {
+      // An interrupted removal may have left some.
+      await this.deleteBindings(name);
+      for (const binding of bindings) await this.client.create(resourceOf(binding), binding);
+      const { status } = await this.client.createSubresource<object, { status: { token: string } }>(
+        resources.serviceAccounts,
+        { namespace: HOME, name },
+        'token',
+        { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { expirationSeconds: TOKEN_SECONDS } },
+      );
+      return status.token;
+    } catch (error) {
+      await this.remove(name);
+      throw error;
+    }
+  }
+
+  async list(): Promise<User[]> {
+    const [{ items }, bindings] = await Promise.all([
+      this.client.list(resources.serviceAccounts, { namespace: HOME, labelSelector: LABEL }),
+      this.bindings(LABEL),
+    ]);
+    return items.map(({ metadata: { name = '', creationTimestamp: created = '' } = {} }) => ({
+      name,
+      username: `system:serviceaccount:${HOME}:${name}`,
+      created,
+      roles: bindings
+        .filter(({ metadata }) => metadata?.labels?.[LABEL] === name)
+        .map(({ metadata, roleRef }) => ({ role: roleRef?.name ?? '', namespace: metadata?.namespace ?? null })),
+    }));
+  }
+
+  /** Can be repeated after an interruption. @throws UserError if there is no such user */
+  async remove(name: string): Promise<void> {
+    requireUserName(name);
+    const key = { namespace: HOME, name };
+    const { metadata } = (await ignoring(this.client.get(resources.serviceAccounts, key), 'NotFound')) ?? {};
+    const exists = metadata?.labels?.[LABEL] === name;
+    // First, because this ends the access.
+    if (exists) await this.client.delete(resources.serviceAccounts, key, { preconditions: { uid: metadata.uid } });
+    if ((await this.deleteBindings(name)) === 0 && !exists)
+      throw new UserError(`there is no user ${name}; nestor user list prints the users`);
+  }
+
+  private async createAccount(name: string): Promise<void> {
+    const { client } = this;
+    const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: HOME } } as const;
+    await ignoring(client.create(resources.namespaces, home), 'AlreadyExists');
+    const metadata = { namespace: HOME, name, labels: { [LABEL]: name } };
+    try {
+      await client.create(resources.serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
+    } catch (error) {
+      if (!hasReason(error, 'AlreadyExists')) throw error;
+      throw new UserError(`the name ${name} is taken; choose another, or run nestor user remove ${name} first`);
+    }
+  }
+
+  private async bindingFor(name: string, role: string, namespace: string | undefined): Promise<Binding> {
+    if (namespace !== undefined && !(await this.has('namespaces', namespace)))
+      throw new UserError(`there is no namespace "${namespace}"; create it with kubectl create namespace`);
+    const isLocal = namespace !== undefined && (await this.has('roles', role, namespace));
+    if (!isLocal && !(await this.has('clusterRoles', role))) {
+      const where = namespace === undefined ? '' : `, and no such Role in the namespace ${namespace}`;
+      throw new UserError(`there is no ClusterRole "${role}"${where}; the usual ones are view, edit and admin`);
+    }
+    return {
+      apiVersion: `${RBAC}/v1`,
+      kind: namespace === undefined ? 'ClusterRoleBinding' : 'RoleBinding',
+      metadata: { namespace, name: `nestor-user:${name}`, labels: { [LABEL]: name } },
+      roleRef: { apiGroup: RBAC, kind: isLocal ? 'Role' : 'ClusterRole', name: role },
+      subjects: [{ kind: 'ServiceAccount', namespace: HOME, name }],
+    };
+  }
+
+  private async has(kind: 'namespaces' | 'roles' | 'clusterRoles', name: string, namespace = ''): Promise<boolean> {
+    // These would change the path of the request.
+    if (/^\.{0,2}$|[/%]/.test(name)) return false;
+    const resource = resources[kind] as typeof resources.namespaces;
+    return (await ignoring(this.client.get(resource, { namespace, name }), 'NotFound')) !== undefined;
+  }
+
+  private async bindings(labelSelector: string): Promise<Binding[]> {
+    const [local, global] = await Promise.all([
+      this.client.list(resources.roleBindings, { labelSelector }),
+      this.client.list(resources.clusterRoleBindings, { labelSelector }),
+    ]);
+    return [...global.items, ...local.items];
+  }
+
+  /** @returns how many there were */
+  private async deleteBindings(user: string): Promise<number> {
+    const bindings = await this.bindings(`${LABEL}=${user}`);
+    for (const binding of bindings) {
+      const { namespace = '', name = '' } = binding.metadata ?? {};
+      await ignoring(this.client.delete(resourceOf(binding), { namespace, name }), 'NotFound');
+    }
+    return bindings.length;
+  }
+}
+
+/** Both kinds have the same fields. */
+function resourceOf({ metadata }: Binding): Resource<RoleBinding> {
+  return metadata?.namespace === undefined ? resources.clusterRoleBindings : resources.roleBindings;
+}
+
+function requireUserName(name: string): void {
+  // Kubernetes creates this ServiceAccount in every namespace.
+  if (name === 'default') throw new UserError('the name default is reserved; choose another');
+  if (name.length <= MAX_NAME_LENGTH && isDns1123Subdomain(name).length === 0) return;
+  throw new UserError(
+    `"${name}" is no valid user name: use up to ${MAX_NAME_LENGTH} lower-case letters, digits, hyphens and dots, such as ann.lee`,
+  );
+}

@@ -1,0 +1,46 @@
+export {
+  allProblems,
+  type BackupGaps,
+  type BackupSummary,
+  describeGaps,
+  listBackups,
+} from './src/backup/backup-catalog';
+export { type BackupState, dueAt, scheduleOf, timesOf } from './src/backup/backup-state';
+export { listClusterVolumes } from './src/backup/cluster-volumes';
+export { decrypt } from './src/backup/encryption';
+export { exportVolumes } from './src/backup/export-volumes';
+export { type LocationOptions, readKey, withLocation } from './src/backup/open-location';
+export { heldFolder } from './src/backup/restored-volumes';
+export { installBackup, stageBackup, type StagedBackup } from './src/backup/stage-backup';
+export { takeBackup } from './src/backup/take-backup';
+export { writeToParent } from './src/backup/volume-command';
+export { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from './src/backup/volume-source';
+export { packFlaws, workerSource } from './src/backup/worker-source';
+export { ensureDeploymentPki } from './src/keys/deployment-pki';
+export { readEarlierOptions } from './src/keys/earlier-options';
+export { rotate } from './src/keys/rotation';
+export { ServerCluster } from './src/keys/server-cluster';
+export { type LocalServer, readLocalServer } from './src/machine/local-server';
+export { withServerPorts } from './src/machine/port-checks';
+export { LockHeldError, withClusterLock } from './src/machine/store-lock';
+export { askServer, NoResponseError } from './src/machine/supervisor-client';
+export { drain } from './src/membership/drain';
+export { JoinClient } from './src/membership/join-client';
+export { type JoinToken, parseJoinToken } from './src/membership/join-token';
+export { Members, type ServerMember } from './src/membership/members';
+export { restoredServerAnnotation } from './src/membership/protocol';
+export {
+  RESTART_CODE,
+  restartVariable,
+  type RunningServer,
+  runServer,
+  serveUntilStopped,
+  startServer,
+} from './src/run-server';
+export { type ServerStatus } from './src/status/server-status';
+export { rollingUpgrade, type UpgradedCluster } from './src/upgrade/rolling-upgrade';
+export { checkNewVirtualAddress, checkVirtualAddress } from './src/virtual-address/address-checks';
+export { agentEnvironment, agentProgram, identityDirectory, runAgent } from './src/worker/node-process';
+export { workerFlags } from './src/worker/worker-flags';
+export { lockWorker, readWorkerNetwork, type WorkerNetwork, writeWorkerNetwork } from './src/worker/worker-record';
+export { serveVolumes } from './src/worker/worker-service';

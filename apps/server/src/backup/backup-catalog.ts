@@ -1,0 +1,115 @@
+import { readAtMost } from '#machinery';
+import { UserError } from '#terminal';
+import { type BackupLocation } from './location';
+
+/** What a backup lacks. */
+export interface BackupGaps {
+  /** One sentence for each volume whose data is not in the backup. */
+  readonly missingVolumes: readonly string[];
+  /** The volumes that lack files, or may be inconsistent. Older versions omit this field and the next. */
+  readonly partialVolumes?: readonly string[];
+  /** What the hooks or files of a namespace have caused. That neither makes a server unhealthy nor stops an upgrade. */
+  readonly namespaceProblems?: readonly string[];
+  /** What failed on a machine. */
+  readonly problems: readonly string[];
+}
+
+/** Empty for a complete backup. */
+export function allProblems({ problems, namespaceProblems = [] }: BackupGaps): string[] {
+  return [...problems, ...namespaceProblems];
+}
+
+/** Each text continues a sentence that begins with the backup. */
+export function describeGaps({ missingVolumes, partialVolumes = [] }: BackupGaps): string[] {
+  return [
+    ...missingVolumes.map((volume) => `lacks the volume ${volume}`),
+    ...partialVolumes.map((volume) => `has an incomplete copy of the volume ${volume}`),
+  ];
+}
+
+/** The file `<name>.json` beside a backup. It is written after the backup has been read back, and a restore does not need it. */
+export interface BackupSummary extends BackupGaps {
+  readonly name: string;
+  readonly url: string;
+  /** The server that wrote it. */
+  readonly server: string;
+  /** RFC 3339. */
+  readonly createdAt: string;
+  readonly bytes: number;
+  /** The number of volumes that it has. */
+  readonly volumes: number;
+}
+
+/** A backup, its summary, or the draft of either. */
+const ownFile = /^(nestor-([0-9a-f]{8})-\d{8}T\d{9}Z\.tar(?:\.enc)?)(\.json)?(\.part)?$/;
+const MAX_SUMMARY_BYTES = 8 << 20;
+
+/** The names of one cluster sort by time. */
+export function backupName(cluster: string, createdAt: string, isEncrypted: boolean): string {
+  return `nestor-${cluster}-${createdAt.replace(/[-:.]/g, '')}.tar${isEncrypted ? '.enc' : ''}`;
+}
+
+export function writeSummary(location: BackupLocation, summary: BackupSummary): Promise<void> {
+  return location.write(`${summary.name}.json`, (write) => write(Buffer.from(`${JSON.stringify(summary, null, 2)}\n`)));
+}
+
+/** The verified backups of all clusters in a location, oldest first. */
+export async function listBackups(location: BackupLocation, warn: (message: string) => void): Promise<BackupSummary[]> {
+  const files = new Set(await location.list());
+  const summaries: BackupSummary[] = [];
+  for (const name of files) {
+    if (ownFile.exec(name)?.[1] !== name) continue;
+    if (!files.has(`${name}.json`)) {
+      warn(`${location.urlOf(name)} has no record of a verification, so it is neither listed nor deleted`);
+      continue;
+    }
+    const tooLarge = (): Error => new UserError(`${location.urlOf(name)}.json is too large`);
+    const summary = parseSummary(await readAtMost(location.read(`${name}.json`), MAX_SUMMARY_BYTES, tooLarge));
+    if (summary === undefined)
+      warn(`${location.urlOf(name)}.json is damaged, so its backup is neither listed nor deleted`);
+    else summaries.push({ ...summary, name, url: location.urlOf(name) });
+  }
+  return summaries.sort((a, b) => a.createdAt.localeCompare(b.createdAt));
+}
+
+/**
+ * Deletes the backups of `newest`'s cluster beyond the last `keep`, and the drafts of killed backups. It spares `newest`, whatever
+ * the clocks say, the last backup without problems, the last copy of each volume, and backups that have no summary.
+ * @returns the names of the deleted backups
+ */
+export async function applyRetention(
+  location: BackupLocation,
+  newest: BackupSummary,
+  keep: number,
+  warn: (message: string) => void,
+): Promise<string[]> {
+  const clusterOf = (name: string): string | undefined => ownFile.exec(name)?.[2];
+  const isOwn = (name: string): boolean => clusterOf(name) === clusterOf(newest.name);
+  const others = (await listBackups(location, warn)).filter(({ name }) => isOwn(name) && name !== newest.name);
+  const all = [...others, newest];
+  // What follows a comma is a reason, which may differ between backups.
+  const names = (volumes: readonly string[]): string[] => volumes.map((text) => text.replace(/,.*/, ''));
+  const missing = (backup: BackupGaps): string[] => names(backup.missingVolumes);
+  const flawed = (backup: BackupGaps): string[] => [...missing(backup), ...(backup.partialVolumes ?? [])];
+  const spared = [
+    all.findLast((backup) => allProblems(backup).length === 0),
+    ...[missing, flawed].flatMap((gaps) =>
+      gaps(newest).map((volume) => all.findLast((backup) => !gaps(backup).includes(volume))),
+    ),
+  ];
+  const expired = all.slice(0, -keep).flatMap((backup) => (spared.includes(backup) ? [] : backup.name));
+  const drafts = (await location.list()).filter((name) => isOwn(name) && name.endsWith('.part'));
+  for (const name of [...expired.flatMap((one) => [one, `${one}.json`]), ...drafts]) await location.delete(name);
+  return expired;
+}
+
+function parseSummary(bytes: Buffer): BackupSummary | undefined {
+  try {
+    const found = JSON.parse(bytes.toString()) as Partial<BackupSummary> | null;
+    const isComplete =
+      typeof found?.createdAt === 'string' && [found.problems, found.missingVolumes].every(Array.isArray);
+    return isComplete ? (found as BackupSummary) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,73 @@
+import { createReadStream } from 'node:fs';
+import { mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage } from '#machinery';
+import { ignoreMissing } from '#process/host';
+import { UserError } from '#terminal';
+import { type BackupLocation, BlockBuffer, type WriteChunk } from './location';
+
+const BLOCK_BYTES = 1 << 20;
+/** The store and the pods may use the same disk, so a backup leaves 5 % of it free, or this much. */
+const MAX_RESERVE_BYTES = 2 ** 30;
+
+export class DirectoryLocation implements BackupLocation {
+  constructor(private readonly directory: string) {}
+
+  urlOf(name: string): string {
+    return join(this.directory, name);
+  }
+
+  async list(): Promise<string[]> {
+    return (await readdir(this.directory).catch(ignoreMissing).catch(this.fail('list'))) ?? [];
+  }
+
+  async write(name: string, produce: (write: WriteChunk) => Promise<void>): Promise<void> {
+    const fail = this.fail('write to');
+    const draft = this.urlOf(`${name}.part`);
+    await mkdir(this.directory, { recursive: true, mode: 0o700 }).catch(fail);
+    const file = await open(draft, 'wx', 0o600).catch(fail);
+    const pending = new BlockBuffer();
+    const flush = async (): Promise<void> => {
+      const { bavail, blocks, bsize } = await statfs(this.directory);
+      if (bavail * bsize - pending.length < Math.min(MAX_RESERVE_BYTES, (blocks * bsize) / 20))
+        throw new Error('the disk is almost full; free space, or lower backupRetention');
+      await file.writeFile(pending.take());
+    };
+    const publish = async (): Promise<void> => {
+      await flush();
+      await file.sync();
+      await rename(draft, this.urlOf(name));
+      const folder = await open(this.directory);
+      await folder.sync().finally(() => folder.close());
+    };
+    try {
+      await produce(async (chunk) => {
+        pending.add(chunk);
+        if (pending.length >= BLOCK_BYTES) await flush().catch(fail);
+      });
+      await publish().catch(fail);
+    } finally {
+      await file.close().finally(() => rm(draft, { force: true }));
+    }
+  }
+
+  async *read(name: string): AsyncGenerator<Buffer> {
+    try {
+      yield* createReadStream(this.urlOf(name), { highWaterMark: BLOCK_BYTES }) as AsyncIterable<Buffer>;
+    } catch (error) {
+      const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
+      const reason = isMissing ? 'it does not exist' : errorMessage(error);
+      throw new UserError(`cannot read ${this.urlOf(name)}: ${reason}`, { cause: error });
+    }
+  }
+
+  delete(name: string): Promise<void> {
+    return rm(this.urlOf(name), { force: true }).catch(this.fail('delete from'));
+  }
+
+  private fail(action: string): (cause: unknown) => never {
+    return (cause) => {
+      throw new UserError(`cannot ${action} ${this.directory}: ${errorMessage(cause)}`, { cause });
+    };
+  }
+}

@@ -1,0 +1,68 @@
+import { resources } from '#api';
+import { type AdministratorOptions, readCredentials, withCluster } from '#cluster';
+import { errorMessage, systemClock } from '#machinery';
+import { type BackupManifest, packNodeFolders, packVolumeRecord } from '#snapshot';
+import { HookBudget } from './hook-budget';
+import { execHook } from './hooks';
+import { type WriteChunk } from './location';
+import { NamespaceMessages } from './namespace-messages';
+import { packReport, type ServerReport } from './read-backup';
+import { betweenHooks, groupVolumes, type HookRunner } from './volume-groups';
+import { type VolumeSource, writeAll } from './volume-source';
+
+/** A pod with the value `false` keeps running while its volumes are copied. */
+const pauseAnnotation = 'backup.nestor.dev/pause';
+
+/**
+ * Writes the entries of one node in a backup. The containers of one group of volumes at a time are paused. They are resumed, and their
+ * post hooks run, also if `write` rejects. A group that fails before any of it is written costs only its own volumes.
+ * @param claims names the claim of each volume
+ */
+export async function exportVolumes(
+  server: AdministratorOptions,
+  source: VolumeSource,
+  claims: BackupManifest['volumes'],
+  write: WriteChunk,
+  signal: AbortSignal,
+): Promise<void> {
+  const report: ServerReport = { saved: [], skipped: [], problems: [], notes: [] };
+  const messages = { problems: new NamespaceMessages(), notes: new NamespaceMessages() };
+  const flaws = new Map<string, string>();
+  const budget = new HookBudget(systemClock);
+  const access = await readCredentials(server);
+  const exec: HookRunner = (pod, hook, phase) =>
+    budget.spend(pod.metadata?.namespace ?? '', phase, hook, (limited) => execHook(access, pod, limited));
+  const fieldSelector = `spec.nodeName=${source.node},status.phase=Running`;
+  const { items: running } = await withCluster(access, (client) => client.list(resources.pods, { fieldSelector }));
+  const all = source.volumes;
+  await writeAll(write, [...packNodeFolders(source.node), ...all.flatMap(packVolumeRecord)]);
+  for (const { directory, exists } of all) if (!exists) report.problems.push(`the directory ${directory} is missing`);
+  const present = all
+    .filter(({ exists }) => exists)
+    .map(({ name }) => ({ name, claim: claims.find((claim) => claim.name === name)?.claim }));
+  for (const { pods, volumes } of groupVolumes(present, running)) {
+    const mayPause = pods.every(({ metadata }) => metadata?.annotations?.[pauseAnnotation] !== 'false');
+    let [isCopied, hasWritten] = [false, false];
+    const tracked: WriteChunk = (chunk) => {
+      hasWritten = true;
+      return write(chunk);
+    };
+    try {
+      await source.copy({ volumes, mayPause }, tracked, { flaws, notes: report.notes }, async (copy) => {
+        isCopied = await betweenHooks(pods, exec, messages, copy);
+      });
+      if (isCopied) report.saved.push(...volumes);
+    } catch (error) {
+      if (hasWritten) throw error;
+      report.problems.push(`cannot copy ${volumes.join(', ')}: ${errorMessage(error)}`);
+    }
+    signal.throwIfAborted();
+  }
+  const partial = present.filter(({ name }) => flaws.has(name) && report.saved.includes(name));
+  for (const { name, claim } of partial)
+    messages.problems.add(claim?.split('/')[0] ?? '', `the volume ${claim ?? name}: ${flaws.get(name)}`);
+  report.notes.push(...messages.notes.lines());
+  report.skipped.push(...all.map(({ name }) => name).filter((name) => !report.saved.includes(name)));
+  const gaps = { partial: partial.map(({ name }) => name), namespaceProblems: messages.problems.lines() };
+  await writeAll(write, packReport(source.node, { ...report, ...gaps }));
+}

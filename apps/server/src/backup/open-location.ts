@@ -1,0 +1,92 @@
+import { readFile } from 'node:fs/promises';
+import { isAbsolute } from 'node:path';
+import { errorMessage } from '#machinery';
+import { UserError } from '#terminal';
+import { type LocalServer } from '../machine/local-server';
+import { DirectoryLocation } from './directory-location';
+import { type BackupLocation } from './location';
+import { type S3Credentials } from './s3-client';
+
+export interface LocationOptions {
+  /** An absolute path, or `s3://bucket/prefix`. */
+  readonly location: string;
+  readonly s3Endpoint?: string;
+  readonly s3Region?: string;
+  readonly s3CredentialsFile?: string;
+  readonly s3CaFile?: string;
+  /** Ends the retries of requests to S3, which can take minutes. */
+  readonly signal?: AbortSignal;
+}
+
+/** The default is beside the data directory, so that removing the server leaves its backups. */
+export function locationOptionsOf({ directory, config: { options } }: LocalServer): LocationOptions {
+  return {
+    location: options.backupLocation ?? `${directory.root}-backups`,
+    s3Endpoint: options.backupS3Endpoint,
+    s3Region: options.backupS3Region,
+    s3CredentialsFile: options.backupS3CredentialsFile,
+    s3CaFile: options.backupS3CaFile,
+  };
+}
+
+/** Calls `use` with the location, and closes it afterwards. */
+export async function withLocation<T>(
+  options: LocationOptions,
+  use: (location: BackupLocation) => Promise<T>,
+): Promise<T> {
+  const { location, s3Endpoint: endpoint, s3Region: region = 'us-east-1', s3CaFile } = options;
+  if (isAbsolute(location)) return use(new DirectoryLocation(location));
+  const [, bucket, prefix = ''] = /^s3:\/\/([\w.-]+)(?:\/+(.*?)\/*)?$/.exec(location) ?? [];
+  if (bucket === undefined)
+    throw new UserError(
+      `the location of backups is ${location}, but it must be an absolute path or s3://bucket/prefix`,
+    );
+  if (endpoint !== undefined && !(/^https?:/i.test(endpoint) && URL.canParse(endpoint)))
+    throw new UserError(`the S3 endpoint is ${endpoint}, but it must be a URL like https://host:port`);
+  const credentials = await readS3Credentials(options.s3CredentialsFile);
+  const ca = s3CaFile === undefined ? undefined : await readSetting(s3CaFile, 'the CA certificate for S3');
+  const [{ S3Client }, { S3Location }] = await Promise.all([import('./s3-client.js'), import('./s3-location.js')]);
+  const client = new S3Client({ bucket, endpoint, region, credentials, ca, env: process.env, signal: options.signal });
+  try {
+    return await use(new S3Location(client, prefix));
+  } finally {
+    await client.close();
+  }
+}
+
+const MIN_KEY_LENGTH = 16;
+
+/** White space around the key does not count, so that a key typed from paper matches. */
+export async function readKey(file: string | undefined): Promise<Buffer | undefined> {
+  if (file === undefined) return undefined;
+  const key = (await readSetting(file, 'the key of backups')).trim();
+  // Files of settings are copied to other servers as text.
+  if (key.length >= MIN_KEY_LENGTH && !key.includes('\uFFFD')) return Buffer.from(key);
+  throw new UserError(
+    `the key in ${file} must be text of at least ${MIN_KEY_LENGTH} characters; create one with openssl rand -base64 32`,
+  );
+}
+
+/** Without a file, from the variables that the AWS CLI reads. */
+async function readS3Credentials(file: string | undefined): Promise<S3Credentials> {
+  const text = file === undefined ? undefined : await readSetting(file, 'the credentials for S3');
+  const profile = text?.split(/^(?=\s*\[)/m).find((section) => /^\s*\[default\]/.test(section)) ?? text;
+  const valueOf = (name: string): string | undefined =>
+    profile === undefined
+      ? process.env[name]
+      : new RegExp(`^\\s*${name}[ \\t]*=[ \\t]*(\\S+)`, 'im').exec(profile)?.[1];
+  const [accessKeyId, secretAccessKey] = [valueOf('AWS_ACCESS_KEY_ID'), valueOf('AWS_SECRET_ACCESS_KEY')];
+  if (accessKeyId && secretAccessKey)
+    return { accessKeyId, secretAccessKey, sessionToken: valueOf('AWS_SESSION_TOKEN') };
+  throw new UserError(
+    file === undefined
+      ? 'S3 needs credentials: set backupS3CredentialsFile in cluster.yaml, or without a server pass --s3-credentials-file'
+      : `${file} must have the lines aws_access_key_id = … and aws_secret_access_key = …`,
+  );
+}
+
+function readSetting(file: string, what: string): Promise<string> {
+  return readFile(file, 'utf8').catch((error: unknown) => {
+    throw new UserError(`cannot read ${what}: ${errorMessage(error)}`, { cause: error });
+  });
+}

@@ -1,0 +1,75 @@
+import { packFile } from '#images/tar';
+import { ArchiveError, type BackupManifest, type Manifest } from '#snapshot';
+import { UserError } from '#terminal';
+import { type BackupGaps } from './backup-catalog';
+import { decrypt } from './encryption';
+import { type BackupLocation } from './location';
+
+/** `nodes/<machine>/report.json`, the last entry of each machine in a backup. */
+export interface ServerReport {
+  /** The volumes whose data is in the backup. */
+  readonly saved: string[];
+  /** The volumes whose data is not, because of a problem. */
+  readonly skipped: string[];
+  /** The saved volumes that lack files, or may be inconsistent. Older versions omit this field and the next. */
+  readonly partial?: string[];
+  readonly namespaceProblems?: string[];
+  readonly problems: string[];
+  readonly notes: string[];
+}
+
+export const reportFile = 'report.json';
+
+export function reportPath(machine: string): string {
+  return `nodes/${machine}/${reportFile}`;
+}
+
+export function packReport(server: string, report: ServerReport): Buffer[] {
+  return packFile(reportPath(server), Buffer.from(JSON.stringify(report)));
+}
+
+/**
+ * Decrypts a backup for `read`, which checks it with `readArchive`.
+ * @throws UserError that names the backup, and what is wrong with it or the key
+ */
+export async function readBackup(
+  location: BackupLocation,
+  name: string,
+  key: Buffer | undefined,
+  read: (archive: AsyncIterable<Buffer>) => Promise<Manifest>,
+): Promise<Manifest & { readonly backup: BackupManifest }> {
+  const url = location.urlOf(name);
+  try {
+    const manifest = await read(decrypt(location.read(name), key, url));
+    if (manifest.backup !== undefined) return { ...manifest, backup: manifest.backup };
+    throw new UserError(`${url} is a snapshot of nestor up; restore it with nestor snapshot restore`);
+  } catch (error) {
+    if (!(error instanceof ArchiveError)) throw error;
+    const problem =
+      error.reason === 'foreign' ? 'is not a backup of nestor server, or its beginning is damaged' : error.message;
+    throw new UserError(`${url} ${problem}`, { cause: error });
+  }
+}
+
+/** The servers and workers that have a report in the backup. */
+export function machinesOf({ servers, workers = [] }: BackupManifest): string[] {
+  return [...servers, ...workers];
+}
+
+/** @param reports by machine */
+export function gapsOf(backup: BackupManifest, reports: ReadonlyMap<string, ServerReport>): BackupGaps {
+  const machines = machinesOf(backup);
+  const missingVolumes = backup.volumes.flatMap(({ name, node, claim }) => {
+    const volume = `${claim ?? name} on ${node}`;
+    if (!machines.includes(node)) return `${volume}, which is not in the cluster`;
+    return reports.get(node)?.skipped.includes(name) === false ? [] : volume;
+  });
+  const problems = machines.flatMap((machine) =>
+    (reports.get(machine)?.problems ?? ['its report is missing']).map((problem) => `${machine}: ${problem}`),
+  );
+  const partialVolumes = backup.volumes
+    .filter(({ name, node }) => reports.get(node)?.partial?.includes(name))
+    .map(({ name, node, claim }) => `${claim ?? name} on ${node}`);
+  const namespaceProblems = machines.flatMap((machine) => reports.get(machine)?.namespaceProblems ?? []);
+  return { missingVolumes, partialVolumes, problems, namespaceProblems };
+}

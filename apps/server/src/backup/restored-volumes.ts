@@ -1,0 +1,128 @@
+import { mkdir, readdir, rename, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ServerDirectory } from '#cluster';
+import { endOfArchive, LayerWriter, packTree, readTar, SpecialFiles } from '#images/tar';
+import { isDns1123Subdomain } from '#machinery';
+import { writeFileAtomically } from '#pki';
+import { exists, ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { findLocalVolumes, type LocalVolume, volumeRecord } from '#snapshot';
+import { type Logger } from '#telemetry';
+import { UserError } from '#terminal';
+import { askWithTls, streamWithTls, type TlsOptions } from '../machine/supervisor-client';
+import { type ClusterVolume } from './cluster-volumes';
+
+// After a restore, the first server holds the volumes of the other machines. Each takes its own when it has joined under its old name.
+
+/** `hasData` is false for a volume that the backup lacks. */
+export type HeldVolume = Pick<LocalVolume, 'name' | 'path'> & { readonly hasData: boolean };
+
+/** A server or a worker that takes its volumes. */
+export interface Receiver {
+  readonly tls: TlsOptions;
+  readonly name: string;
+  /** The folder `nodes` of its data directory. */
+  readonly nodes: string;
+  /** A folder that notes which volumes have arrived. */
+  readonly received: string;
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+/** Has a folder for each machine that has not joined yet, as in `nodes`. */
+export function heldFolder({ server }: ServerDirectory): string {
+  return join(server, 'restored-volumes');
+}
+
+export async function awaitedMachines(directory: ServerDirectory): Promise<string[]> {
+  return (await readdir(heldFolder(directory)).catch(ignoreMissing)) ?? [];
+}
+
+/** The requests of the server that holds volumes. */
+export function holderRequests(directory: ServerDirectory) {
+  const heldFor = async (server: string): Promise<LocalVolume[]> =>
+    (await findLocalVolumes({ nodes: heldFolder(directory) })).filter(({ node }) => node === server);
+  return {
+    list: async (node: string): Promise<HeldVolume[]> =>
+      Promise.all(
+        (await heldFor(node)).map(async ({ name, path, directory: data }) => ({
+          name,
+          path,
+          hasData: await exists(data),
+        })),
+      ),
+    async *pack(node: string, name: string): AsyncGenerator<Buffer> {
+      const volume = (await heldFor(node)).find((one) => one.name === name);
+      if (volume === undefined) throw new UserError(`this server holds no volume ${name} for ${node}`);
+      yield* packTree(volume.directory, name);
+      yield endOfArchive;
+    },
+    release: async (node: string): Promise<void> => {
+      if (isDns1123Subdomain(node).length === 0) await removeDirectory(join(heldFolder(directory), node));
+    },
+  };
+}
+
+/**
+ * For a machine that has never run pods: writes the records of the volumes that are bound to its name. Their data was on the machine that
+ * it replaces, so the node agent must make pods wait for it, instead of giving them an empty volume.
+ */
+export async function expectVolumes(receiver: Receiver, server: string): Promise<void> {
+  const { tls, name: node, signal } = receiver;
+  await writeRecords(receiver, await askWithTls<ClusterVolume[]>(tls, server, 'backup/bound', { node }, { signal }));
+}
+
+async function writeRecords(
+  { name: node, nodes }: Receiver,
+  volumes: readonly Pick<LocalVolume, 'name' | 'path'>[],
+): Promise<void> {
+  const records = join(nodes, node, 'volume-records');
+  for (const volume of volumes) {
+    await mkdir(records, { recursive: true, mode: 0o750 });
+    await writeFileAtomically(join(records, volume.name), volumeRecord(volume));
+  }
+}
+
+/** Moves the volumes here. The holder deletes its copies only when all are on this disk. An interrupted call can be repeated. */
+export async function receiveVolumes(receiver: Receiver, holder: string): Promise<void> {
+  const { tls, name: node, nodes, received, signal, logger } = receiver;
+  const volumes = await askWithTls<HeldVolume[]>(tls, holder, 'backup/held', { node }, { signal });
+  if (volumes.length === 0) return;
+  await writeRecords(receiver, volumes);
+  const folder = join(nodes, node, 'local-volumes');
+  // In the same folder, which may be a disk of its own.
+  const staging = join(folder, 'incoming.tmp');
+  await mkdir(folder, { recursive: true, mode: 0o750 });
+  await mkdir(received, { recursive: true, mode: 0o700 });
+  for (const { name } of volumes.filter(({ hasData }) => hasData)) {
+    const target = join(folder, name);
+    if ((await exists(join(received, name))) && (await exists(target))) continue;
+    await rmdir(target)
+      .catch(ignoreMissing)
+      .catch((cause: unknown) => {
+        const choice = `To keep them, delete ${name} below server/restored-volumes on ${holder}`;
+        throw new UserError(
+          `${target} already has files; stop its pods and move it away, to get the restored data. ${choice}`,
+          { cause },
+        );
+      });
+    await removeDirectory(staging);
+    for (const part of ['data', 'scratch']) await mkdir(join(staging, part), { recursive: true, mode: 0o700 });
+    const writer = new LayerWriter(join(staging, 'data'), new SpecialFiles(join(staging, 'scratch')), 'create', 'tree');
+    try {
+      const options = { signal, timeoutMs: 600_000 };
+      const source = await streamWithTls(tls, holder, 'backup/held-data', { node, name }, options);
+      for await (const entry of readTar(source)) await writer.add(entry);
+      const problem = await writer.finish([]);
+      if (problem !== undefined) logger.warn(`extended attributes of the volume ${name} are not restored: ${problem}`);
+      await runProgram('sync', ['-f', staging]);
+      await writeFileAtomically(join(received, name), '');
+      await rename(join(staging, 'data', name), target);
+    } finally {
+      await writer.abandon();
+      await removeDirectory(staging);
+    }
+  }
+  await runProgram('sync', ['-f', folder]);
+  await askWithTls(tls, holder, 'backup/release', { node }, { signal, timeoutMs: 600_000 });
+  await removeDirectory(received);
+}

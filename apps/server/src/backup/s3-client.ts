@@ -1,0 +1,173 @@
+import { createHash } from 'node:crypto';
+import { AwsV4Signer } from 'aws4fetch';
+import { request } from 'undici';
+import { Dispatchers } from '#images';
+import { type Clock, delay, errorMessage, readAtMost, systemClock } from '#machinery';
+import { UserError } from '#terminal';
+
+export interface S3Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+export interface S3Options {
+  readonly bucket: string;
+  /** Absent for AWS. */
+  readonly endpoint?: string;
+  readonly region: string;
+  readonly credentials: S3Credentials;
+  readonly ca?: string;
+  /** Has the proxy variables. Default: no proxy. */
+  readonly env?: NodeJS.ProcessEnv;
+  /** Ends retries. Requests are still sent once, so that the caller can clean up. */
+  readonly signal?: AbortSignal;
+  readonly clock?: Clock;
+}
+
+export interface S3Request {
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
+  /** Empty for the bucket. */
+  readonly key: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Buffer;
+}
+
+/** S3 has responded with an error. */
+class S3Error extends Error {
+  constructor(
+    readonly isRetryable: boolean,
+    xml: string,
+    readonly status: number,
+  ) {
+    const [[code = `status ${status}`], [message]] = [xmlValues(xml, 'Code'), xmlValues(xml, 'Message')];
+    super(message === undefined ? code : `${code}: ${message.slice(0, 300)}`);
+  }
+}
+
+const IDLE_MS = 60_000;
+/** For an endpoint that has never responded, which is probably wrong, and for cleaning up after a failure. */
+const SHORT_RETRY_MS = 12_000;
+const LONG_RETRY_MS = 180_000;
+const MAX_DELAY_MS = 10_000;
+const MAX_XML_BYTES = 8 << 20;
+
+/** Sends signed requests to one bucket. Retries after errors of the network or of the server, and then throws a `UserError`. */
+export class S3Client {
+  readonly bucket: string;
+  private readonly base: string;
+  private readonly dispatchers: Dispatchers;
+  private readonly clock: Clock;
+  private proxy: URL | undefined;
+  private hasResponded = false;
+  private hasGivenUp = false;
+
+  constructor(private readonly options: S3Options) {
+    const { bucket, region, env, endpoint } = options;
+    this.bucket = bucket;
+    // A bucket with a dot does not match the wildcard certificate of AWS.
+    this.base =
+      endpoint === undefined && !bucket.includes('.')
+        ? `https://${bucket}.s3.${region}.amazonaws.com`
+        : `${(endpoint ?? `https://s3.${region}.amazonaws.com`).replace(/\/+$/, '')}/${bucket}`;
+    this.dispatchers = new Dispatchers({ env });
+    this.clock = options.clock ?? systemClock;
+  }
+
+  async call(call: S3Request): Promise<{ readonly xml: string; readonly etag: string; readonly bytes: number }> {
+    for (let failingSince: number | undefined; ;) {
+      try {
+        const { body, headers, statusCode } = await this.send(call);
+        const xml = await readXml(body);
+        // Completing a multipart upload can fail after the status 200.
+        if (xml.includes('<Error>')) throw new S3Error(true, xml, statusCode);
+        return { xml, etag: String(headers['etag'] ?? ''), bytes: Number(headers['content-length']) };
+      } catch (error) {
+        // The object or the upload is gone already, perhaps through an attempt whose response was lost.
+        if (call.method === 'DELETE' && error instanceof S3Error && error.status === 404)
+          return { xml: '', etag: '', bytes: 0 };
+        await this.beforeRetry(call, error, (failingSince ??= this.clock.monotonic()));
+      }
+    }
+  }
+
+  /** Continues where a broken connection has stopped. */
+  async *download(key: string): AsyncGenerator<Buffer> {
+    for (let offset = 0, failingSince: number | undefined; ;) {
+      try {
+        const headers = offset === 0 ? undefined : { range: `bytes=${offset}-` };
+        const { body, statusCode } = await this.send({ method: 'GET', key, headers });
+        // A server or a proxy may ignore the range, and send the whole object.
+        let position = statusCode === 206 ? offset : 0;
+        for await (const received of body as AsyncIterable<Buffer>) {
+          const chunk = received.subarray(offset - position);
+          position += received.length;
+          if (chunk.length === 0) continue;
+          offset += chunk.length;
+          failingSince = undefined;
+          yield chunk;
+        }
+        return;
+      } catch (error) {
+        await this.beforeRetry({ method: 'GET', key }, error, (failingSince ??= this.clock.monotonic()));
+      }
+    }
+  }
+
+  close(): Promise<void> {
+    return this.dispatchers.close();
+  }
+
+  private async send({ method, key, query, headers, body = Buffer.alloc(0) }: S3Request): ReturnType<typeof request> {
+    const { credentials, region, ca } = this.options;
+    const url = new URL(`${this.base}/${key.split('/').map(encodeURIComponent).join('/')}`);
+    url.search = new URLSearchParams(query).toString();
+    const hashed = {
+      ...headers,
+      'x-amz-content-sha256': createHash('sha256').update(body).digest('hex'),
+      // A bucket with Object Lock refuses uploads without a checksum. All stores know this one, unlike x-amz-checksum-*.
+      ...(method === 'PUT' && { 'content-md5': createHash('md5').update(body).digest('base64') }),
+    };
+    const signer = new AwsV4Signer({ ...credentials, service: 's3', region, method, url: url.href, headers: hashed });
+    const signed = Object.fromEntries((await signer.sign()).headers);
+    const { dispatcher, proxy } = await this.dispatchers.routeTo(url, { ca });
+    this.proxy = proxy;
+    const limits = { headersTimeout: IDLE_MS, bodyTimeout: IDLE_MS };
+    const response = await request(url, { method, headers: signed, body, dispatcher, ...limits });
+    this.hasResponded = true;
+    const { statusCode } = response;
+    if (statusCode < 300) return response;
+    const xml = await readXml(response.body);
+    const isTransient = [408, 429].includes(statusCode) || />(RequestTimeout|BadDigest|OperationAborted)</.test(xml);
+    throw new S3Error(isTransient || (statusCode >= 500 && statusCode !== 501), xml, statusCode);
+  }
+
+  /** Waits as long as the request has been failing, which doubles the delay each time. Throws if there is no retry. */
+  private async beforeRetry({ method, key }: S3Request, cause: unknown, failingSince: number): Promise<void> {
+    if (!(cause instanceof S3Error) || cause.isRetryable) {
+      const failingMs = this.clock.monotonic() - failingSince;
+      if (failingMs < (this.hasResponded && !this.hasGivenUp ? LONG_RETRY_MS : SHORT_RETRY_MS))
+        return delay(this.clock, Math.min(250 + failingMs, MAX_DELAY_MS), this.options.signal);
+      this.hasGivenUp = true;
+    }
+    const through = this.proxy === undefined ? '' : ` through the proxy ${this.proxy.host}`;
+    const target = `s3://${this.bucket}/${key} at ${new URL(this.base).host}${through}`;
+    throw new UserError(`${method} ${target} failed: ${errorMessage(cause)}`, { cause });
+  }
+}
+
+async function readXml(body: AsyncIterable<Buffer>): Promise<string> {
+  return (await readAtMost(body, MAX_XML_BYTES, () => new Error('the response is too large'))).toString();
+}
+
+const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+
+/** The text of each element with this name. The elements that are read here have neither attributes nor children. */
+export function xmlValues(xml: string, element: string): string[] {
+  return [...xml.matchAll(new RegExp(`<${element}>([^<]*)</${element}>`, 'g'))].map(([, text = '']) =>
+    text.replace(/&(?:(\w+)|#(\d{1,5}));/g, (all, name?: string, code?: string) =>
+      name === undefined ? String.fromCodePoint(Number(code)) : (entities[name] ?? all),
+    ),
+  );
+}

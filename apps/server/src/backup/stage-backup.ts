@@ -1,0 +1,71 @@
+import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pathsIn, peerUrl, type ServerAddress, type ServerDirectory, volumeFolders } from '#cluster';
+import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { type BackupManifest, type Manifest, revisionsPerMs, stagingOf, storeEntry, unpack } from '#snapshot';
+import { restoreSnapshot } from '#store';
+import { type BackupGaps } from './backup-catalog';
+import { type BackupLocation } from './location';
+import { gapsOf, machinesOf, readBackup, reportFile, type ServerReport } from './read-backup';
+import { heldFolder } from './restored-volumes';
+
+export type StagedBackup = Manifest & BackupGaps & { readonly backup: BackupManifest };
+
+/** Unpacks and verifies a backup in the folder `restore` of the directory. The caller removes that folder after a failure. */
+export async function stageBackup(
+  directory: ServerDirectory,
+  source: { readonly location: BackupLocation; readonly name: string; readonly key: Buffer | undefined },
+  warn: (message: string) => void,
+  signal: AbortSignal,
+): Promise<StagedBackup> {
+  const { unpacked, scratch } = stagingOf(directory);
+  for (const folder of [unpacked, scratch]) await mkdir(folder, { recursive: true, mode: 0o700 });
+  async function* untilAborted(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    for await (const chunk of archive) {
+      signal.throwIfAborted();
+      yield chunk;
+    }
+  }
+  const { location, name, key } = source;
+  const manifest = await readBackup(location, name, key, (archive) => unpack(untilAborted(archive), directory, warn));
+  const reports = new Map<string, ServerReport>();
+  for (const machine of machinesOf(manifest.backup)) {
+    const text = await readFile(join(unpacked, 'nodes', machine, reportFile), 'utf8').catch(ignoreMissing);
+    if (text !== undefined) reports.set(machine, JSON.parse(text) as ServerReport);
+  }
+  return { ...manifest, ...gapsOf(manifest.backup, reports) };
+}
+
+/** Makes the staged backup the data of the only server of a cluster. That server holds the volumes of the others. */
+export async function installBackup(
+  directory: ServerDirectory,
+  { backup }: StagedBackup,
+  self: ServerAddress,
+): Promise<void> {
+  const { root, unpacked } = stagingOf(directory);
+  const move = async (from: string, to: string): Promise<void> => {
+    await mkdir(dirname(to), { recursive: true, mode: 0o700 });
+    await rename(join(unpacked, from), to);
+  };
+  const url = peerUrl(self.address);
+  await restoreSnapshot({
+    file: join(unpacked, storeEntry),
+    directory: directory.store,
+    cluster: { initialCluster: [{ name: self.name, peerUrl: url }], peerUrls: [url], token: 'nestor' },
+    minRevision: Date.now() * revisionsPerMs,
+  });
+  await move('pki', directory.authority);
+  for (const machine of machinesOf(backup)) {
+    const folder = join('nodes', machine);
+    await rm(join(unpacked, folder, reportFile), { force: true });
+    // Each volume has a record, also one that the backup lacks or that has no PersistentVolume any more.
+    if (pathsIn(join(unpacked, folder, 'volume-records')).length === 0) continue;
+    const target = join(machine === self.name ? directory.nodes : heldFolder(directory), machine);
+    // A reset worker has these folders. The rename fails unless its folder of volumes is empty.
+    await removeDirectory(join(target, 'volume-records'));
+    for (const part of volumeFolders) await move(join(folder, part), join(target, part));
+  }
+  await removeDirectory(root);
+  // One syncfs(2) instead of an fsync(2) for each file.
+  await runProgram('sync', ['-f', directory.root]);
+}

@@ -1,0 +1,119 @@
+import { type FileHandle, open, rm, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type DataDirectory } from '#cluster';
+import { errorMessage } from '#machinery';
+import { exists, measureDirectory } from '#process/host';
+import { findLocalVolumes, type LocalVolume, type Manifest, packVolumeData, whileWritersPause } from '#snapshot';
+import { type WriteChunk } from './location';
+
+/** The node agent evicts pods when less than a tenth of the disk is free. */
+const MIN_FREE_SHARE = 0.15;
+
+export type SourceVolume = LocalVolume & { readonly exists: boolean };
+
+/** Volumes that are copied at the same moment. */
+export interface CopyRequest {
+  readonly volumes: readonly string[];
+  readonly mayPause: boolean;
+}
+
+export interface CopyReport {
+  /** By the name of a volume: why its copy lacks files, or may be inconsistent. */
+  readonly flaws: Map<string, string>;
+  readonly notes: string[];
+}
+
+/** The local volumes of one node. */
+export interface VolumeSource {
+  readonly node: string;
+  readonly volumes: readonly SourceVolume[];
+  /**
+   * Writes the tar entries of the volumes.
+   * @param around calls `copy` at most once. Data that the node could keep on its own disk is written after `around` has ended
+   */
+  copy(
+    request: CopyRequest,
+    write: WriteChunk,
+    report: CopyReport,
+    around: (copy: () => Promise<void>) => Promise<void>,
+  ): Promise<void>;
+}
+
+/** A node on this machine. `cluster` is the name in the labels of its containers. */
+export interface LocalNode extends Pick<Manifest, 'runtime'> {
+  readonly name: string;
+  readonly cluster: string;
+}
+
+export async function listVolumes(directory: Pick<DataDirectory, 'nodes'>, node: string): Promise<SourceVolume[]> {
+  const volumes = (await findLocalVolumes(directory)).filter((volume) => volume.node === node);
+  return Promise.all(volumes.map(async (volume) => ({ ...volume, exists: await exists(volume.directory) })));
+}
+
+/** The volumes of a node on this machine. A copy that `signal` aborts still resumes the containers that it has paused. */
+export async function localSource(
+  directory: DataDirectory,
+  node: LocalNode,
+  signal: AbortSignal,
+): Promise<VolumeSource> {
+  const all = await listVolumes(directory, node.name);
+  return {
+    node: node.name,
+    volumes: all,
+    async copy({ volumes: names, mayPause }, write, { notes, flaws }, around) {
+      const volumes = all.filter(({ name }) => names.includes(name));
+      const spool = await openSpool(join(directory.nodes, node.name), volumes);
+      const target: WriteChunk = spool === undefined ? write : (chunk) => spool.writeFile(chunk);
+      let hasBegun = false;
+      const pack = async (): Promise<void> => {
+        hasBegun = true;
+        for (const volume of volumes) {
+          const entries = packVolumeData(
+            volume,
+            (note) => notes.push(note),
+            (flaw) => flaws.set(volume.name, flaw),
+          );
+          await writeAll(target, entries, signal);
+        }
+      };
+      const notPaused = (reason: string): void => names.forEach((name) => flaws.set(name, reason));
+      const packPaused = (): Promise<void> =>
+        whileWritersPause(directory, { ...node, volumes }, notPaused, pack).catch((error: unknown) => {
+          if (hasBegun) throw error;
+          notPaused(`cannot pause containers: ${errorMessage(error)}`);
+          return pack();
+        });
+      try {
+        await around(mayPause ? packPaused : pack);
+        if (spool !== undefined)
+          await writeAll(write, spool.createReadStream({ start: 0, autoClose: false, highWaterMark: 1 << 20 }), signal);
+      } finally {
+        await spool?.close();
+      }
+    },
+  };
+}
+
+export async function writeAll(
+  write: WriteChunk,
+  chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
+  signal?: AbortSignal,
+): Promise<void> {
+  for await (const chunk of chunks) {
+    signal?.throwIfAborted();
+    await write(chunk);
+  }
+}
+
+/** A file without a name for a local copy, so that containers are not paused during the upload. Undefined if the disk has no room. */
+async function openSpool(folder: string, volumes: readonly LocalVolume[]): Promise<FileHandle | undefined> {
+  if (volumes.length === 0) return undefined;
+  let size = 0;
+  for (const { directory } of volumes) size += (await measureDirectory(directory))?.usedBytes ?? Infinity;
+  const { bavail, blocks, bsize } = await statfs(folder);
+  if (bavail * bsize - size < blocks * bsize * MIN_FREE_SHARE) return undefined;
+  const path = join(folder, `backup.${process.pid}.tmp`);
+  const file = await open(path, 'w+', 0o600);
+  await rm(path);
+  return file;
+}

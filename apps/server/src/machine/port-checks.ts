@@ -1,0 +1,66 @@
+import { once } from 'node:events';
+import { connect, createServer, type Server } from 'node:net';
+import { healthPorts, serverPorts } from '#cluster';
+import { errorMessage } from '#machinery';
+import { UserError } from '#terminal';
+import { type ClusterConfig } from '../../../composition';
+
+const CONNECT_MS = 3_000;
+
+/** The TCP ports on which servers must reach each other, with their purposes. */
+export function clusterPorts(apiPort: number): Map<number, string> {
+  return new Map([
+    [apiPort, 'the API'],
+    [serverPorts.store, 'the store'],
+    [serverPorts.storePeers, "the store's replication"],
+    [serverPorts.nats, 'NATS'],
+    [serverPorts.natsRoutes, 'the routes of NATS'],
+    [serverPorts.supervisor, 'the supervisor'],
+    [serverPorts.dns, 'DNS'],
+    [serverPorts.nodeAgent, 'the node agent'],
+    [serverPorts.metricsApi, 'the metrics API'],
+    [serverPorts.logsApi, 'the log API'],
+  ]);
+}
+
+/** Listens on all ports that a server needs while `use` runs. @throws UserError if one is in use */
+export async function withServerPorts<T>(config: ClusterConfig, use: () => Promise<T>): Promise<T> {
+  const ports = clusterPorts(config.options.port);
+  for (const [name, port] of Object.entries(healthPorts)) ports.set(port, `the health checks of ${name}`);
+  if (config.options.ingress) {
+    const { HTTP_PORT: http = 80, HTTPS_PORT: https = 443 } = config.environmentOf('ingress');
+    for (const port of [http, https]) ports.set(Number(port), 'the ingress');
+  }
+  const listeners: Server[] = [];
+  try {
+    for (const [port, purpose] of ports) {
+      const listener = createServer((socket) => socket.destroy());
+      await once(listener.listen(port, '0.0.0.0'), 'listening').catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EADDRINUSE') throw new UserError(`cannot open the port of ${purpose}: ${error.message}`);
+        // Debian's package starts a service of its own.
+        const advice = port === serverPorts.nats ? 'systemctl disable --now nats-server' : `ss -ltnp sport = ${port}`;
+        throw new UserError(`port ${port}, for ${purpose}, is in use; stop the program that has it: ${advice}`);
+      });
+      listeners.push(listener);
+    }
+    return await use();
+  } finally {
+    await Promise.all(listeners.map((listener) => once(listener.close(), 'close')));
+  }
+}
+
+/** Connects to each port. @returns the reasons of the failures, by port */
+export async function unreachablePorts(host: string, ports: readonly number[]): Promise<Record<number, string>> {
+  const failures: Record<number, string> = {};
+  await Promise.all(
+    ports.map(async (port) => {
+      const socket = connect({ host, port, timeout: CONNECT_MS });
+      socket.once('timeout', () => socket.destroy(new Error(`timed out after ${CONNECT_MS / 1000} s`)));
+      await once(socket, 'connect').catch(
+        (error: NodeJS.ErrnoException) => (failures[port] = error.code ?? errorMessage(error)),
+      );
+      socket.destroy();
+    }),
+  );
+  return failures;
+}

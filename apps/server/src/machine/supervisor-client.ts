@@ -1,0 +1,109 @@
+import { type IncomingMessage } from 'node:http';
+import { request, type RequestOptions } from 'node:https';
+import { checkServerIdentity } from 'node:tls';
+import { gatewayTls, type ServerDirectory, serverPorts } from '#cluster';
+import { errorMessage, readAtMost } from '#machinery';
+import { UserError } from '#terminal';
+
+export const MAX_MESSAGE_BYTES = 8 << 20;
+const TIMEOUT_MS = 10_000;
+
+/** The supervisor did not respond. It may have carried out the request. */
+export class NoResponseError extends UserError {}
+
+export interface AskOptions {
+  /** Longest time without data from the supervisor. Default: 10 s. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /** The name of the worker at the address. Without it, a server is expected. */
+  readonly worker?: string;
+}
+
+export type TlsOptions = Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUnauthorized'>;
+
+/**
+ * Sends a request to the supervisor at `address`, which may be this server's, and resolves with the JSON response.
+ * @param name `<task>/<request>`
+ * @throws UserError with the handler's message, or NoResponseError
+ */
+export async function askServer<T>(
+  directory: ServerDirectory,
+  address: string,
+  name: string,
+  body: unknown = {},
+  options: AskOptions = {},
+): Promise<T> {
+  return readResponse<T>(await streamFromServer(directory, address, name, body, options), address);
+}
+
+/** As `askServer`, for a handler that responds with bytes. The stream fails if the handler's does. */
+export function streamFromServer(
+  directory: ServerDirectory,
+  address: string,
+  name: string,
+  body: unknown = {},
+  options: AskOptions = {},
+): Promise<IncomingMessage> {
+  return streamWithTls(administratorTls(directory), address, name, body, options);
+}
+
+export function administratorTls(directory: ServerDirectory): TlsOptions {
+  const { caPem: ca, certificatePem: cert, keyPem: key } = gatewayTls(directory, 'kubelet-client');
+  return { ca, cert, key };
+}
+
+/** As `askServer`, with other credentials. */
+export async function askWithTls<T>(
+  tls: TlsOptions,
+  address: string,
+  name: string,
+  body: unknown,
+  options: AskOptions = {},
+): Promise<T> {
+  return readResponse<T>(await streamWithTls(tls, address, name, body, options), address);
+}
+
+export async function streamWithTls(
+  tls: TlsOptions,
+  host: string,
+  name: string,
+  body: unknown,
+  { timeoutMs = TIMEOUT_MS, signal, worker }: AskOptions,
+): Promise<IncomingMessage> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const target = { host, port: serverPorts.supervisor, path: `/${name}`, method: 'POST', agent: false };
+    const sent = request({ ...target, ...tls, checkServerIdentity: checkPeer(worker), timeout: timeoutMs, signal });
+    sent.once('timeout', () => sent.destroy(new Error(`timed out after ${timeoutMs / 1000} s`)));
+    sent.once('response', resolve).on('error', (error) => reject(noResponse(host, error)));
+    sent.end(JSON.stringify(body));
+  });
+  if (response.statusCode === 200) return response;
+  throw new UserError((await readResponse<{ message: string }>(response, host)).message);
+}
+
+/** Nodes have serving certificates of the same CA, for addresses that they report themselves. */
+function checkPeer(worker: string | undefined): typeof checkServerIdentity {
+  const expected = worker === undefined ? 'kube-apiserver' : `system:node:${worker}`;
+  return (host, certificate) =>
+    certificate.subject.CN === expected
+      ? checkServerIdentity(host, certificate)
+      : new Error(`its certificate belongs to ${String(certificate.subject.CN)}, which is not ${worker ?? 'a server'}`);
+}
+
+async function readResponse<T>(response: IncomingMessage, host: string): Promise<T> {
+  try {
+    return (await readJson(response)) as T;
+  } catch (error) {
+    response.destroy();
+    throw noResponse(host, error);
+  }
+}
+
+export async function readJson(message: IncomingMessage, maxBytes = MAX_MESSAGE_BYTES): Promise<unknown> {
+  const bytes = await readAtMost(message, maxBytes, () => new UserError(`it has more than ${maxBytes} bytes`));
+  return JSON.parse(bytes.toString());
+}
+
+function noResponse(host: string, cause: unknown): NoResponseError {
+  return new NoResponseError(`${host}:${serverPorts.supervisor} does not respond: ${errorMessage(cause)}`, { cause });
+}

@@ -1,0 +1,154 @@
+import { createSocket } from 'node:dgram';
+import { readdir, readFile } from 'node:fs/promises';
+import { isIPv4 } from 'node:net';
+import { join, relative } from 'node:path';
+import { resources } from '#api';
+import { asAdministrator, peerUrl } from '#cluster';
+import { delay, isDns1123Subdomain, isObject, Semaphore, systemClock } from '#machinery';
+import { UserError } from '#terminal';
+import { readSavedConfig } from '../../../composition';
+import { clusterPorts, unreachablePorts } from '../machine/port-checks';
+import { type Server } from '../machine/server-task';
+import { askServer } from '../machine/supervisor-client';
+import { verifyCredential } from './join-token';
+import { type Members, type ServerMember } from './members';
+import {
+  type Admission,
+  type Applicant,
+  type Invitation,
+  overlayPort,
+  type ProbeResult,
+  restoredServerAnnotation,
+} from './protocol';
+
+/** A learner whose supervisor is silent for this long has given up without saying so. */
+const ABANDONED_MS = 60_000;
+const WATCH_MS = 2_000;
+const DATAGRAMS = 3;
+
+/** The cluster's side of a join (`protocol.ts`). Every method checks the token. */
+export class Admissions {
+  private readonly changes = new Semaphore(1);
+
+  constructor(
+    private readonly server: Server,
+    private readonly members: Members,
+  ) {}
+
+  async check(body: unknown): Promise<Invitation> {
+    const voters = await this.checkApplicant(await this.authenticate(body));
+    const { cluster, directory } = this.server;
+    return { cluster, config: readSavedConfig(directory).config, servers: voters.map(addressOf) };
+  }
+
+  async probe(body: unknown): Promise<ProbeResult> {
+    const { address } = await this.authenticate(body);
+    const { self, config } = this.server;
+    const ports = [...clusterPorts(config.options.port).keys()];
+    const [unreachable, closed] = await Promise.all([
+      unreachablePorts(address, ports),
+      unreachablePorts(self.address, ports),
+      sendDatagrams(address, self.address),
+    ]);
+    return { unreachable, open: ports.filter((port) => !(port in closed)) };
+  }
+
+  /** Adds the applicant as a learner, which does not count for the quorum until its supervisor promotes it. */
+  async admit(body: unknown): Promise<Admission> {
+    const applicant = await this.authenticate(body);
+    const { members, server } = this;
+    return this.changes.run(async () => {
+      const voters = await this.checkApplicant(applicant);
+      const learner = (await members.list()).find(({ isLearner }) => isLearner);
+      if (learner !== undefined && learner.address !== applicant.address) return null;
+      // An earlier attempt from the same machine.
+      if (learner !== undefined) await members.remove(learner);
+      const keys = await readKeys(server.directory.authority);
+      const { id } = await members.operate((operator) => operator.memberAdd([peerUrl(applicant.address)], true));
+      this.removeIfAbandoned(id).catch((error: unknown) => {
+        if (!server.signal.aborted) server.logger.error({ err: error }, `cannot follow the join of ${applicant.name}`);
+      });
+      return { keys, servers: voters.map(addressOf) };
+    });
+  }
+
+  /** Takes back a join that has failed before the applicant's store member could vote. */
+  async withdraw(body: unknown): Promise<void> {
+    const { address } = await this.authenticate(body);
+    const learner = (await this.members.list()).find((one) => one.isLearner && one.address === address);
+    if (learner !== undefined) await this.members.remove(learner);
+  }
+
+  private async authenticate(body: unknown): Promise<Applicant> {
+    const { token, name, address } = isObject(body) ? body : ({} as Record<string, unknown>);
+    await this.server.withStore((store) => verifyCredential(store, token, systemClock.now()));
+    if (
+      typeof name !== 'string' ||
+      isDns1123Subdomain(name).length > 0 ||
+      typeof address !== 'string' ||
+      !isIPv4(address)
+    )
+      throw new UserError('the request needs the name and the IPv4 address of the machine');
+    return { token: String(token), name, address };
+  }
+
+  /** @returns the voting members */
+  private async checkApplicant({ name, address }: Applicant): Promise<ServerMember[]> {
+    const { members, server } = this;
+    const voters = (await members.list()).filter(({ isLearner }) => !isLearner);
+    const twin = voters.find((voter) => voter.name === name || voter.address === address);
+    const removal = (lost: string): string => `run nestor server remove ${lost} on another server first`;
+    if (twin !== undefined) {
+      throw new UserError(
+        `the cluster has a server ${twin.name} at ${twin.address}. If this machine replaces it, ${removal(twin.name)}; ` +
+          'otherwise choose another --node-name or --address',
+      );
+    }
+    for (const voter of voters) {
+      if (await members.isUp(voter)) continue;
+      throw new UserError(`the store of the server ${voter.name} is down. Start it, or ${removal(voter.name)}`);
+    }
+    const { items } = await asAdministrator({ dataDir: server.directory.root }, (client) =>
+      client.list(resources.nodes, { fieldSelector: `metadata.name=${name}` }),
+    );
+    if (items.some(({ metadata }) => metadata?.annotations?.[restoredServerAnnotation] === undefined))
+      throw new UserError(`the cluster has a node ${name}; delete it with kubectl, or choose another --node-name`);
+    return voters;
+  }
+
+  private async removeIfAbandoned(id: bigint): Promise<void> {
+    const { directory, signal, logger } = this.server;
+    for (let seenAt = systemClock.monotonic(); ;) {
+      await delay(systemClock, WATCH_MS, signal);
+      const learner = (await this.members.list()).find((member) => member.id === id && member.isLearner);
+      if (learner === undefined) return;
+      try {
+        await askServer(directory, learner.address, 'supervisor/status', {}, { signal });
+        seenAt = systemClock.monotonic();
+      } catch (error) {
+        if (systemClock.monotonic() - seenAt < ABANDONED_MS) continue;
+        logger.warn({ err: error }, `removing ${learner.address}, which has not completed its join`);
+        return this.members.remove(learner);
+      }
+    }
+  }
+}
+
+function addressOf({ name, address }: ServerMember): Pick<ServerMember, 'name' | 'address'> {
+  return { name, address };
+}
+
+async function readKeys(authority: string): Promise<Record<string, string>> {
+  const entries = await readdir(authority, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+  const contents = files.map(async (file) => [relative(authority, file), await readFile(file, 'base64')] as const);
+  return Object.fromEntries(await Promise.all(contents));
+}
+
+/** Several, because one may be lost. The applicant notices if none arrives, whatever the reason. */
+async function sendDatagrams(host: string, text: string): Promise<void> {
+  const socket = createSocket('udp4');
+  for (let count = 0; count < DATAGRAMS; count++)
+    await new Promise((resolve) => socket.send(text, overlayPort, host, resolve));
+  socket.close();
+}

@@ -1,0 +1,51 @@
+import { type Pod, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { ApiError, controllerOf, type DeepReadonly, delay, systemClock } from '#machinery';
+import { UserError } from '#terminal';
+
+const POLL_MS = 500;
+
+/**
+ * Like `kubectl drain --ignore-daemonsets --delete-emptydir-data`: cordons the node, and evicts its pods within their PodDisruptionBudgets.
+ * @throws UserError if pods are left after the timeout. The node is schedulable again after any failure
+ */
+export async function drain(client: ObjectClient, name: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
+  const { items: nodes } = await client.list(resources.nodes, { fieldSelector: `metadata.name=${name}` });
+  if (nodes.length === 0) return;
+  await cordon(client, name, true);
+  try {
+    const deadline = systemClock.monotonic() + timeoutMs;
+    for (;;) {
+      const { items } = await client.list(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
+      const pods = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
+      if (pods.length === 0) return;
+      const reasons: string[] = [];
+      for (const pod of pods)
+        reasons.push(`${pod.metadata?.namespace}/${pod.metadata?.name}: ${await evict(client, pod)}`);
+      if (systemClock.monotonic() > deadline)
+        throw new UserError(`${name} stays in the cluster, because pods are left on it:\n  ${reasons.join('\n  ')}`);
+      await delay(systemClock, POLL_MS, signal);
+    }
+  } catch (error) {
+    await cordon(client, name, nodes[0]?.spec?.unschedulable ?? false);
+    throw error;
+  }
+}
+
+async function cordon(client: ObjectClient, name: string, unschedulable: boolean): Promise<void> {
+  await client.patch(resources.nodes, { namespace: '', name }, 'merge', { spec: { unschedulable } });
+}
+
+/** @returns why the pod may still be there */
+async function evict(client: ObjectClient, { metadata = {} }: DeepReadonly<Pod>): Promise<string> {
+  const { namespace, name, deletionTimestamp } = metadata;
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`;
+  const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } };
+  try {
+    if (deletionTimestamp === undefined) await client.raw({ method: 'POST', path, body });
+    return 'it is terminating';
+  } catch (error) {
+    if (error instanceof ApiError) return error.message;
+    throw error;
+  }
+}

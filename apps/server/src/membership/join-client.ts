@@ -1,0 +1,154 @@
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { compareVersions, type ServerAddress, serverPorts, version } from '#cluster';
+import { delay, systemClock } from '#machinery';
+import { formatBootstrapToken, publicKeyPin } from '#pki';
+import { UserError } from '#terminal';
+import { clusterPorts, unreachablePorts } from '../machine/port-checks';
+import { askWithTls, NoResponseError } from '../machine/supervisor-client';
+import { type JoinToken } from './join-token';
+import { type Admission, type Hello, type Invitation, overlayPort, type ProbeResult } from './protocol';
+
+/** Leases last some seconds, and certificates and tokens have absolute times. */
+const MAX_CLOCK_DIFFERENCE_MS = 5_000;
+const HELLO_MS = 5_000;
+const REQUEST_MS = 60_000;
+/** How long to wait for the joins of other machines. */
+const QUEUE_MS = 180_000;
+const DATAGRAM_MS = 1_000;
+
+/**
+ * @param span this machine's times before the request and after the response
+ * @returns the certificate of the CA that the token pins
+ * @throws UserError if the server belongs to another cluster, or this machine does not fit
+ */
+export function checkHello(hello: Hello, address: string, caHash: string, span: readonly [number, number]): string {
+  const certificates = String(hello.caPem).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
+  const caPem = certificates.find((certificate) => publicKeyPin(certificate) === caHash);
+  if (caPem === undefined) {
+    throw new UserError(
+      `the CA of ${address} is not the one in the token: the token is damaged, is for another cluster, or is older than the CA`,
+    );
+  }
+  const order = compareVersions(version, hello.version);
+  const versions = `Nestor ${version} on this machine is`;
+  if (order < 0) throw new UserError(`${versions} too old: the cluster runs ${hello.version}; install that version`);
+  if (order > 0) throw new UserError(`${versions} newer than the cluster's ${hello.version}; run nestor upgrade first`);
+  const [behindMs, aheadMs] = [hello.time - span[1], span[0] - hello.time];
+  const differenceMs = Math.max(behindMs, aheadMs);
+  if (differenceMs > MAX_CLOCK_DIFFERENCE_MS) {
+    throw new UserError(
+      `the clock of this machine is ${Math.round(differenceMs / 1000)} s ${behindMs > 0 ? 'behind' : 'ahead of'} ` +
+        `the clock of ${address}; synchronize both, for example with timedatectl set-ntp true`,
+    );
+  }
+  return caPem;
+}
+
+/** The machine's side of a join (`protocol.ts`). It sends the token only to servers of the pinned CA. */
+export class JoinClient {
+  private constructor(
+    private readonly token: JoinToken,
+    private readonly inviter: string,
+    private readonly caPem: string,
+  ) {}
+
+  /** Finds a server of the token that responds. @throws UserError */
+  static async connect(token: JoinToken, signal: AbortSignal): Promise<JoinClient> {
+    const failures: string[] = [];
+    for (const address of token.addresses) {
+      const start = systemClock.now();
+      try {
+        const options = { timeoutMs: HELLO_MS, signal };
+        const hello = await askWithTls<Hello>({ rejectUnauthorized: false }, address, 'membership/hello', {}, options);
+        return new JoinClient(token, address, checkHello(hello, address, token.caHash, [start, systemClock.now()]));
+      } catch (error) {
+        if (!(error instanceof NoResponseError)) throw error;
+        failures.push(error.message);
+      }
+    }
+    throw new UserError(
+      `${failures.join('\n')}\nCheck that the server runs, and that no firewall blocks port ${serverPorts.supervisor}/tcp.`,
+    );
+  }
+
+  /** The address from which this machine reaches the cluster. */
+  async localAddress(): Promise<string> {
+    const socket = createSocket('udp4');
+    try {
+      socket.connect(serverPorts.supervisor, this.inviter);
+      await once(socket, 'connect');
+      return socket.address().address;
+    } finally {
+      socket.close();
+    }
+  }
+
+  check(self: ServerAddress): Promise<Invitation> {
+    return this.ask('check', self);
+  }
+
+  /**
+   * Tries the ports in both directions. This machine must listen on its TCP ports meanwhile.
+   * @throws UserError with all ports that are blocked
+   */
+  async checkPorts(
+    self: ServerAddress,
+    servers: readonly ServerAddress[],
+    apiPort: number,
+    hasVxlan: boolean,
+  ): Promise<void> {
+    const purposes = clusterPorts(apiPort);
+    const blocked: string[] = [];
+    const note = (from: string, to: string, failures: Readonly<Record<number, string>>): void => {
+      for (const [port, reason] of Object.entries(failures))
+        blocked.push(`${port}/tcp (${purposes.get(Number(port))}) from ${from} to ${to}: ${reason}`);
+    };
+    const senders = new Set<string>();
+    const udp = createSocket('udp4').on('message', (text) => senders.add(text.toString()));
+    try {
+      if (hasVxlan) {
+        await once(udp.bind(overlayPort), 'listening').catch(() => {
+          throw new UserError(`port ${overlayPort}/udp, for the traffic of pods, is in use by another VXLAN network`);
+        });
+      }
+      for (const { address } of servers) {
+        const { unreachable, open } = await this.ask<ProbeResult>('probe', self, address);
+        note(address, self.address, unreachable);
+        // A port that is not in use yet, such as the log API's, refuses the connection if no firewall drops it.
+        const failures = Object.entries(await unreachablePorts(address, [...purposes.keys()]));
+        const unexpected = failures.filter(
+          ([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED',
+        );
+        note(self.address, address, Object.fromEntries(unexpected));
+        if (hasVxlan && !senders.has(address)) await delay(systemClock, DATAGRAM_MS);
+        if (hasVxlan && !senders.has(address))
+          blocked.push(`${overlayPort}/udp (the traffic of pods) from ${address} to ${self.address}: nothing arrives`);
+      }
+    } finally {
+      udp.close();
+    }
+    if (blocked.length > 0)
+      throw new UserError(`ports are blocked; open them in the firewall:\n  ${blocked.join('\n  ')}`);
+  }
+
+  /** Waits for the joins of other machines, since the store takes one at a time. */
+  async admit(self: ServerAddress, signal: AbortSignal): Promise<NonNullable<Admission>> {
+    const deadline = systemClock.monotonic() + QUEUE_MS;
+    while (systemClock.monotonic() < deadline) {
+      const admission = await this.ask<Admission>('admit', self);
+      if (admission !== null) return admission;
+      await delay(systemClock, 1_000, signal);
+    }
+    throw new UserError('another server has not completed its join; nestor status on a server shows it');
+  }
+
+  withdraw(self: ServerAddress): Promise<void> {
+    return this.ask('withdraw', self);
+  }
+
+  private ask<T>(request: string, { name, address }: ServerAddress, server = this.inviter): Promise<T> {
+    const body = { token: formatBootstrapToken(this.token.credential), name, address };
+    return askWithTls<T>({ ca: this.caPem }, server, `membership/${request}`, body, { timeoutMs: REQUEST_MS });
+  }
+}

@@ -1,0 +1,124 @@
+import { gatewayTls, peerUrl, version } from '#cluster';
+import { delay, errorMessage, systemClock } from '#machinery';
+import { publicKeyPin } from '#pki';
+import { UserError } from '#terminal';
+import { type Server, type ServerTask } from '../machine/server-task';
+import { Admissions } from './admission';
+import { formatJoinToken, issueCredential } from './join-token';
+import { Members } from './members';
+import { type Hello } from './protocol';
+
+const PROMOTION_RETRY_MS = 250;
+const REMOVAL_CHECK_MS = 10_000;
+/** The processes that need the gateway. */
+const components = ['dashboard', 'logs', 'ingress', 'node-agent', 'controllers'] as const;
+
+/** Lets machines join, and takes this server into and out of the store. */
+export const membershipTask: ServerTask = {
+  name: 'membership',
+  start(server) {
+    const { directory, servers, signal } = server;
+    const members = new Members(directory, () => servers.current());
+    const admissions = new Admissions(server, members);
+    const own = new OwnMembership(server, members);
+    void own.follow().catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+    const caPem = (): string => gatewayTls(directory, 'tls').caPem;
+    return {
+      status: () => ({ lines: [], problems: own.problem === undefined ? [] : [own.problem] }),
+      publicRequests: {
+        hello: (): Hello => ({ version, time: systemClock.now(), caPem: caPem() }),
+        check: (body) => admissions.check(body),
+        probe: (body) => admissions.probe(body),
+        admit: (body) => admissions.admit(body),
+        withdraw: (body) => admissions.withdraw(body),
+      },
+      requests: {
+        token: async ({ ttlMs }: { readonly ttlMs: number }) =>
+          formatJoinToken({
+            addresses: servers.current().map(({ address }) => address),
+            caHash: publicKeyPin(caPem()),
+            credential: await server.withStore((store) => issueCredential(store, systemClock.now(), ttlMs)),
+          }),
+        leave: () => own.leave(),
+      },
+    };
+  },
+};
+
+class OwnMembership {
+  problem: string | undefined = 'its store member does not vote yet';
+
+  constructor(
+    private readonly server: Server,
+    private readonly members: Members,
+  ) {}
+
+  /** Makes this server's member a voter. Stops the processes if the others have removed it. Rejects when the supervisor stops. */
+  async follow(): Promise<void> {
+    const { signal, processes, logger } = this.server;
+    let isVoter = false;
+    for (;;) {
+      await delay(systemClock, isVoter ? REMOVAL_CHECK_MS : PROMOTION_RETRY_MS, signal);
+      try {
+        if (await this.isRemoved()) break;
+        isVoter ||= await this.promote();
+        if (isVoter) this.problem = undefined;
+      } catch (error) {
+        if (!isVoter) this.problem = `its store member does not vote yet: ${errorMessage(error)}`;
+      }
+    }
+    this.problem = 'this server was removed from the cluster; nestor server leave cleans its machine';
+    logger.error(this.problem);
+    for (const name of [...components, 'gateway', 'nats', 'store'] as const) await processes.remove(name);
+  }
+
+  /** Takes the node and the store member out of the cluster. The supervisor keeps running. */
+  async leave(): Promise<void> {
+    const { members, server } = this;
+    const { self, processes } = server;
+    const member = (await members.list()).find(({ address }) => address === self.address);
+    if (member === undefined) return;
+    await members.checkRemoval(member);
+    const names = processes.names().filter((name) => name !== 'store' && name !== 'nats');
+    try {
+      // Stop the components before deleting the Node: a running agent would recreate it. They need the gateway to release
+      // their endpoints and leases, so it stops afterwards.
+      await Promise.all(components.map((name) => processes.remove(name)));
+      if (names.includes('node-agent')) await members.deleteNode(self.name);
+      await processes.remove('gateway');
+      await members.remove(member);
+    } catch (error) {
+      for (const name of names) processes.start(name);
+      throw new UserError(`${self.name} stays in the cluster: ${errorMessage(error)}`, { cause: error });
+    }
+    await processes.remove('store');
+  }
+
+  /** @returns whether the member is a voter */
+  private async promote(): Promise<boolean> {
+    const { members } = this;
+    const { self, servers } = this.server;
+    // A new member does not know yet that it is a learner.
+    const others = servers.current().slice(1);
+    const all = await members.list([...others, self]);
+    const own = all.find(({ address }) => address === self.address);
+    // It publishes its name when it has started.
+    if (own?.name === '') return false;
+    if (own?.isLearner) await members.operate((operator) => operator.memberPromote(own.id), others);
+    // The store of an adopted cluster has the address of the first attempt.
+    else if (own === undefined && others.length === 0 && all.length === 1)
+      await members.operate((operator) => operator.memberUpdate(all[0]!.id, [peerUrl(self.address)]));
+    return own !== undefined;
+  }
+
+  private async isRemoved(): Promise<boolean> {
+    const { self, servers } = this.server;
+    const others = servers.current().slice(1);
+    if (others.length === 0 || (await this.members.isUp(self))) return false;
+    const lists = await Promise.allSettled(others.map((other) => this.members.list([other])));
+    const known = lists.flatMap((list) => (list.status === 'fulfilled' ? list.value : []));
+    return known.length > 0 && !known.some(({ address }) => address === self.address);
+  }
+}

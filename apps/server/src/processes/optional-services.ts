@@ -1,0 +1,106 @@
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { resources } from '#api';
+import { asAdministrator, type ClusterReport } from '#cluster';
+import { errorMessage, hasReason, systemClock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { type ClusterConfig, DatabaseOnDemand } from '../../../composition';
+import { type LocalServer } from '../machine/local-server';
+import { type ProcessGroup } from './process-group';
+
+export type ServiceName = 'logs' | 'dashboard';
+
+/** Whether `cluster.yaml` names a PostgreSQL server for the service. Otherwise the supervisor runs one. */
+function hasExternalDatabase(config: ClusterConfig, name: ServiceName): boolean {
+  const { DATABASE_URL: url, DATABASE_URL_FILE: file } = config.environmentOf(name);
+  return url !== undefined || file !== undefined;
+}
+
+/** Starts the log service, the dashboard and their database when `cluster.yaml` enables them or a command needs them. */
+export class OptionalServices {
+  private readonly database: DatabaseOnDemand;
+  private databaseUrl: string | undefined;
+  private readonly states = new Map<ServiceName, 'starting' | 'ready' | Error>();
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly processes: ProcessGroup,
+    logger: Logger,
+  ) {
+    this.database = new DatabaseOnDemand({ directory: local.directory.postgres, clock: systemClock, logger });
+  }
+
+  /** Starts those of `cluster.yaml`. A log service that has collected lines here continues. */
+  resume(): void {
+    const { config, directory } = this.local;
+    if (config.options.logs || existsSync(directory.logsMarker)) this.request('logs');
+    if (config.options.dashboard) this.request('dashboard');
+  }
+
+  /** Starts the service in the background, unless it runs. `report` has the result. */
+  request(name: ServiceName): void {
+    if (typeof this.states.get(name) === 'string') return;
+    this.states.set(name, 'starting');
+    this.start(name).then(
+      () => this.states.set(name, 'ready'),
+      (error: unknown) => this.states.set(name, new Error(errorMessage(error))),
+    );
+  }
+
+  /** Variables for the process of a service. */
+  variablesOf(name: string): Readonly<Record<string, string>> {
+    const isOwn = (name === 'logs' || name === 'dashboard') && !hasExternalDatabase(this.local.config, name);
+    return isOwn && this.databaseUrl !== undefined ? { DATABASE_URL: this.databaseUrl } : {};
+  }
+
+  report(): Pick<ClusterReport, 'dashboard' | 'logsError'> {
+    const [logs, dashboard] = [this.states.get('logs'), this.states.get('dashboard')];
+    const listen = this.local.config.environmentOf('dashboard')['LISTEN_ADDRESS'] ?? '127.0.0.1:8443';
+    const url = `https://${listen.replace(/^(0\.0\.0\.0|127\.0\.0\.1):/, 'localhost:')}`;
+    return {
+      ...(logs instanceof Error ? { logsError: logs.message } : {}),
+      ...(dashboard === 'starting' ? { dashboard: {} } : {}),
+      ...(dashboard === 'ready' ? { dashboard: { url } } : {}),
+      ...(dashboard instanceof Error ? { dashboard: { error: dashboard.message } } : {}),
+    };
+  }
+
+  /** Why services have no process. */
+  problems(): string[] {
+    return [...this.states].flatMap(([name, state]) =>
+      state instanceof Error && !this.processes.names().includes(name)
+        ? `${name} does not start: ${state.message}`
+        : [],
+    );
+  }
+
+  stop(): Promise<void> {
+    return this.database.stop();
+  }
+
+  private async start(name: ServiceName): Promise<void> {
+    const { config, directory } = this.local;
+    if (!hasExternalDatabase(config, name)) {
+      const { host, port, username, database } = await this.database.address();
+      const socket = host.replace('/proc/self/', `/proc/${process.pid}/`);
+      this.databaseUrl = `postgres://${username}@${encodeURIComponent(socket)}:${port}/${database}`;
+    }
+    if (name === 'dashboard' && !(await this.hasLogService())) this.request('logs');
+    if (name === 'logs' && !config.options.logs) await writeFile(directory.logsMarker, '');
+    this.processes.startUnlessRemoved(name);
+    await this.processes.waitUntilReady(name);
+  }
+
+  /** Another server may run it. A second one with its own database would have only some of the lines. */
+  private hasLogService(): Promise<boolean> {
+    return asAdministrator({ dataDir: this.local.directory.root }, async (client) => {
+      try {
+        await client.get(resources.apiServices, { namespace: '', name: 'v1alpha1.logs.nestor.dev' });
+        return true;
+      } catch (error) {
+        if (hasReason(error, 'NotFound')) return false;
+        throw error;
+      }
+    });
+  }
+}

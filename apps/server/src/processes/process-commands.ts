@@ -1,0 +1,130 @@
+import { join } from 'node:path';
+import {
+  healthPorts,
+  nestorProgram,
+  peerUrl,
+  type ProcessName,
+  type ServerAddress,
+  serverPorts,
+  storeUrl,
+} from '#cluster';
+import { processSettings } from '#process';
+import { components, electedComponents } from '../../../components';
+import { type LocalServer } from '../machine/local-server';
+import { type ProcessCommand } from './supervised-process';
+
+type Variables = Readonly<Record<string, string>>;
+
+/** Another server's controllers work within 15 s. */
+const electionTimings: Variables = { LEASE_DURATION: '10s', RENEW_DEADLINE: '7s' };
+
+/** The command that starts one of a server's processes. @param servers all servers, this one first */
+export function commandOf(
+  name: ProcessName,
+  server: LocalServer,
+  servers: readonly ServerAddress[],
+  defaults: Variables = {},
+): ProcessCommand {
+  const { directory, config } = server;
+  if (name === 'nats') {
+    const file = join(directory.serverPki, 'nats', 'nats.conf');
+    // `setpriv` ends it with the supervisor, also if that is killed.
+    const argv = ['setpriv', '--pdeathsig', 'TERM', 'nats-server', '--config', file] as const;
+    return { argv, env: inheritedVariables(), hasChannel: false };
+  }
+  const names = name === 'controllers' ? [...electedComponents().map((one) => one.name), 'dns'] : [name];
+  const wiring = wiringOf(server, servers);
+  const variables = names.flatMap((component) => {
+    const prefix = component.toUpperCase().replaceAll('-', '_');
+    const election = name === 'controllers' && component !== 'dns' ? electionTimings : {};
+    const own = { ...election, ...wiring[component], ...config.environmentOf(component) };
+    return Object.entries(own).map(([setting, text]) => [`${prefix}__${setting}`, text] as const);
+  });
+  return {
+    argv: [process.execPath, nestorProgram, 'run', ...names, '--pki', directory.serverPki],
+    env: {
+      // Each of glibc's arenas keeps freed memory.
+      MALLOC_ARENA_MAX: '2',
+      ...inheritedVariables(),
+      ...sharedVariables(server, servers),
+      ...defaults,
+      HEALTH_ADDRESS: `127.0.0.1:${healthPorts[name]}`,
+      ...Object.fromEntries(variables),
+    },
+    hasChannel: true,
+  };
+}
+
+/** The settings that all nodes of a cluster must share. */
+export function networkVariables({ cluster, plan }: LocalServer): Variables {
+  return {
+    CLUSTER_NAME: cluster.name,
+    CLUSTER_CIDR: [plan.clusterCidr, plan.ipv6?.clusterCidr ?? []].flat().join(','),
+    SERVICE_CIDR: [plan.serviceCidr, plan.ipv6?.serviceCidr ?? []].flat().join(','),
+    CLUSTER_DNS: plan.dnsService,
+    CLUSTER_DOMAIN: plan.clusterDomain,
+  };
+}
+
+/** Only `cluster.yaml` configures a server, so that it behaves the same in a shell and under systemd. */
+function inheritedVariables(): NodeJS.ProcessEnv {
+  const settings = new Set(components.flatMap((one) => Object.keys({ ...one.settings, ...processSettings })));
+  const isSetting = (name: string): boolean => settings.has(name.replace(/^.*__/, ''));
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !isSetting(name)));
+}
+
+function sharedVariables(server: LocalServer, servers: readonly ServerAddress[]): Variables {
+  const { self, config } = server;
+  return {
+    ...networkVariables(server),
+    LOG_LEVEL: config.options.logLevel,
+    API_SERVERS: servers.map(({ address }) => `https://${address}:${config.options.port}`).join(','),
+    ADVERTISE_ADDRESS: self.address,
+    REPLICA: self.name,
+  };
+}
+
+/** By component. `cluster.yaml` overrides these. */
+function wiringOf(
+  { directory, self, config }: LocalServer,
+  servers: readonly ServerAddress[],
+): Readonly<Record<string, Variables>> {
+  const { name, address } = self;
+  return {
+    store: {
+      STORE_NAME: name,
+      STORE_DATA_DIR: directory.store,
+      STORE_RESERVE_FILE: directory.reserveFile,
+      LISTEN_ADDRESS: `${address}:${serverPorts.store}`,
+      STORE_PEER_LISTEN_ADDRESS: `${address}:${serverPorts.storePeers}`,
+      STORE_INITIAL_CLUSTER: servers.map((one) => `${one.name}=${peerUrl(one.address)}`).join(','),
+      // A member that has lost its disk must not found a second store.
+      STORE_INITIAL_CLUSTER_STATE: servers.length > 1 ? 'existing' : self.storeState,
+    },
+    gateway: {
+      LISTEN_ADDRESS: `0.0.0.0:${config.options.port}`,
+      STORE_ENDPOINTS: servers.map((one) => storeUrl(one.address)).join(','),
+      NATS_URL: `tls://${address}:${serverPorts.nats}`,
+      SERVERS_FILE: directory.serversFile,
+    },
+    // When its leader fails with a machine, the next one still has to wait ten seconds for that machine's heartbeat.
+    'node-controller': { LEASE_DURATION: '6s', RENEW_DEADLINE: '4s', RETRY_PERIOD: '1s' },
+    dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
+    autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
+    logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },
+    'node-agent': {
+      NODE_NAME: name,
+      NODE_IP: address,
+      DATA_DIR: directory.root,
+      RUNTIME: self.runtime,
+      // As in `nestor up`, whose clusters may have images that no registry has.
+      PREFER_LOCAL_IMAGES: 'true',
+      LISTEN_ADDRESS: `0.0.0.0:${serverPorts.nodeAgent}`,
+    },
+    ingress: {
+      INGRESS_ADDRESSES: config.options.virtualAddress ?? address,
+      REACHES_PODS: String(self.runtime !== 'fake'),
+    },
+    dashboard: { LISTEN_ADDRESS: '127.0.0.1:8443' },
+  };
+}

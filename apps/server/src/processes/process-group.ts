@@ -1,0 +1,125 @@
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { healthPorts, type ProcessName, RotatingLog } from '#cluster';
+import { delay, errorMessage, getOrCreate, systemClock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { UserError } from '#terminal';
+import { type ServerProcesses } from '../machine/server-task';
+import { type ProcessCommand, SupervisedProcess } from './supervised-process';
+
+export interface ProcessStatus {
+  readonly name: ProcessName;
+  /** Absent while the process is down. */
+  readonly pid?: number;
+  readonly restarts: number;
+  /** Why it is not ready. */
+  readonly problem?: string;
+}
+
+const READY_MS = 120_000;
+const POLL_MS = 200;
+const CHECK_MS = 5_000;
+const logLimits = { maxBytes: 10 << 20, keep: 2 };
+
+/** The child processes of a supervisor, with their logs and health checks. */
+export class ProcessGroup implements ServerProcesses {
+  private readonly processes = new Map<ProcessName, SupervisedProcess>();
+  private readonly removed = new Set<ProcessName>();
+  private readonly logs: RotatingLog[] = [];
+
+  constructor(
+    private readonly commandOf: (name: ProcessName) => ProcessCommand,
+    private readonly logDirectory: string,
+    private readonly logger: Logger,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  names(): ProcessName[] {
+    return (Object.keys(healthPorts) as ProcessName[]).filter((name) => this.processes.has(name));
+  }
+
+  start(name: ProcessName): void {
+    this.signal.throwIfAborted();
+    this.removed.delete(name);
+    getOrCreate(this.processes, name, () => this.create(name)).start();
+  }
+
+  /** For the start of the supervisor, during which the server may already be leaving. */
+  startUnlessRemoved(name: ProcessName): void {
+    if (!this.removed.has(name)) this.start(name);
+  }
+
+  async restart(name: ProcessName): Promise<void> {
+    await this.processes.get(name)?.stop();
+    this.start(name);
+    await this.waitUntilReady(name);
+  }
+
+  reloadNats(): void {
+    this.processes.get('nats')?.signal('SIGHUP');
+  }
+
+  /** @throws UserError if the process is not ready in time, or keeps exiting */
+  async waitUntilReady(name: ProcessName, timeoutMs = READY_MS): Promise<void> {
+    const deadline = systemClock.monotonic() + timeoutMs;
+    const maxRestarts = (this.processes.get(name)?.restarts ?? 0) + 2;
+    for (;;) {
+      const { problem, restarts } = await this.statusOf(name);
+      if (problem === undefined) return;
+      if (restarts > maxRestarts || systemClock.monotonic() > deadline)
+        throw new UserError(`${name} is not ready: ${problem}`);
+      await delay(systemClock, POLL_MS, this.signal);
+    }
+  }
+
+  async statusOf(name: ProcessName): Promise<ProcessStatus> {
+    const { pid, restarts = 0, lastExit } = this.processes.get(name) ?? {};
+    if (pid !== undefined) return { name, pid, restarts, problem: await checkHealth(name) };
+    return { name, restarts, problem: lastExit === undefined ? 'it has not started' : `it exited (${lastExit})` };
+  }
+
+  async remove(name: ProcessName): Promise<void> {
+    this.removed.add(name);
+    await this.processes.get(name)?.stop();
+    this.processes.delete(name);
+  }
+
+  /**
+   * The components stop first, since they release their leases through gateway, NATS and store.
+   * @param hasPeers the node agent then outlasts DNS and the gateway, so that its service proxy takes them out of their Services
+   */
+  async stop(hasPeers: boolean): Promise<void> {
+    const base: readonly ProcessName[] = ['gateway', ...(hasPeers ? (['node-agent'] as const) : []), 'nats', 'store'];
+    const others = this.names().filter((name) => !base.includes(name));
+    await Promise.all(others.map((name) => this.remove(name)));
+    for (const name of base) await this.remove(name);
+    await Promise.all(this.logs.map((log) => log.end()));
+  }
+
+  private create(name: ProcessName): SupervisedProcess {
+    const { logger } = this;
+    const onError = (error: Error): void => logger.error({ err: error }, `cannot write the log of ${name}`);
+    const log = new RotatingLog(join(this.logDirectory, `${name}.log`), { ...logLimits, onError });
+    this.logs.push(log);
+    return new SupervisedProcess({ name, command: () => this.commandOf(name), log, clock: systemClock, logger });
+  }
+}
+
+/** Resolves with the reason why the process is not ready, if there is one. */
+export async function checkHealth(name: ProcessName): Promise<string | undefined> {
+  const path = name === 'nats' ? '/healthz' : '/readyz';
+  const signal = AbortSignal.timeout(CHECK_MS);
+  try {
+    const request = get({ host: '127.0.0.1', port: healthPorts[name], path, agent: false, signal });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const body = await text(response);
+    if (response.statusCode === 200) return undefined;
+    const failed = body.split('\n').filter((line) => line.startsWith('[-]'));
+    return failed.map((line) => line.slice(3)).join('; ') || `its health check responds with ${response.statusCode}`;
+  } catch (error) {
+    if (signal.aborted) return `its health check timed out after ${CHECK_MS / 1000} s`;
+    return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? 'it is starting' : errorMessage(error);
+  }
+}

@@ -1,0 +1,84 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { type ClusterReport, ControlSocket, lockDirectory, nestorProgram, releaseStartupMemory } from '#cluster';
+import { createLogger } from '#telemetry';
+import { ChildExit, UserError, withInterruption } from '#terminal';
+import { readLocalServer } from './machine/local-server';
+import { type EndReason, Supervisor } from './supervisor';
+
+/** Set by a parent that starts the supervisor again when it exits with `RESTART_CODE`: systemd, or an earlier supervisor. */
+export const restartVariable = 'NESTOR_PARENT_RESTARTS';
+/** EX_TEMPFAIL of sysexits(3). */
+export const RESTART_CODE = 75;
+
+/** A supervisor in this process. */
+export interface RunningServer {
+  /** Resolves when it has stopped its processes and released the data directory. */
+  readonly stopped: Promise<EndReason>;
+  stop(): void;
+}
+
+/** Locks the data directory and starts its supervisor. @throws UserError */
+export async function startServer(dataDir: string): Promise<RunningServer> {
+  const local = await readLocalServer(dataDir);
+  const { directory, self, config } = local;
+  const lock = await lockDirectory(directory);
+  if (lock === undefined) throw new UserError(`the server in ${directory.root} is running already`);
+  const supervisor = new Supervisor(local, createLogger('supervisor', { level: config.options.logLevel }));
+  const { services, server } = supervisor;
+  const stop = (): void => supervisor.end('stop');
+  const report = (): ClusterReport => ({
+    pid: process.pid,
+    phase: server.signal.aborted ? 'stopping' : 'ready',
+    activity: '',
+    server: `https://${self.address}:${config.options.port}`,
+    kubeconfig: directory.kubeconfig,
+    runtime: self.runtime,
+    nodes: 1,
+    startedAt: Math.round(performance.timeOrigin),
+    notes: [],
+    ...services.report(),
+  });
+  let control: ControlSocket | undefined;
+  const close = async (): Promise<void> => {
+    await supervisor.stop();
+    await control?.close();
+    await lock.release();
+  };
+  try {
+    const actions = { stop, logs: () => services.request('logs'), dashboard: () => services.request('dashboard') };
+    control = await ControlSocket.listen(directory.socket, report, actions);
+    await supervisor.start();
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  void releaseStartupMemory(server.signal);
+  return { stop, stopped: supervisor.ended.finally(close) };
+}
+
+/** Resolves when the server has stopped for good, at the latest after `interrupted` aborts. */
+export async function serveUntilStopped(server: RunningServer, root: string, interrupted: AbortSignal): Promise<void> {
+  if (interrupted.aborted) server.stop();
+  interrupted.addEventListener('abort', () => server.stop(), { once: true });
+  if ((await server.stopped) === 'stop' || interrupted.aborted) return;
+  if (process.env[restartVariable]) throw new ChildExit(RESTART_CODE);
+  // Node cannot replace its own process, so this one stays as the parent.
+  let code: number | null = RESTART_CODE;
+  while (code === RESTART_CODE && !interrupted.aborted) {
+    const child = spawn(process.execPath, [nestorProgram, 'server', 'run', '--data-dir', root], {
+      env: { ...process.env, [restartVariable]: 'true' },
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    });
+    const stop = (): void => void child.kill('SIGTERM');
+    interrupted.addEventListener('abort', stop, { once: true });
+    [code] = (await once(child, 'exit')) as [number | null];
+    interrupted.removeEventListener('abort', stop);
+  }
+  if (code !== 0 && code !== RESTART_CODE) throw new ChildExit(code ?? 1);
+}
+
+/** `nestor server run`. */
+export function runServer({ dataDir }: { readonly dataDir: string }): Promise<void> {
+  return withInterruption(async (signal) => serveUntilStopped(await startServer(dataDir), dataDir, signal));
+}

@@ -1,0 +1,85 @@
+import { X509Certificate } from 'node:crypto';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ServerAddress, version } from '#cluster';
+import { errorMessage, systemClock, unlessAborted } from '#machinery';
+import { type LocalServer } from '../machine/local-server';
+import { type RunningTask, type StatusSection } from '../machine/server-task';
+import { type ProcessStatus } from '../processes/process-group';
+
+/** The response to `supervisor/status`. */
+export interface ServerStatus extends ServerAddress {
+  /** Of the running supervisor. */
+  readonly version: string;
+  /** The server's clock, and the start of its supervisor, in milliseconds since the epoch. */
+  readonly time: number;
+  readonly startedAt: number;
+  readonly processes: readonly ProcessStatus[];
+  /** The certificate that expires first. */
+  readonly certificate: { readonly name: string; readonly expires: string };
+  /** By task. */
+  readonly sections: Readonly<Record<string, StatusSection>>;
+  /** Those of the processes, the certificates and the sections. Empty if the server is healthy. */
+  readonly problems: readonly string[];
+}
+
+const SECTION_MS = 6_000;
+/** Renewal begins ten weeks before the end, so it must have failed. */
+const EXPIRY_WARNING_MS = 30 * 86_400_000;
+
+export async function serverStatus(
+  { directory, self }: LocalServer,
+  processes: readonly Promise<ProcessStatus>[],
+  tasks: ReadonlyMap<string, RunningTask>,
+): Promise<ServerStatus> {
+  const [states, certificate, sections] = await Promise.all([
+    Promise.all(processes),
+    firstToExpire(directory.authority, self.name),
+    Promise.all(
+      [...tasks].filter(([, task]) => task.status !== undefined).map(([name, task]) => sectionOf(name, task)),
+    ),
+  ]);
+  const time = systemClock.now();
+  const expiresSoon = Date.parse(certificate.expires) - time < EXPIRY_WARNING_MS;
+  return {
+    name: self.name,
+    address: self.address,
+    version,
+    time,
+    startedAt: Math.round(performance.timeOrigin),
+    processes: states,
+    certificate,
+    sections: Object.fromEntries(sections),
+    problems: [
+      ...states.flatMap(({ name, problem }) => (problem === undefined ? [] : `${name} is not ready: ${problem}`)),
+      ...(expiresSoon ? [`the certificate ${certificate.name} expires at ${certificate.expires}`] : []),
+      ...sections.flatMap(([, section]) => section.problems),
+    ],
+  };
+}
+
+async function sectionOf(name: string, task: RunningTask): Promise<readonly [string, StatusSection]> {
+  try {
+    return [name, await unlessAborted(AbortSignal.timeout(SECTION_MS), async () => task.status!())];
+  } catch (error) {
+    const isLate = error instanceof DOMException && error.name === 'TimeoutError';
+    const reason = isLate
+      ? `no result in ${SECTION_MS / 1000} s; the store is down or overloaded`
+      : errorMessage(error);
+    return [name, { lines: [], problems: [`cannot read the status of ${name}: ${reason}`] }];
+  }
+}
+
+async function firstToExpire(authority: string, node: string): Promise<ServerStatus['certificate']> {
+  // The join has copied the certificates of other servers' nodes, which are neither used nor renewed here.
+  const isOwn = (file: string): boolean =>
+    !file.startsWith('node-') || file === `node-${node}.crt` || file === 'node-controller.crt';
+  const files = (await readdir(authority)).filter((file) => file.endsWith('.crt') && isOwn(file));
+  const certificates = await Promise.all(
+    files.map(async (file) => {
+      const { validTo } = new X509Certificate(await readFile(join(authority, file)));
+      return { name: file.slice(0, -'.crt'.length), expires: new Date(validTo).toISOString() };
+    }),
+  );
+  return certificates.reduce((first, other) => (other.expires < first.expires ? other : first));
+}

@@ -1,0 +1,55 @@
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { UserError } from '#terminal';
+
+/** The directory where the node agent stores the node's certificates. */
+export function identityDirectory(dataDir: string): string {
+  return join(dataDir, 'identity');
+}
+
+/** The environment variables that configure a node agent. */
+export function agentEnvironment(node: {
+  readonly name: string;
+  readonly address: string;
+  readonly dataDir: string;
+  readonly servers: readonly string[];
+}): Record<string, string> {
+  return {
+    NODE_NAME: node.name,
+    NODE_IP: node.address,
+    DATA_DIR: node.dataDir,
+    API_SERVERS: node.servers.join(','),
+    TLS_CA_FILE: join(identityDirectory(node.dataDir), 'ca.crt'),
+  };
+}
+
+/** The path of the node agent's program. @throws UserError if this build does not include it */
+export function agentProgram(): string {
+  const program = join(__dirname, '../../../node-agent/main.js');
+  if (existsSync(program)) return program;
+  throw new UserError(
+    'this build does not include the node agent; use --identity-only, and run the agent from another build',
+  );
+}
+
+/**
+ * Runs the agent as a child process until it exits or `signal` aborts. Resolves with its exit code. The agent exits with this
+ * process.
+ */
+export function runAgent(program: string, environment: Record<string, string>, signal: AbortSignal): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const child = spawn(process.execPath, [program], {
+      env: { ...process.env, ...environment },
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    });
+    const end = (): void => void child.kill('SIGTERM');
+    if (signal.aborted) end();
+    else signal.addEventListener('abort', end, { once: true });
+    child.once('error', reject);
+    child.once('exit', (code, ended) => {
+      signal.removeEventListener('abort', end);
+      resolve(code ?? (ended === null ? 1 : 0));
+    });
+  });
+}

@@ -1,0 +1,82 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type DataDirectory, hasOnlyVolumes, serverPorts } from '#cluster';
+import { errorMessage } from '#machinery';
+import { removeDirectory } from '#process/host';
+import { type Logger } from '#telemetry';
+import { UserError } from '#terminal';
+import { SupervisorApi } from '../api/supervisor-api';
+import { expectVolumes, receiveVolumes } from '../backup/restored-volumes';
+import { streamFromCommand } from '../backup/volume-command';
+import { type CopyRequest, listVolumes, type LocalNode } from '../backup/volume-source';
+import { NoResponseError, type TlsOptions } from '../machine/supervisor-client';
+import { identityDirectory } from './node-process';
+
+export interface Worker {
+  readonly directory: DataDirectory;
+  readonly node: LocalNode;
+  readonly address: string;
+  /** The addresses of servers. */
+  readonly servers: readonly string[];
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Fetches the volumes that a restored backup has for this worker, and then serves its volumes to the server that takes a backup. Call it
+ * before the node agent starts, which would give pods empty volumes.
+ * @returns a function that stops it
+ */
+export async function serveVolumes(worker: Worker): Promise<() => void> {
+  const { directory, node, address, logger } = worker;
+  await fetchRestoredVolumes(worker);
+  const api = new SupervisorApi(() => tlsOf(directory, 'serving.pem'), logger);
+  api.add('backup', {
+    requests: {
+      list: () => listVolumes(directory, node.name),
+      copy: (request: CopyRequest, signal) =>
+        streamFromCommand(directory, ['node', 'volumes'], { node, request }, logger, signal),
+    },
+  });
+  await api.listen(address);
+  return () => api.close();
+}
+
+/**
+ * A new worker asks all servers. The folder `incoming` stays until each has responded, so that the next start asks again.
+ * @throws UserError if no server tells a new worker which volumes are bound to it: its pods could get empty ones
+ */
+async function fetchRestoredVolumes({ directory, node, servers, logger, signal }: Worker): Promise<void> {
+  const received = join(directory.restore, 'incoming');
+  let isNew = hasOnlyVolumes(directory.nodes);
+  if (!isNew && !existsSync(received)) return;
+  await mkdir(received, { recursive: true, mode: 0o700 });
+  const tls = tlsOf(directory, 'client.pem');
+  let isComplete = true;
+  for (const holder of servers) {
+    const receiver = { tls, name: node.name, nodes: directory.nodes, received: join(received, holder), logger, signal };
+    try {
+      if (isNew) await expectVolumes(receiver, holder);
+      isNew = false;
+      await receiveVolumes(receiver, holder);
+    } catch (error) {
+      const problem = `cannot fetch restored volumes: ${errorMessage(error)}`;
+      if (!(error instanceof NoResponseError)) throw new UserError(problem, { cause: error });
+      logger.warn(`${problem}. The next start asks again`);
+      isComplete = false;
+    }
+  }
+  if (isNew)
+    throw new UserError(
+      `no server responds on port ${serverPorts.supervisor}, which --backups needs; open it, or omit the flag`,
+    );
+  if (isComplete) await removeDirectory(directory.restore);
+}
+
+/** The node agent keeps a certificate and its key in one file. */
+function tlsOf({ root }: DataDirectory, name: 'client.pem' | 'serving.pem'): TlsOptions {
+  const read = (file: string): string => readFileSync(join(identityDirectory(root), file), 'utf8');
+  const pair = read(name);
+  return { ca: read('ca.crt'), cert: pair, key: pair };
+}

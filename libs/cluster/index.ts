@@ -1,0 +1,121 @@
+export { type AdministratorOptions, asAdministrator, readCredentials, withCluster } from './src/administrator';
+export {
+  type ClusterIdentity,
+  ensureIdentity,
+  rangesOfNamedClusters,
+  readIdentity,
+  runtimeCandidates,
+  type RuntimeOption,
+} from './src/data-directory/cluster-identity';
+export {
+  commandFor,
+  contextNameOf,
+  defaultName,
+  directoryOfName,
+  isClusterName,
+  namedDirectories,
+  nameOf,
+  pathDigest,
+  removeEmptyParent,
+} from './src/data-directory/cluster-names';
+export { ask, type ClusterReport, type ContextReport, ControlSocket } from './src/data-directory/control-socket';
+export {
+  createDataDirectory,
+  dataDirectory,
+  type DataDirectory,
+  defaultDataDirectory,
+  ensureDataDirectory,
+} from './src/data-directory/data-directory';
+export {
+  clustersFolder,
+  configHeader,
+  deletedPrefix,
+  type DirectoryContents,
+  inspectDirectory,
+  someOf,
+} from './src/data-directory/directory-contents';
+export { holderOf } from './src/data-directory/directory-holder';
+export { lockDirectory } from './src/data-directory/directory-lock';
+export { isMountedFrom, mountsBelow, unescapePath, unmountTree } from './src/data-directory/mounts';
+export { identify, isSameProcess, type ProcessIdentity } from './src/data-directory/process-identity';
+export { purge, removeFromHost, reportLeftovers, reportRemaining } from './src/data-directory/purge';
+export { removeData, type VolumeSelection } from './src/data-directory/remove-data';
+export {
+  hasNamespace,
+  isUnprivileged,
+  namespaceFolder,
+  namespaceOf,
+  namespaceVariable,
+  ownNamespace,
+} from './src/data-directory/rootless';
+export {
+  describeVolumes,
+  hasOnlyVolumes,
+  pathsIn,
+  storedVolumes,
+  volumeFolders,
+} from './src/data-directory/stored-volumes';
+export { compareVersions, nestorProgram, packageRoot, version } from './src/installation';
+export {
+  freePorts,
+  type PortProbe,
+  probePort,
+  probeThrough,
+  publisherThrough,
+  type Refusal,
+} from './src/network/free-ports';
+export {
+  type AddressRanges,
+  checkedPlan,
+  freePlanIndex,
+  isRouted,
+  networkPlan,
+  type NetworkPlan,
+  podPrefixFor,
+} from './src/network/network-plan';
+export { RotatingLog } from './src/rotating-log';
+export { gatewayTls, readKnownServers, storeAddressOf, withSelfFirst } from './src/servers/server-access';
+export {
+  defaultServerRoot,
+  isServerDirectory,
+  machineServerRoot,
+  readServerIdentity,
+  type ServerAddress,
+  serverDirectory,
+  type ServerDirectory,
+  type ServerIdentity,
+  unitFile,
+  unitRoot,
+} from './src/servers/server-directory';
+export { healthPorts, peerUrl, type ProcessName, serverPorts, storeUrl } from './src/servers/server-ports';
+export { releaseStartupMemory } from './src/startup-memory';
+export {
+  administratorAccess,
+  type AdministratorAccess,
+  type CertificateRequests,
+  type ClusterPki,
+  type ClusterState,
+  stateOnDisk,
+  writeKubeconfig,
+} from './src/state/cluster-state';
+export { hasStoreMembers, restoreStoreMembers, stateInStoreMembers } from './src/state/member-state';
+export {
+  findMembers,
+  findStore,
+  operate,
+  operateEach,
+  readTls,
+  type StoreAddress,
+  type StoreConnectionOptions,
+  toUserError,
+  trioMembers,
+} from './src/state/store-connection';
+export { StoreMembers } from './src/state/store-members';
+export { snapshotOfCluster, verifiedSnapshot } from './src/state/store-snapshot';
+export {
+  type CommandResult,
+  followSubcommand,
+  type Invocation,
+  runSubcommand,
+  type SubcommandStreams,
+} from './src/subcommand';

@@ -1,0 +1,55 @@
+import { statSync } from 'node:fs';
+import {
+  type ClosableObjectClient,
+  type ClusterAccess,
+  createKubeconfigClient,
+  KubeconfigError,
+  loadKubeconfig,
+} from '#client';
+import { hasReason } from '#machinery';
+import { UserError } from '#terminal';
+import { dataDirectory } from './data-directory/data-directory';
+
+/** Selects the cluster: that of `kubeconfig`, or by default the one in the data directory. */
+export interface AdministratorOptions {
+  readonly dataDir: string;
+  readonly kubeconfig?: string;
+}
+
+/** The server and the credentials of a kubeconfig's current context. */
+export async function readCredentials(options: AdministratorOptions): Promise<ClusterAccess> {
+  const { dataDir, kubeconfig = dataDirectory(dataDir).kubeconfig } = options;
+  if (statSync(kubeconfig, { throwIfNoEntry: false }) === undefined)
+    throw new UserError(
+      `there is no kubeconfig at ${kubeconfig}; start a cluster, or select one with --name or --kubeconfig`,
+    );
+  return loadKubeconfig({ kubeconfig, isLocal: options.kubeconfig === undefined }).catch((error: unknown) => {
+    throw error instanceof KubeconfigError ? new UserError(error.message, { cause: error }) : error;
+  });
+}
+
+/** Calls `use` with an API client that has administrator rights, and closes the client afterwards. */
+export async function asAdministrator<T>(
+  options: AdministratorOptions,
+  use: (client: ClosableObjectClient) => Promise<T>,
+): Promise<T> {
+  return withCluster(await readCredentials(options), use);
+}
+
+/** Calls `use` with an API client for the cluster, and closes the client afterwards. */
+export async function withCluster<T>(
+  access: ClusterAccess,
+  use: (client: ClosableObjectClient) => Promise<T>,
+): Promise<T> {
+  const client = createKubeconfigClient(access, { userAgent: 'nestor/v1.36.2', connections: 1 });
+  try {
+    return await use(client);
+  } catch (error) {
+    const through = access.proxyUrl === undefined ? '' : ` through the proxy ${new URL(access.proxyUrl).host}`;
+    if (hasReason(error, 'ServiceUnavailable'))
+      throw new UserError(`the cluster at ${access.server} does not respond${through}`);
+    throw error;
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,142 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import {
+  type DataDirectory,
+  hasStoreMembers,
+  isMountedFrom,
+  readIdentity,
+  runtimeCandidates,
+  type RuntimeOption,
+} from '#cluster';
+import { selectImages } from '#images';
+import { packDirectory, packFile, packTree } from '#images/tar';
+import { nodeNameOf, systemClock } from '#machinery';
+import { readPrivateFile } from '#pki';
+import { withHostMutex } from '#process';
+import { connectToDocker, RuntimeError, whileNativeWritersPause } from '#runtime';
+import { UserError } from '#terminal';
+import { ArchiveWriter, type Manifest, type SavedConfig } from './archive';
+import { imagesEntry, storeEntry } from './archive-layout';
+import { findLocalVolumes, type LocalVolume, packLocalVolumes } from './local-volumes';
+import { withStoreReader } from './store-reader';
+
+export interface ExportRequest {
+  readonly config: SavedConfig;
+  readonly runtime: RuntimeOption;
+  /** `local`: those that were not pulled from a registry. */
+  readonly images: 'local' | 'all' | 'none';
+  /** Whether to pause the containers that may write to local volumes. */
+  readonly pause: boolean;
+}
+
+/** Writes the snapshot of a running or stopped cluster. Containers are resumed, also if `write` rejects. */
+export async function exportCluster(
+  directory: DataDirectory,
+  request: ExportRequest,
+  write: (chunk: Buffer) => Promise<void>,
+  warn: (message: string) => void,
+): Promise<void> {
+  const identity = await readIdentity(directory);
+  if (identity === undefined) throw new UserError(`there is no cluster in ${directory.root}`);
+  const { name: cluster, ...ranges } = identity;
+  const runtime = request.runtime === 'auto' ? (runtimeCandidates(directory.root)[0] ?? 'docker') : request.runtime;
+  const selection =
+    request.images === 'none'
+      ? undefined
+      : await selectImages(directory.images, withHostMutex, request.images === 'all');
+  const archive = new ArchiveWriter(write);
+  await withStoreReader(directory, warn, async (readStore) => {
+    const save = async (pausedContainers?: number): Promise<void> => {
+      // Objects first: the volumes then have at least the data that the objects report.
+      const store = await readStore();
+      const volumes = await findLocalVolumes(directory);
+      await archive.begin({
+        createdAt: new Date().toISOString(),
+        ranges,
+        runtime,
+        hasStoreMembers: await hasStoreMembers(directory),
+        machineName: nodeNameOf(hostname()),
+        config: request.config,
+        volumes: volumes.length,
+        pausedContainers,
+        images: selection?.images.length ?? 0,
+      });
+      await archive.add(packFile(storeEntry, ...store));
+      await archive.add(packKeys(directory.pki));
+      await archive.add(packLocalVolumes(volumes, warn));
+    };
+    if (!request.pause) return save();
+    await whileWritersPause(directory, { cluster, runtime, volumes: await findLocalVolumes(directory) }, warn, save);
+  });
+  if (selection !== undefined && selection.images.length > 0) {
+    await archive.add([...packFile(imagesEntry, Buffer.from(JSON.stringify(selection))), packDirectory('layers')]);
+    for (const folder of selection.layerFolders) {
+      const onDevice = (path: string): void => warn(`the device ${path} is not in the snapshot`);
+      await archive.add(packTree(join(directory.images, 'layers', folder), `layers/${folder}`, { onDevice }));
+    }
+  }
+  if (request.images !== 'none') await archive.add(packRegistry(directory, warn));
+  await archive.end();
+}
+
+export async function* packKeys(pki: string): AsyncGenerator<Buffer> {
+  yield packDirectory('pki');
+  for (const entry of await readdir(pki, { withFileTypes: true })) {
+    if (entry.isDirectory() || entry.name.endsWith('.tmp')) continue;
+    yield* packFile(`pki/${entry.name}`, await readFile(join(pki, entry.name)));
+  }
+}
+
+/** The images of `nestor up --registry`. The list is read first, because a push writes it after the blobs. */
+async function* packRegistry({ root }: DataDirectory, warn: (message: string) => void): AsyncGenerator<Buffer> {
+  const list = await readPrivateFile(join(root, 'registry', 'manifests.json'));
+  if (list === undefined) return;
+  yield* [packDirectory('registry'), ...packFile('registry/manifests.json', Buffer.from(list))];
+  yield* packTree(join(root, 'registry', 'blobs'), 'registry/blobs', {
+    onDevice: (path) => warn(`${path} is no blob`),
+  });
+}
+
+/** @param work gets the number of paused containers, or undefined if the runtime cannot pause them */
+export async function whileWritersPause(
+  directory: DataDirectory,
+  {
+    cluster,
+    runtime,
+    volumes,
+  }: Pick<Manifest, 'runtime'> & { readonly cluster: string; readonly volumes: readonly LocalVolume[] },
+  warn: (message: string) => void,
+  work: (containers?: number) => Promise<void>,
+): Promise<void> {
+  if (volumes.length === 0 || runtime === 'fake') return work(0);
+  const mountInfo = process.platform === 'linux' ? await readFile('/proc/self/mountinfo', 'utf8') : '';
+  const real = (path: string): string => (existsSync(path) ? realpathSync(path) : path);
+  const directories = volumes.map((volume) => real(volume.directory));
+  const isProtected = (hostPath: string): boolean => {
+    const parts = hostPath.split('/');
+    if (!parts.includes('volume-subpaths')) return volumes.some(({ name }) => parts.includes(name));
+    // A subPath is a bind mount in the pod's folder. One that this process cannot see may belong to any volume.
+    return isMountedFrom(mountInfo, real(hostPath), directories) ?? true;
+  };
+  const native = join(directory.root, 'native');
+  if (existsSync(native)) return whileNativeWritersPause(native, isProtected, systemClock, work);
+  const docker = connectToDocker();
+  let writers: readonly string[] = [];
+  try {
+    const containers = await (async () => {
+      writers = await docker.findWriters(cluster, isProtected);
+      await docker.setPaused(writers, true);
+      return writers.length;
+    })().catch((error: unknown) => {
+      if (!(error instanceof RuntimeError)) throw error;
+      warn(`cannot pause containers: ${error.message}`);
+      return undefined;
+    });
+    await work(containers);
+  } finally {
+    if (writers.length > 0) await docker.setPaused(writers, false).finally(() => docker.close());
+    else docker.close();
+  }
+}

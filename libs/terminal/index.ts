@@ -1,0 +1,5 @@
+export { alignColumns, bytes } from './src/columns';
+export { ChildExit, UserError, withInterruption } from './src/command-exit';
+export { type OutputOptions, printJson, reserveStandardOutput } from './src/output';
+export { ProgressLine } from './src/progress-line';
+export { terminalText } from './src/terminal-text';
