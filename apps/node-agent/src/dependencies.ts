@@ -5,7 +5,7 @@ import { type ImageLogins } from '#images';
 import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger, type Registry } from '#telemetry';
-import { type PodObject } from './pods/pod-containers';
+import { type PodObject } from './pod-model/pod-containers';
 
 /** What the process provides to a node agent. */
 export interface NodeAgentDependencies extends NetworkHooks {

@@ -2,8 +2,8 @@ import { Global, Module, type Provider } from '@nestjs/common';
 import { REQUEST } from '@nestjs/core';
 import { type NodeAgentConfig, withDefaults } from './config';
 import { type NodeAgentDependencies } from './dependencies';
-import { KubeletMetrics } from './metrics/kubelet-metrics';
-import { measuredRuntime } from './metrics/measured-runtime';
+import { KubeletMetrics } from './instrumentation/kubelet-metrics';
+import { measuredRuntime } from './instrumentation/measured-runtime';
 import {
   BUS,
   CLIENT,

@@ -8,11 +8,11 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '#runtime';
-import { containerHash } from '../pods/container-hash';
-import { hashAnnotation } from '../pods/pod-action';
-import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
-import { roundAnnotation } from '../pods/restart-policy';
-import { expand } from './environment';
+import { containerHash } from '../pod-model/container-hash';
+import { expand } from '../pod-model/expand';
+import { hashAnnotation } from '../pod-model/pod-action';
+import { type ContainerSpec, findContainer, type PodObject } from '../pod-model/pod-containers';
+import { roundAnnotation } from '../pod-model/restart-policy';
 import { containerResources } from './resources';
 import { containerSecurity } from './security';
 

@@ -8,18 +8,18 @@ import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
 import { LocalNode } from '../node/local-node';
 import { ObjectReader } from '../node/object-reader';
+import { configError } from '../pod-model/errors';
 import {
   type ContainerSpec,
   type PodObject,
   supportsRecursiveReadOnly,
   wantsRecursiveReadOnly,
-} from '../pods/pod-containers';
+} from '../pod-model/pod-containers';
 import { CONFIG, INFORMERS, LOGGER, RUNTIME } from '../tokens';
 import { type MountedVolume } from '../volumes/volume';
 import { containerConfigOf, type ContainerInput } from './container-config';
 import { valueFromFile } from './env-file';
 import { environmentOf } from './environment';
-import { configError } from './errors';
 import { PodFilesystem } from './pod-filesystem';
 
 /** What the runtime's configuration of a container is made from. */

@@ -7,14 +7,14 @@ import { type ContainerRuntime, RuntimeError, type SandboxConfig } from '#runtim
 import { ImageManager, type ImageRequest } from '../images/image-manager';
 import { credentialsFor } from '../images/pull-secrets';
 import { ObjectReader } from '../node/object-reader';
-import { type ContainerSpec, fieldPathOf, type PodObject, uidOf } from '../pods/pod-containers';
+import { ContainerError } from '../pod-model/errors';
+import { type ContainerSpec, fieldPathOf, type PodObject, uidOf } from '../pod-model/pod-containers';
 import { ContainerHooks } from '../probes/container-hooks';
 import { RECORDER, RUNTIME } from '../tokens';
 import { setUpImageVolumes } from '../volumes/image-volumes';
 import { type MountedVolume } from '../volumes/volume';
 import { VolumeManager } from '../volumes/volume-manager';
 import { ContainerConfigurator } from './container-configurator';
-import { ContainerError } from './errors';
 
 export interface StartRequest {
   readonly pod: PodObject;

@@ -4,8 +4,8 @@ import { type Clock, delay } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { NodePods } from '../node/node-pods';
-import { type PodAction } from '../pods/pod-action';
-import { fieldPathOf, findContainer, type PodObject, uidOf } from '../pods/pod-containers';
+import { type PodAction } from '../pod-model/pod-action';
+import { fieldPathOf, findContainer, type PodObject, uidOf } from '../pod-model/pod-containers';
 import { ContainerHooks } from '../probes/container-hooks';
 import { CLOCK, LOGGER, RECORDER, RUNTIME } from '../tokens';
 

@@ -3,9 +3,9 @@ import fs from 'node:fs/promises';
 import { type FileKeySelector } from '#api';
 import { type DeepReadonly, goQuote } from '#machinery';
 import { type Logger } from '#telemetry';
+import { configError } from '../pod-model/errors';
 import { openInside } from '../volumes/sub-path';
 import { type MountedVolume } from '../volumes/volume';
-import { configError } from './errors';
 
 /** Largest file that is read. Containers write these files, so their size is not trusted. */
 const maximumBytes = 1 << 20;

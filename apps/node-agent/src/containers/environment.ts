@@ -1,9 +1,10 @@
 import { type EnvVar, type EnvVarSource, type FileKeySelector, type Service } from '#api';
 import { type DeepReadonly, errorMessage, isRelaxedEnvVarName } from '#machinery';
 import { type ObjectReader } from '../node/object-reader';
-import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
-import { type Allocatable, fieldValue, type PodAddresses, resourceValue } from './downward';
-import { configError } from './errors';
+import { type Allocatable, fieldValue, type PodAddresses, resourceValue } from '../pod-model/downward';
+import { configError } from '../pod-model/errors';
+import { expand } from '../pod-model/expand';
+import { type ContainerSpec, findContainer, type PodObject } from '../pod-model/pod-containers';
 import { serviceEnvironment } from './service-env';
 
 export interface EnvironmentSources {
@@ -135,15 +136,4 @@ function decode(base64: string | undefined): string | undefined {
 
 function decodeAll(data: Readonly<Record<string, string>> | undefined): Record<string, string> {
   return Object.fromEntries(Object.entries(data ?? {}).map(([key, value]) => [key, decode(value) ?? '']));
-}
-
-/**
- * Replaces `$(NAME)` by the value of the variable. `$$` is a literal `$`; references to unknown variables stay as they
- * are.
- * @param value returns undefined for an unknown variable
- */
-export function expand(input: string, value: (name: string) => string | undefined): string {
-  return input.replace(/\$(?:\$|\(([^)]*)\))/g, (match, name: string | undefined) =>
-    name === undefined ? '$' : (value(name) ?? match),
-  );
 }

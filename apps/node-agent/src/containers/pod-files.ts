@@ -1,6 +1,6 @@
 import { type HostAlias, type PodDNSConfig } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { type PodObject } from '../pods/pod-containers';
+import { type PodObject } from '../pod-model/pod-containers';
 import { type HostResolver } from './host-resolver';
 
 export interface ClusterDns {

@@ -3,13 +3,19 @@ import path from 'node:path';
 import { ignoreMissing } from '#process/host';
 import { type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
-import { type ContainerSpec, type PodObject, podText, uidOf, wantsRecursiveReadOnly } from '../pods/pod-containers';
+import { type PodAddresses } from '../pod-model/downward';
+import { configError } from '../pod-model/errors';
+import { expand } from '../pod-model/expand';
+import {
+  type ContainerSpec,
+  type PodObject,
+  podText,
+  uidOf,
+  wantsRecursiveReadOnly,
+} from '../pod-model/pod-containers';
 import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
 import { isPodDirectory, type MountedVolume, type VolumeError } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
-import { type PodAddresses } from './downward';
-import { expand } from './environment';
-import { configError } from './errors';
 import { readHostResolver } from './host-resolver';
 import { type ClusterDns, etcHosts, hostnameOf, resolvConf } from './pod-files';
 

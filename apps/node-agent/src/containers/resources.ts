@@ -1,8 +1,8 @@
 import { milliValue, parseQuantity, wholeValue, zeroQuantity } from '#machinery';
 import { containerResources as containerTotals, podRequests, qosClassOf } from '#pods';
 import { type ContainerResources } from '#runtime';
-import { type ContainerSpec, findContainer, type PodObject } from '../pods/pod-containers';
-import { enforcedPodLimits, withPodLimits } from '../pods/pod-resources';
+import { type ContainerSpec, findContainer, type PodObject } from '../pod-model/pod-containers';
+import { enforcedPodLimits, withPodLimits } from '../pod-model/pod-resources';
 
 const period = 100_000;
 const systemNodeCritical = 2_000_001_000;

@@ -4,8 +4,8 @@ import { type ImageStatus } from '#images';
 import { type DeepReadonly, goQuote } from '#machinery';
 import { userAnnotation } from '#pods';
 import { type ContainerSecurity } from '#runtime';
-import { type ContainerSpec, type PodObject, podText } from '../pods/pod-containers';
-import { configError } from './errors';
+import { configError } from '../pod-model/errors';
+import { type ContainerSpec, type PodObject, podText } from '../pod-model/pod-containers';
 
 /** The security settings of a container. They override the pod's. */
 export function containerSecurity(

@@ -3,8 +3,8 @@ import { type ImageCredentials, type ImageLogins, type ImageStatus } from '#imag
 import { type Clock, errorMessage, formatDuration, getOrCreate, goQuote } from '#machinery';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { type NodeConfig } from '../config';
-import { ContainerError } from '../containers/errors';
-import { BackOff } from '../pods/back-off';
+import { BackOff } from '../pod-model/back-off';
+import { ContainerError } from '../pod-model/errors';
 import { CLOCK, CONFIG, IMAGE_LOGINS, RUNTIME } from '../tokens';
 import { defaultPullPolicy, normalizeImage } from './image-name';
 import { isBuiltIn, isLocalDespite, isNeverPulled } from './local-images';

@@ -6,7 +6,7 @@ import { ignoreMissing } from '#process/host';
 import { type ContainerRuntime, type ContainerStatus, type PodIdentity } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
-import { type PodObject } from '../pods/pod-containers';
+import { type PodObject } from '../pod-model/pod-containers';
 import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../tokens';
 import { copyLog } from './copy-log';
 

@@ -1,7 +1,7 @@
 import { getOrCreate } from '#machinery';
 import { type DetailedContainerStats, type GroupStats, type InterfaceStats, type PodStats } from '#runtime';
+import { type Family, gaugeFamily, type Sample } from '../instrumentation/exposition';
 import { type HostInfo } from '../node/node-info';
-import { type Family, gaugeFamily, type Sample } from './exposition';
 import { type PodUsage } from './pod-usage';
 import { type Measurement } from './resource-metrics';
 

@@ -3,6 +3,7 @@ import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@ne
 import { type Clock, milliValue, parseQuantity } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type NodeConfig } from '../config';
+import { type Family } from '../instrumentation/exposition';
 import { LocalNode } from '../node/local-node';
 import { NodePods } from '../node/node-pods';
 import { CLOCK, CONFIG, RUNTIME } from '../tokens';
@@ -10,7 +11,6 @@ import { VolumeManager } from '../volumes/volume-manager';
 import { cadvisorMetrics, machineMetrics } from './cadvisor-metrics';
 import { containerFiles } from './container-files';
 import { DirectorySizes } from './directory-sizes';
-import { type Family } from './exposition';
 import { FileSystems } from './file-systems';
 import { machineDetails } from './machine-details';
 import { nodeStateMetrics } from './node-state';

@@ -1,6 +1,6 @@
 import { type ContainerStatus, type SandboxStatus } from '#runtime';
+import { type Family, gaugeFamily, type Sample } from '../instrumentation/exposition';
 import { type VolumeCount } from '../volumes/volume-manager';
-import { type Family, gaugeFamily, type Sample } from './exposition';
 import { type ClaimUsage } from './volume-usage';
 
 export interface NodeState {

@@ -1,5 +1,5 @@
 import { type MachineStats, type PodStats } from '#runtime';
-import { type Family, gaugeFamily, type Sample } from './exposition';
+import { type Family, gaugeFamily, type Sample } from '../instrumentation/exposition';
 import { type PodUsage } from './pod-usage';
 
 /** What was measured for one scrape. */

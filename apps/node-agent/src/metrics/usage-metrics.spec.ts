@@ -1,6 +1,6 @@
 import { type GroupDetails, type MachineStats, type PodStats } from '#runtime';
+import { type Family, formatFamilies } from '../instrumentation/exposition';
 import { cadvisorMetrics, machineMetrics } from './cadvisor-metrics';
-import { type Family, formatFamilies } from './exposition';
 import { type PodUsage, PodUsages } from './pod-usage';
 import { resourceMetrics, resourceScrapeError } from './resource-metrics';
 import { summaryOf } from './summary';

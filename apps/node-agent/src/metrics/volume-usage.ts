@@ -1,4 +1,4 @@
-import { type PodObject, uidOf } from '../pods/pod-containers';
+import { type PodObject, uidOf } from '../pod-model/pod-containers';
 import { isPodDirectory, type VolumeSpec } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
 import { type DirectorySizes } from './directory-sizes';

@@ -1,6 +1,6 @@
 import { Injectable, Scope } from '@nestjs/common';
 import { hostPortsConflict, hostPortsOf } from '#pods';
-import { type PodObject, uidOf } from '../pods/pod-containers';
+import { type PodObject, uidOf } from '../pod-model/pod-containers';
 
 /** A pod that is bound to this node, or still has containers on it. */
 export interface ActivePod {

@@ -1,11 +1,11 @@
 import { readSettings } from '#process';
 import { silentLogger } from '#telemetry';
 import { FakeClock, pod } from '#testing';
+import { type PodObject } from '../pod-model/pod-containers';
 import { type PodEvictor } from '../pods/eviction/pod-evictor';
 import { PressureEvictor } from '../pods/eviction/pressure-evictor';
 import { rankForEviction } from '../pods/eviction/ranking';
 import { type ResourceMeter } from '../pods/eviction/resource-meter';
-import { type PodObject } from '../pods/pod-containers';
 import { stub, testConfig } from '../testing/stubs';
 import { NodePressure, type Observations } from './node-pressure';
 import { evictionPolicyOf, evictionSettings } from './thresholds';

@@ -1,8 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { qosClassOf, untoleratedTaint } from '#pods';
 import { type NodeConfig } from '../config';
-import { isCriticalPod, type PodObject } from '../pods/pod-containers';
-import { type Verdict } from '../pods/pod-status';
+import { isCriticalPod, type PodObject } from '../pod-model/pod-containers';
+import { type Verdict } from '../pod-model/pod-status';
 import { CONFIG } from '../tokens';
 import {
   type EvictionPolicy,

@@ -9,13 +9,13 @@ import { type Logger } from '#telemetry';
 import { localPath } from '#volumes';
 import { type NodeConfig } from '../config';
 import { CLIENT, CLOCK, CONFIG, LOGGER, RANDOM, RUNTIME } from '../tokens';
-import { localVolumesDirectory } from '../volumes/local-volumes';
 import { NodeLease } from './lease';
 import { LocalNode } from './local-node';
 import { NodePressure } from './node-pressure';
 import { computeNodeStatus, type NodeHealth, nodeLabels, notReadyMessage, pressureTexts } from './node-status';
 import { isUsablePodCidr } from './pod-addresses';
 import { type PressureCondition } from './thresholds';
+import { localVolumesDirectory } from './volumes-directory';
 
 const beatMs = 10_000;
 const reportMs = 300_000;

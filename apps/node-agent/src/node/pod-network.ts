@@ -2,8 +2,8 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Clock, waitAtMost } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type NetworkHooks } from '../dependencies';
-import { type PodObject, podText } from '../pods/pod-containers';
-import { addressesOf } from '../pods/pod-status';
+import { type PodObject, podText } from '../pod-model/pod-containers';
+import { addressesOf } from '../pod-model/pod-status';
 import { CLOCK, LOGGER, NETWORK_HOOKS } from '../tokens';
 import { LocalNode } from './local-node';
 

@@ -4,7 +4,7 @@ import { type Clock, delay, waitAtMost } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
-import { type ContainerSpec, fieldPathOf, type PodObject } from '../pods/pod-containers';
+import { type ContainerSpec, fieldPathOf, type PodObject } from '../pod-model/pod-containers';
 import { CLOCK, CONFIG, LOGGER, RECORDER, RUNTIME } from '../tokens';
 import { runHook } from './prober';
 

@@ -3,9 +3,9 @@ import { type ContainerStatus as ApiContainerStatus, type Probe } from '#api';
 import { type Clock, type DeepReadonly, type Timer } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type NodeConfig } from '../config';
-import { type ProbeKey, ProbeMetrics } from '../metrics/probe-metrics';
-import { type ContainerHealth } from '../pods/pod-view';
+import { type ContainerHealth } from '../pod-model/pod-view';
 import { CLOCK, CONFIG, RANDOM, RUNTIME } from '../tokens';
+import { type ProbeKey, ProbeMetrics } from './probe-metrics';
 import { initialOutcome, type ProbeKind, type ProbeSettings, ProbeState, settingsOf } from './probe-state';
 import { type ProbeTarget, runProbe } from './prober';
 

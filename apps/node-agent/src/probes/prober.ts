@@ -1,8 +1,8 @@
 import { type IntOrString, type LifecycleHandler, type Probe } from '#api';
 import { type DeepReadonly, errorMessage, formatDuration, goQuote } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
-import { expand } from '../containers/environment';
-import { type ContainerSpec } from '../pods/pod-containers';
+import { expand } from '../pod-model/expand';
+import { type ContainerSpec } from '../pod-model/pod-containers';
 import { tcpConnect } from './dial';
 import { grpcCheck } from './grpc-action';
 import { httpGet, httpTarget } from './http-action';

@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Clock } from '#machinery';
 import { type ContainerRuntime, type LogOptions } from '#runtime';
-import { findContainer } from '../pods/pod-containers';
+import { findContainer } from '../pod-model/pod-containers';
 import { CLOCK, RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
 import { PodFinder } from './pod-finder';

@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type ContainerRuntime, type ContainerStatus } from '#runtime';
 import { NodePods } from '../node/node-pods';
-import { findContainer, type PodObject, uidOf } from '../pods/pod-containers';
+import { findContainer, type PodObject, uidOf } from '../pod-model/pod-containers';
 import { RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
 import { type Parameters } from './routes';

@@ -5,7 +5,7 @@ import { errorMessage, getOrCreate } from '#machinery';
 import { type ConnectionOrigin, type ContainerRuntime } from '#runtime';
 import { spdyServer, type SpdyStream } from '#streaming';
 import { type Logger } from '#telemetry';
-import { uidOf } from '../pods/pod-containers';
+import { uidOf } from '../pod-model/pod-containers';
 import { LOGGER, RUNTIME } from '../tokens';
 import { HttpFailure } from './http-failure';
 import { PodFinder } from './pod-finder';

@@ -2,13 +2,13 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Pod } from '#api';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger, Registry, renderMetrics } from '#telemetry';
+import { expositionType, type Family, formatFamilies } from '../instrumentation/exposition';
 import { containerScrapeError } from '../metrics/cadvisor-metrics';
-import { expositionType, type Family, formatFamilies } from '../metrics/exposition';
 import { NodeMetrics } from '../metrics/node-metrics';
 import { NodeUsage } from '../metrics/node-usage';
 import { type Measurement, resourceMetrics, resourceScrapeError } from '../metrics/resource-metrics';
 import { NodePods } from '../node/node-pods';
-import { type PodObject } from '../pods/pod-containers';
+import { type PodObject } from '../pod-model/pod-containers';
 import { ProbeManager } from '../probes/probe-manager';
 import { LOGGER, REGISTRY, RUNTIME } from '../tokens';
 

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { parseQuantity, wholeValue } from '#machinery';
 import { podLimits } from '#pods';
 import { exists } from '#process/host';
-import { containersOf, type PodObject } from '../pods/pod-containers';
+import { containersOf, type PodObject } from '../pod-model/pod-containers';
 import { volumeDirectory } from './content-volumes';
 import { applyFsGroup, openToAll } from './fs-group';
 import { hostPath } from './host-path';

@@ -1,7 +1,7 @@
 import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
 import { ignoreMissing } from '#process/host';
-import { type PodObject } from '../pods/pod-containers';
+import { type PodObject } from '../pod-model/pod-containers';
 
 const setGroupId = 0o2000;
 const readWrite = { file: 0o660, directory: 0o770 | setGroupId };

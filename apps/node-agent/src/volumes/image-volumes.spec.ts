@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ImageStatus } from '#images';
-import { type PodObject } from '../pods/pod-containers';
+import { type PodObject } from '../pod-model/pod-containers';
 import { setUpImageVolumes, tearDownImageVolumes } from './image-volumes';
 
 const podDirectory = mkdtempSync(join(tmpdir(), 'nestor-image-volumes-'));

@@ -5,7 +5,7 @@ import { type DeepReadonly } from '#machinery';
 import { type ImageVolumeSource } from '#api';
 import { ignoreMissing } from '#process/host';
 import { type ContainerRuntime } from '#runtime';
-import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
+import { type ContainerSpec, type PodObject } from '../pod-model/pod-containers';
 import { type MountedVolume } from './volume';
 
 const folder = 'kubernetes.io~image';

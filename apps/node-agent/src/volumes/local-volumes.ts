@@ -9,13 +9,13 @@ import { exists } from '#process/host';
 import { type Logger } from '#telemetry';
 import { localPath, type RemovalState } from '#volumes';
 import { type NodeConfig } from '../config';
+import { volumesFolder } from '../node/volumes-directory';
 import { CLIENT, CLOCK, CONFIG, LOGGER } from '../tokens';
 import { openToAll } from './fs-group';
 import { removeTree } from './mounts';
 
 const retryMs = 10_000;
 
-const volumesFolder = 'local-volumes';
 /** Has a `UsedVolume` for each volume that a pod has had. Not in `volumesFolder`, which may be a disk that is not mounted. */
 const recordsFolder = 'volume-records';
 
@@ -24,11 +24,6 @@ interface UsedVolume {
   readonly path: string;
   /** Where the data is. Relative to the node's directory if it is inside, so that it may move with the data directory. */
   readonly location: string;
-}
-
-/** Where a node has its volumes of the StorageClass `local-path`. */
-export function localVolumesDirectory(dataDir: string, nodeName: string): string {
-  return path.join(path.resolve(dataDir), 'nodes', nodeName, volumesFolder);
 }
 
 /**

@@ -6,8 +6,8 @@ import {
 } from '#api';
 import { resources, type AuthenticationTokenRequest } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { fieldValue, resourceValue } from '../containers/downward';
-import { findContainer } from '../pods/pod-containers';
+import { fieldValue, resourceValue } from '../pod-model/downward';
+import { findContainer } from '../pod-model/pod-containers';
 import { type PayloadFile } from './atomic-writer';
 import { type VolumeContext, type VolumeServices } from './volume';
 

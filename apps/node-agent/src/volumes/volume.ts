@@ -3,10 +3,10 @@ import { type ObjectClient } from '#client';
 import { type EventRecorder } from '#controller';
 import { type Clock, type DeepReadonly, errorMessage } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
-import { type Allocatable, type PodAddresses } from '../containers/downward';
-import { type KubeletMetrics } from '../metrics/kubelet-metrics';
+import { type KubeletMetrics } from '../instrumentation/kubelet-metrics';
 import { type ObjectReader } from '../node/object-reader';
-import { type PodObject } from '../pods/pod-containers';
+import { type Allocatable, type PodAddresses } from '../pod-model/downward';
+import { type PodObject } from '../pod-model/pod-containers';
 import { type MemoryBacking } from './memory-backing';
 import { type mount } from './mounts';
 

@@ -6,7 +6,7 @@ import { type Clock } from '#machinery';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
-import { KubeletMetrics } from '../metrics/kubelet-metrics';
+import { KubeletMetrics } from '../instrumentation/kubelet-metrics';
 import { LocalNode } from '../node/local-node';
 import { NodeModule } from '../node/node.module';
 import { ObjectReader } from '../node/object-reader';

@@ -17,7 +17,7 @@ import { type ContainerRuntime, type ContainerStatus } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
 import { NodePods } from '../../node/node-pods';
-import { type PodObject, uidOf } from '../../pods/pod-containers';
+import { type PodObject, uidOf } from '../../pod-model/pod-containers';
 import { BUS, CLOCK, CONFIG, LOGGER, RUNTIME } from '../../tokens';
 import { copyLog } from '../copy-log';
 import { dropOpenLine } from './drop-open-line';

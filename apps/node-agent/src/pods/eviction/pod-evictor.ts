@@ -1,10 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
-import { KubeletMetrics } from '../../metrics/kubelet-metrics';
+import { KubeletMetrics } from '../../instrumentation/kubelet-metrics';
 import { NodePods } from '../../node/node-pods';
+import { type PodObject, uidOf } from '../../pod-model/pod-containers';
+import { type Verdict } from '../../pod-model/pod-status';
 import { RECORDER } from '../../tokens';
-import { type PodObject, uidOf } from '../pod-containers';
-import { type Verdict } from '../pod-status';
 import { type PodWorker } from '../worker/pod-worker';
 
 /** The kubelet's `immediateEvictionGracePeriodSeconds`. */

@@ -1,8 +1,8 @@
 import { formatQuantity, parseQuantity, quantityOf, quantityToNumber, zeroQuantity } from '#machinery';
 import { podRequests } from '#pods';
-import { containersOf, type PodObject } from '../pod-containers';
 import { type Shortage } from '../../node/node-pressure';
 import { resolveAmount, signals, type StarvedResource } from '../../node/thresholds';
+import { containersOf, type PodObject } from '../../pod-model/pod-containers';
 
 /** How much of the starved resource a pod uses. */
 export interface Consumer {

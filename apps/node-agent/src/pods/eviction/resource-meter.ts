@@ -12,9 +12,9 @@ import { localUsages } from '../../metrics/volume-usage';
 import { LocalNode } from '../../node/local-node';
 import { type Observation, type Observations } from '../../node/node-pressure';
 import { type Signal, signals } from '../../node/thresholds';
+import { type PodObject, uidOf } from '../../pod-model/pod-containers';
 import { CONFIG, RUNTIME } from '../../tokens';
 import { VolumeManager } from '../../volumes/volume-manager';
-import { type PodObject, uidOf } from '../pod-containers';
 import { type Consumer } from './ranking';
 
 /**

@@ -8,9 +8,9 @@ import { DirectorySizes } from '../../metrics/directory-sizes';
 import { FileSystems } from '../../metrics/file-systems';
 import { localUsages } from '../../metrics/volume-usage';
 import { NodePods } from '../../node/node-pods';
+import { isCriticalPod, type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
 import { CLOCK, LOGGER, RUNTIME } from '../../tokens';
 import { VolumeManager } from '../../volumes/volume-manager';
-import { isCriticalPod, type PodObject, podText, uidOf } from '../pod-containers';
 import { immediateGraceSeconds, PodEvictor } from './pod-evictor';
 import { type ExceededLimit, exceededLimit, limitsContainers, limitsVolumes, type StorageUse } from './storage-limits';
 

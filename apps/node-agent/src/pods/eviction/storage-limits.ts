@@ -1,6 +1,6 @@
 import { compareQuantities, formatQuantity, goQuote, parseQuantity, quantityOf, zeroQuantity } from '#machinery';
 import { podLimits } from '#pods';
-import { type PodObject } from '../pod-containers';
+import { type PodObject } from '../../pod-model/pod-containers';
 
 const resource = 'ephemeral-storage';
 

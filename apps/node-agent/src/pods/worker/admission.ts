@@ -16,9 +16,9 @@ import {
   type ResourceAmounts,
   untoleratedTaint,
 } from '#pods';
-import { type Allocatable } from '../../containers/downward';
-import { type PodObject } from '../pod-containers';
-import { type Verdict } from '../pod-status';
+import { type Allocatable } from '../../pod-model/downward';
+import { type PodObject } from '../../pod-model/pod-containers';
+import { type Verdict } from '../../pod-model/pod-status';
 
 /** In the order in which they are checked. The others follow. */
 const checkedFirst = ['cpu', 'memory', 'ephemeral-storage'];

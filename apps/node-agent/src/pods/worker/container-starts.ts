@@ -6,15 +6,13 @@ import { type NodeConfig } from '../../config';
 import { runtimeHandlerOf, sandboxConfigOf } from '../../containers/container-config';
 import { ContainerStarter } from '../../containers/container-starter';
 import { ContainerStopper } from '../../containers/container-stopper';
-import { ContainerError } from '../../containers/errors';
 import { hostnameOf } from '../../containers/pod-files';
 import { ImageManager } from '../../images/image-manager';
-import { CLOCK, CONFIG, RANDOM, RECORDER, RUNTIME } from '../../tokens';
-import { type MountedVolume } from '../../volumes/volume';
-import { BackOff, retryDelay } from '../back-off';
-import { hashOfContainer } from '../container-hash';
-import { type Decision, type PodAction } from '../pod-action';
-import { fieldPathOf, findContainer, type PodObject, podText, uidOf } from '../pod-containers';
+import { BackOff, retryDelay } from '../../pod-model/back-off';
+import { hashOfContainer } from '../../pod-model/container-hash';
+import { ContainerError } from '../../pod-model/errors';
+import { type Decision, type PodAction } from '../../pod-model/pod-action';
+import { fieldPathOf, findContainer, type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
 import {
   activeSandbox,
   isRestartedWithOthers,
@@ -22,7 +20,9 @@ import {
   type PodView,
   runningTargetOf,
   type Waiting,
-} from '../pod-view';
+} from '../../pod-model/pod-view';
+import { CLOCK, CONFIG, RANDOM, RECORDER, RUNTIME } from '../../tokens';
+import { type MountedVolume } from '../../volumes/volume';
 import { type PodWorker } from './pod-worker';
 
 /** The failed starts of one pod's containers, by name. */

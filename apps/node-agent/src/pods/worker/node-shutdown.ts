@@ -1,6 +1,6 @@
 import { type Clock, waitAtMost } from '#machinery';
-import { isCriticalPod } from '../pod-containers';
-import { type Verdict } from '../pod-status';
+import { isCriticalPod } from '../../pod-model/pod-containers';
+import { type Verdict } from '../../pod-model/pod-status';
 import { type PodWorker } from './pod-worker';
 
 /** How long pods may take to end when the machine shuts down. */

@@ -4,10 +4,10 @@ import { LocalNode } from '../../node/local-node';
 import { NodePods } from '../../node/node-pods';
 import { NodePressure } from '../../node/node-pressure';
 import { extendedResources, nodeLabels } from '../../node/node-status';
+import { BackOff } from '../../pod-model/back-off';
+import { type PodObject, uidOf } from '../../pod-model/pod-containers';
+import { type Verdict } from '../../pod-model/pod-status';
 import { CONFIG } from '../../tokens';
-import { BackOff } from '../back-off';
-import { type PodObject, uidOf } from '../pod-containers';
-import { type Verdict } from '../pod-status';
 import { admitPod } from './admission';
 import { sysctlCheck } from './sysctls';
 

@@ -1,8 +1,8 @@
 import { type PodStatus } from '#api';
 import { isPodTerminal } from '#pods';
-import { type PodObject } from '../pod-containers';
-import { type Verdict } from '../pod-status';
-import { type PodView } from '../pod-view';
+import { type PodObject } from '../../pod-model/pod-containers';
+import { type Verdict } from '../../pod-model/pod-status';
+import { type PodView } from '../../pod-model/pod-view';
 
 /** The stages of a pod on its node, and where each event leads from them. Other events leave the stage as it is. */
 const stages = {

@@ -8,12 +8,12 @@ import { ContainerStopper } from '../../containers/container-stopper';
 import { PodFilesystem } from '../../containers/pod-filesystem';
 import { LocalNode } from '../../node/local-node';
 import { PodAddressPool } from '../../node/pod-addresses';
+import { hashOfContainer } from '../../pod-model/container-hash';
+import { fieldPathOf, findContainer, type PodObject, uidOf } from '../../pod-model/pod-containers';
+import { activeSandbox, type PodView } from '../../pod-model/pod-view';
+import { currentRound } from '../../pod-model/restart-policy';
 import { ProbeManager } from '../../probes/probe-manager';
 import { CLOCK, RECORDER, RUNTIME } from '../../tokens';
-import { hashOfContainer } from '../container-hash';
-import { fieldPathOf, findContainer, type PodObject, uidOf } from '../pod-containers';
-import { activeSandbox, type PodView } from '../pod-view';
-import { currentRound } from '../restart-policy';
 import { ContainerStarts } from './container-starts';
 import { type PodWorker } from './pod-worker';
 

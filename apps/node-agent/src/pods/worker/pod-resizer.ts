@@ -5,8 +5,8 @@ import { type ContainerResources, type ContainerRuntime, type ContainerStatus } 
 import { containerResources, podCgroupResources } from '../../containers/resources';
 import { type LocalNode } from '../../node/local-node';
 import { type NodePods } from '../../node/node-pods';
-import { containersOf, type ContainerSpec, type PodObject, uidOf } from '../pod-containers';
-import { reportedPodResources, withPodLimits } from '../pod-resources';
+import { containersOf, type ContainerSpec, type PodObject, uidOf } from '../../pod-model/pod-containers';
+import { reportedPodResources, withPodLimits } from '../../pod-model/pod-resources';
 import {
   type Allocation,
   amountOf,
@@ -16,7 +16,7 @@ import {
   type ResizeState,
   type Resources,
   withAllocation,
-} from '../resources';
+} from '../../pod-model/resources';
 import { exceededCapacity } from './admission';
 import { type PodAdmission } from './pod-admission';
 import { resizeMessage } from './resize-message';

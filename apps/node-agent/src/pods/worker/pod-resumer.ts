@@ -9,8 +9,8 @@ import { sandboxConfigOf } from '../../containers/container-config';
 import { ContainerConfigurator } from '../../containers/container-configurator';
 import { hostnameOf } from '../../containers/pod-files';
 import { LocalNode } from '../../node/local-node';
+import { findContainer, type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
 import { CONFIG, LOGGER, RUNTIME } from '../../tokens';
-import { findContainer, type PodObject, podText, uidOf } from '../pod-containers';
 
 /**
  * Continues the simulated containers of a pod, which ended with the process that simulated them. The pod's status describes them. Otherwise

@@ -1,4 +1,4 @@
-import { type ContainerSpec, type PodObject } from '../pod-containers';
+import { type ContainerSpec, type PodObject } from '../../pod-model/pod-containers';
 
 /** The kubelet's event message: JSON with fields in the order of its Go structs. */
 export function resizeMessage(

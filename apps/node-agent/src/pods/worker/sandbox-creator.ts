@@ -15,9 +15,9 @@ import { NodePods } from '../../node/node-pods';
 import { networkNotReady } from '../../node/node-status';
 import { PodAddressPool } from '../../node/pod-addresses';
 import { PodNetwork } from '../../node/pod-network';
+import { type PodObject } from '../../pod-model/pod-containers';
+import { addressesOf } from '../../pod-model/pod-status';
 import { CLIENT, CONFIG, RECORDER, RUNTIME } from '../../tokens';
-import { type PodObject } from '../pod-containers';
-import { addressesOf } from '../pod-status';
 import { type PodWorker } from './pod-worker';
 import { checkAppArmor, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
 

@@ -4,8 +4,8 @@ import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
 import { backoffMs, type Clock, type DeepReadonly, findCondition, hasReason, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
+import { type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
 import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../tokens';
-import { type PodObject, podText, uidOf } from '../pod-containers';
 
 interface Entry {
   pod: PodObject;

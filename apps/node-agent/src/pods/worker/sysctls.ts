@@ -1,8 +1,8 @@
 import { goQuote } from '#machinery';
 import { safeSysctls } from '#pods';
 import { SettingsError, type SettingsTable } from '#process';
-import { type PodObject } from '../pod-containers';
-import { type Verdict } from '../pod-status';
+import { type PodObject } from '../../pod-model/pod-containers';
+import { type Verdict } from '../../pod-model/pod-status';
 
 export const sysctlSettings = {
   ALLOWED_UNSAFE_SYSCTLS: {

@@ -1,6 +1,6 @@
 import { type EventRecorder } from '#controller';
 import { type ContainerRuntime, type RuntimeInfo } from '#runtime';
-import { containersOf, type PodObject, uidOf } from '../pod-containers';
+import { containersOf, type PodObject, uidOf } from '../../pod-model/pod-containers';
 
 type Support = Pick<RuntimeInfo, 'appArmor' | 'hasSelinux'>;
 

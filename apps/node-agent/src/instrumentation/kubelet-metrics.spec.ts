@@ -1,12 +1,12 @@
 import { createFakeRuntime } from '#runtime';
 import { Registry } from '#telemetry';
 import { FakeClock } from '#testing';
+import { nodeStateMetrics } from '../metrics/node-state';
+import { ProbeMetrics } from '../probes/probe-metrics';
 import { AgentHarness } from '../testing/agent-harness';
 import { formatFamilies } from './exposition';
 import { KubeletMetrics } from './kubelet-metrics';
 import { measuredRuntime } from './measured-runtime';
-import { nodeStateMetrics } from './node-state';
-import { ProbeMetrics } from './probe-metrics';
 
 test('counts calls of the runtime, and failures', async () => {
   const clock = new FakeClock();

@@ -1,6 +1,6 @@
 import { getOrCreate } from '#machinery';
-import { type ProbeResult } from '../probes/probe-state';
-import { type Family, type Sample } from './exposition';
+import { type Family, type Sample } from '../instrumentation/exposition';
+import { type ProbeResult } from './probe-state';
 
 /** A probe of a container, whichever instance of the container runs. */
 export interface ProbeKey {

@@ -1,8 +1,8 @@
 import { goQuote, parseQuantity } from '#machinery';
-import { type ContainerSpec, type PodObject } from '../pods/pod-containers';
-import { withPodLimits } from '../pods/pod-resources';
-import { addressesOf } from '../pods/pod-status';
-import { type NodeProperties } from '../pods/pod-view';
+import { type ContainerSpec, type PodObject } from './pod-containers';
+import { withPodLimits } from './pod-resources';
+import { addressesOf } from './pod-status';
+import { type NodeProperties } from './pod-view';
 
 /** Known to the agent before they are in the status of the pod. */
 export interface PodAddresses extends Pick<NodeProperties, 'hostIp' | 'ipv6Of'> {
