@@ -5,6 +5,7 @@ import { DatabaseModule } from './database/database.module';
 import { HistoryModule } from './history/history.module';
 import { NamespacesModule } from './namespaces/namespaces.module';
 import { PortForwardsModule } from './port-forwards/port-forwards.module';
+import { ProxyModule } from './proxy/proxy.module';
 import { ServerModule } from './server/server.module';
 import { SessionsModule } from './sessions/sessions.module';
 
@@ -13,6 +14,7 @@ import { SessionsModule } from './sessions/sessions.module';
     DatabaseModule,
     SessionsModule,
     ClusterModule,
+    ProxyModule,
     CausesModule,
     HistoryModule,
     NamespacesModule,

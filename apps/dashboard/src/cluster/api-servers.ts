@@ -6,8 +6,7 @@ import { WebSocket } from 'ws';
 import { InjectConfig } from '#controller';
 import { ApiError, genericServerResponse, isObject, serviceUnavailable, unauthorized } from '#machinery';
 import { type DashboardConfig } from '../config';
-import { type SessionUser } from '../sessions/session';
-import { type Credentials } from './credentials';
+import { type Credentials, type SessionUser } from './credentials';
 import { parseBody } from './parse-body';
 
 export interface ClusterRequest {

@@ -12,3 +12,8 @@ export interface TokenCredentials {
     readonly refreshToken?: string;
   };
 }
+
+export interface SessionUser {
+  readonly name: string;
+  readonly groups: readonly string[];
+}

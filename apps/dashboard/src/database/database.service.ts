@@ -3,9 +3,9 @@ import { type DataSource, type EntityTarget, type ObjectLiteral, type Repository
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { type Database, openDatabase } from '#postgres';
 import { type DashboardConfig } from '../config';
-import { SessionEntity } from '../sessions/session.entity';
-import { SignInLinkEntity } from '../sessions/sign-in-link.entity';
 import { migrations } from './migrations';
+import { SessionEntity } from './session.entity';
+import { SignInLinkEntity } from './sign-in-link.entity';
 
 /** The application's schema. Available from `onModuleInit` until all requests have ended. */
 @Injectable()

@@ -2,10 +2,10 @@ import { Controller, Get, Query, Res } from '@nestjs/common';
 import { type FastifyReply } from 'fastify';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { forbidden } from '#machinery';
+import { AccessReviews, type ListedResource } from '../sessions/access-reviews';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { allPages, changeCells, changeColumns, csvFile, eventCells, eventColumns } from './export';
-import { AccessReviews, type ListedResource } from '../cluster/access-reviews';
 import { continueToken, type HistoryQuery, readHistoryQuery } from './history-query';
 import { HistoryReader, type Page, type RecordedResource, type UsageRow } from './history-reader.service';
 

@@ -1,6 +1,6 @@
 import { type ObjectClient } from '#client';
 import { type ControllerDependencies } from '#controller';
-import { type AccessReviews } from '../cluster/access-reviews';
+import { type AccessReviews } from '../sessions/access-reviews';
 import { type Session } from '../sessions/session';
 import { OwnNamespaces } from './own-namespaces';
 

@@ -2,8 +2,9 @@ import { Injectable } from '@nestjs/common';
 import { resources, type RoleBinding } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { type DeepReadonly } from '#machinery';
-import { AccessReviews } from '../cluster/access-reviews';
-import { type Session, type SessionUser } from '../sessions/session';
+import { type SessionUser } from '../cluster/credentials';
+import { AccessReviews } from '../sessions/access-reviews';
+import { type Session } from '../sessions/session';
 
 const MAX_BINDINGS = 5_000;
 /** Each one costs an access review. */

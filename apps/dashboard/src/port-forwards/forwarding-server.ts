@@ -6,8 +6,8 @@ import { type Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { ApiError, errorMessage, tooManyRequests } from '#machinery';
 import { type KeyPair } from '#pki';
-import { headOf } from '../cluster/headers';
 import { type DashboardConfig } from '../config';
+import { headOf } from '../proxy/headers';
 import { headersForBrowser, headersForPod } from './forwarded-headers';
 
 /** Opens a connection to the pod for one request. Rejects with `ApiError` if its sender may not use the port. */

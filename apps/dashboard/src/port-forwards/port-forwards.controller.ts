@@ -1,6 +1,6 @@
 import { Controller, Delete, Get, HttpCode, Param, Post } from '@nestjs/common';
 import { badRequest, isObject } from '#machinery';
-import { JsonBody } from '../server/json-body';
+import { JsonBody } from '../json-body';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { type PodPort } from './pod-connection';

@@ -4,10 +4,10 @@ import { Injectable } from '@nestjs/common';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { badRequest, forbidden, notFound, type Timer, tooManyRequests } from '#machinery';
 import { ApiServers } from '../cluster/api-servers';
-import { SessionStreams } from '../cluster/session-streams';
 import { type DashboardConfig } from '../config';
 import { type Session } from '../sessions/session';
 import { SessionFinder } from '../sessions/session-finder';
+import { SessionStreams } from '../sessions/session-streams';
 import { ForwardingServer } from './forwarding-server';
 import { connectToPod, type PodPort } from './pod-connection';
 

@@ -2,13 +2,13 @@ import { Injectable } from '@nestjs/common';
 import { In, LessThan, MoreThan, type Repository } from 'typeorm';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { storableJson, storableText } from '#postgres';
-import { type Credentials } from '../cluster/credentials';
+import { type Credentials, type SessionUser } from '../cluster/credentials';
 import { type DashboardConfig } from '../config';
 import { DatabaseService } from '../database/database.service';
+import { SessionEntity } from '../database/session.entity';
+import { SignInLinkEntity } from '../database/sign-in-link.entity';
 import { createSecret, digestOf, SecretBox } from './secret-box';
-import { SessionEntity } from './session.entity';
-import { SignInLinkEntity } from './sign-in-link.entity';
-import { type Session, type SessionUser } from './session';
+import { type Session } from './session';
 
 const SESSION_MS = 12 * 3_600_000;
 const LINK_MS = 5 * 60_000;

@@ -1,9 +1,4 @@
-import { type Credentials } from '../cluster/credentials';
-
-export interface SessionUser {
-  readonly name: string;
-  readonly groups: readonly string[];
-}
+import { type Credentials, type SessionUser } from '../cluster/credentials';
 
 /** A signed-in browser. */
 export interface Session {

@@ -1,8 +1,10 @@
 import { Global, Module } from '@nestjs/common';
 import { APP_GUARD } from '@nestjs/core';
+import { AccessReviews } from './access-reviews';
 import { SessionCookie } from './cookie';
 import { OidcController } from './oidc.controller';
 import { OidcService } from './oidc.service';
+import { SessionStreams } from './session-streams';
 import { SessionController } from './session.controller';
 import { SessionFinder } from './session-finder';
 import { SessionGuard } from './session.guard';
@@ -18,9 +20,11 @@ import { SignInService } from './sign-in.service';
     OidcService,
     SessionFinder,
     SessionStore,
+    SessionStreams,
+    AccessReviews,
     SignInService,
     { provide: APP_GUARD, useClass: SessionGuard },
   ],
-  exports: [SessionFinder, SessionStore],
+  exports: [AccessReviews, SessionFinder, SessionStore, SessionStreams],
 })
 export class SessionsModule {}

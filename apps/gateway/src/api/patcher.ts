@@ -42,8 +42,8 @@ import {
 import { type Expected, decodeObject } from '../core/codec/decode-body';
 import { parseYamlBody } from '../core/codec/parse-text';
 import { checkName, checkNamespace, expectedOf } from '../core/codec/request-checks';
+import { nextStep, runPaced } from '../core/pacing';
 import { type ApiRequest } from '../core/request/api-request';
-import { nextStep, runPaced } from '../core/request/pacing';
 import { type WriteContext } from '../core/request/write-context';
 import { ConvertedObjects } from '../core/resources/converted-objects';
 import { type ServedResource } from '../core/resources/served-resource';

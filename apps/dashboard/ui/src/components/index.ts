@@ -8,6 +8,7 @@ export { Menu } from './menu';
 export { Notice } from './notice';
 export { onDemand } from './on-demand';
 export { OptionSearch } from './option-search';
+export { Section } from './section';
 export { Spinner } from './spinner';
 export { Status } from './status';
 export { type Tone, isPartlyReady, statusTone } from './status-tone';

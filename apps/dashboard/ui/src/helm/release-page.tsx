@@ -1,12 +1,11 @@
 import { useMemo, useState } from 'react';
 import { nameOfType } from '../cluster';
-import { Notice, Spinner, Tabs } from '../components';
+import { Notice, Section, Spinner, Tabs } from '../components';
 import { useMessages } from '../i18n';
 import { type Discovery, type KubernetesObject } from '../kubernetes';
 import { useCluster } from '../kubernetes-react';
 import { BlockView } from '../object/details/block-view';
 import { link, type Value } from '../object/details/model';
-import { Section } from '../object/section';
 import { Link, navigate, type ReleaseAddress, releasePath, replaceQuery, useLocation } from '../router';
 import { usePageTitle } from '../router/page-title';
 import { TextDiff } from '../tools/diff/text-diff';

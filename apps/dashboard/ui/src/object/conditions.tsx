@@ -1,8 +1,7 @@
-import { Age, Status, type Tone } from '../components';
+import { Age, Section, Status, type Tone } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { conditionTone } from './condition-tone';
-import { Section } from './section';
 
 const messages = defineMessages({
   en: { title: 'Conditions', type: 'Condition', reason: 'Reason', message: 'Message', since: 'Since' },

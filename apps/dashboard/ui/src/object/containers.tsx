@@ -1,10 +1,9 @@
 import { type Container, type ContainerStatus, type Pod } from '../api-types';
-import { Age, Status } from '../components';
+import { Age, Section, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { describeState } from './container-state';
 import { podSpecOf } from './references';
-import { Section } from './section';
 
 const messages = defineMessages({
   en: {

@@ -1,9 +1,8 @@
 import { useState } from 'react';
-import { Button } from '../components';
+import { Button, Section } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { type DataEntry, dataOf } from './data-entries';
-import { Section } from './section';
 
 const messages = defineMessages({
   en: {

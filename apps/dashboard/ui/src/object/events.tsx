@@ -1,9 +1,8 @@
 import { type ClusterEvent } from '../api-types';
-import { Age, Status } from '../components';
+import { Age, Section, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
-import { Section } from './section';
 
 const messages = defineMessages({
   en: {

@@ -1,10 +1,9 @@
 import { type ReactNode, useMemo, useState } from 'react';
-import { Button } from '../components';
+import { Button, Section } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
 import { Cell, layOutColumns, shownText, useColumnTitle } from '../resource-list';
-import { Section } from './section';
 
 const messages = defineMessages({
   en: {

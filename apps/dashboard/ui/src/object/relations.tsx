@@ -1,8 +1,7 @@
-import { Icon, Status, isPartlyReady, statusTone } from '../components';
+import { Icon, isPartlyReady, Section, Status, statusTone } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { Link } from '../router';
-import { Section } from './section';
 import { type RelatedGroup } from './related-object';
 import { useRelated } from './use-related';
 

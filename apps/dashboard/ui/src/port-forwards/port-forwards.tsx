@@ -1,10 +1,9 @@
 import { type FormEvent, useState } from 'react';
 import { type Pod } from '../api-types';
-import { Button, Field, Notice, Spinner } from '../components';
+import { Button, Field, Notice, Section, Spinner } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject, type ResourceType } from '../kubernetes';
 import { useCluster, useFeed } from '../kubernetes-react';
-import { Section } from '../object/section';
 import { Link, objectPath } from '../router';
 import { usePageTitle } from '../router/page-title';
 import { podsOf } from '../tools/common/pods-of';

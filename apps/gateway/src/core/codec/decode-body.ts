@@ -16,9 +16,9 @@ import {
   unregistered,
   unsupportedMediaType,
 } from '#machinery';
+import { nextStep } from '../pacing';
 import { type ApiRequest } from '../request/api-request';
 import { type FieldValidation } from '../request/options';
-import { nextStep } from '../request/pacing';
 import { knownMediaTypes, protobufMediaType } from '../request/media-types';
 import { otherCustom, otherKind, otherSchema } from './other-kinds';
 import { parseAhead } from './parse-text';

@@ -11,7 +11,7 @@ import {
   Semaphore,
   YamlSyntaxError,
 } from '#machinery';
-import { largeBytes, nextStep } from '../request/pacing';
+import { largeBytes, nextStep } from '../pacing';
 import { type YamlOutcome } from './yaml-thread';
 
 const longestImmediate = 1024;

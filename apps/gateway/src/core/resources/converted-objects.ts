@@ -1,5 +1,5 @@
 import { type DeepReadonly, encodeJson, type KubernetesObject, type Steps } from '#machinery';
-import { runPaced } from '../request/pacing';
+import { runPaced } from '../pacing';
 
 /** Interrupts a computation that needs an object in another version, which only a webhook can convert. */
 class ConversionNeeded extends Error {

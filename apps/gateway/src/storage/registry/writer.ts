@@ -19,7 +19,7 @@ import {
 } from '#machinery';
 import { type GatewayConfig } from '../../config';
 import { type VersionedObject, versioned } from '../../core/cache/versioned-object';
-import { largeBytes, nextStep, runPaced } from '../../core/request/pacing';
+import { largeBytes, nextStep, runPaced } from '../../core/pacing';
 import { type WriteContext, strategyContext } from '../../core/request/write-context';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { CLOCK, CONFIG, RANDOM } from '../../core/tokens';

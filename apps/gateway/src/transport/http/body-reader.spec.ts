@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { FakeClock } from '#testing';
-import { nextStep } from '../../core/request/pacing';
+import { nextStep } from '../../core/pacing';
 import { maximumRequestMs } from '../../core/request/request-timeout';
 import { HttpBody, maximumBodyBytes } from './body-reader';
 import { LargeBodies } from './large-bodies';

@@ -1,6 +1,6 @@
 import { badRequest, type Clock, requestEntityTooLarge, requestTimeout } from '#machinery';
+import { largeBytes, nextStep } from '../../core/pacing';
 import { type RequestBody } from '../../core/request/api-request';
-import { largeBytes, nextStep } from '../../core/request/pacing';
 import { maximumRequestMs } from '../../core/request/request-timeout';
 import { type Exchange } from './exchange';
 import { type BodyClaim, type LargeBodies } from './large-bodies';

@@ -8,9 +8,9 @@ import { ProxyModule } from '../../extensions/proxy/proxy.module';
 import { StorageModule } from '../../storage/storage.module';
 import { FlowControlModule } from '../flow-control/flow-control.module';
 import { PodStreams } from '../streams/pod-streams';
-import { UpgradeProxy } from '../streams/upgrade-proxy';
 import { HttpAdapter } from './http-adapter';
 import { ServerService } from './server.service';
+import { UpgradeProxy } from './upgrade-proxy';
 
 /** The HTTPS server. Requests take no Nest route, since the gateway parses their paths (docs/adr/0038-where-nest-is-not-used.md). */
 @Module({

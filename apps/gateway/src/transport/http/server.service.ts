@@ -15,9 +15,9 @@ import { type GatewayConfig } from '../../config';
 import { GatewayStatus } from '../../core/gateway-status';
 import { GatewayMetrics } from '../../core/metrics/gateway-metrics';
 import { CLOCK, CONFIG, LOGGER } from '../../core/tokens';
-import { UpgradeProxy } from '../streams/upgrade-proxy';
 import { HttpAdapter } from './http-adapter';
 import { Listener } from './server';
+import { UpgradeProxy } from './upgrade-proxy';
 
 /** Time for pending requests on stop. */
 export const drainMs = 5000;

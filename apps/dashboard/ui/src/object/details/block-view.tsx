@@ -1,8 +1,7 @@
 import { Fragment, type ReactNode, useState } from 'react';
-import { Button } from '../../components';
+import { Button, Section } from '../../components';
 import { useMessages } from '../../i18n';
 import { Link, objectPath } from '../../router';
-import { Section } from '../section';
 import { type Block, isEmpty, type Value } from './model';
 import { words } from './words';
 

@@ -1,7 +1,7 @@
 import type * as api from '#api';
 import { type KubernetesObject } from '../../kubernetes';
 import { type Gateway, type GatewayReference, type Route, type RouteMatch } from '../../api-types';
-import { selectorText } from '../../tools/actions/workload';
+import { selectorText } from '../../tools/common/workload';
 import { type Block, type Describe, line, link, type Lookup, type Value } from './model';
 import { type Words } from './words';
 

@@ -1,5 +1,5 @@
 import { type AccessRequest, type ResourceType } from '../../kubernetes';
-import { type ActionObject } from './workload';
+import { type ActionObject } from '../common/workload';
 
 export type ActionId =
   | 'scale'

@@ -1,6 +1,6 @@
 import { type ResourceType } from '../../kubernetes';
+import { type ActionObject } from '../common/workload';
 import { type ActionRequests } from './requests';
-import { type ActionObject } from './workload';
 
 /** What the dialog of an action gets. */
 export interface ActionDialogContext {

@@ -1,5 +1,5 @@
 import { type KubernetesObject } from '../../kubernetes';
-import { type LabelSelector, type PodSpec, selects } from './workload';
+import { type LabelSelector, type PodSpec, selects } from '../common/workload';
 
 export interface Pod extends KubernetesObject {
   spec: PodSpec;

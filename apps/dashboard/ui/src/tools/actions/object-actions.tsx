@@ -4,10 +4,10 @@ import { defineMessages, useMessages } from '../../i18n';
 import { type AccessRequest, type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useAccess, useCluster } from '../../kubernetes-react';
 import { RequestError } from '../common/request-error';
+import { type ActionObject } from '../common/workload';
 import { type ActionId, actionsOf } from './actions';
 import { type ActionDialogContext } from './context';
 import { ActionRequests } from './requests';
-import { type ActionObject } from './workload';
 
 const messages = defineMessages({
   en: {

@@ -1,6 +1,6 @@
 import { type KubernetesClient, type KubernetesObject, type ResourceType } from '../../kubernetes';
+import { type ActionObject } from '../common/workload';
 import { type Revision } from './revisions';
-import { type ActionObject } from './workload';
 
 const at = ({ metadata: { namespace, name } }: KubernetesObject) => ({ namespace, name });
 

@@ -1,5 +1,5 @@
 import { type KubernetesObject, patchTypes, type ResourceType } from '../../kubernetes';
-import { type ActionObject, type PodTemplate } from './workload';
+import { type ActionObject, type PodTemplate } from '../common/workload';
 
 /** One revision in the rollout history of a workload. */
 export interface Revision {

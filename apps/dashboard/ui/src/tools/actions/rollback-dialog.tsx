@@ -4,11 +4,11 @@ import { Age, Notice, Spinner } from '../../components';
 import { defineMessages, useMessages } from '../../i18n';
 import { useCluster, useFeed } from '../../kubernetes-react';
 import { RequestError } from '../common/request-error';
+import { selectorText } from '../common/workload';
 import { TextDiff } from '../diff/text-diff';
 import { ActionDialog } from './action-dialog';
 import { type ActionDialogContext } from './context';
 import { type Revision, revisionResource, revisionsOf } from './revisions';
-import { selectorText } from './workload';
 
 const messages = defineMessages({
   en: {

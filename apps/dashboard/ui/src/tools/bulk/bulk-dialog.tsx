@@ -7,7 +7,7 @@ import { useCluster } from '../../kubernetes-react';
 import { type BulkActionId } from '../actions/actions';
 import { useDeletionWarning } from '../actions/deletion-warning';
 import { ActionRequests } from '../actions/requests';
-import { type ActionObject } from '../actions/workload';
+import { type ActionObject } from '../common/workload';
 import { replicasOf } from './replicas';
 import { type Outcome, runBulk } from './run-bulk';
 

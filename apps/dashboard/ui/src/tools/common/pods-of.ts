@@ -1,5 +1,5 @@
 import { type KubernetesObject, type ResourceType, type Selection } from '../../kubernetes';
-import { type LabelSelector, selectorText } from '../actions/workload';
+import { type LabelSelector, selectorText } from './workload';
 
 interface Selecting extends KubernetesObject {
   spec?: { selector?: LabelSelector | Record<string, string> };

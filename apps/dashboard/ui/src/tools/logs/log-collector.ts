@@ -1,5 +1,5 @@
 import { type KubernetesClient, type KubernetesObject } from '../../kubernetes';
-import { type PodSpec } from '../actions/workload';
+import { type PodSpec } from '../common/workload';
 import { ContainerLog, type LogOptions } from './container-log';
 import { type LogBuffer } from './log-buffer';
 import { type LogSource } from './log-line';

@@ -6,7 +6,7 @@ import { defineMessages, useMessages } from '../../i18n';
 import { Command, type CommandEnd, type KubernetesObject, type ResourceType } from '../../kubernetes';
 import { useAccess, useCluster } from '../../kubernetes-react';
 import { useTheme } from '../../theme';
-import { type PodSpec } from '../actions/workload';
+import { type PodSpec } from '../common/workload';
 import { terminalTheme } from './terminal-theme';
 
 const messages = defineMessages({

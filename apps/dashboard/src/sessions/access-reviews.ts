@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import { ApiServers } from './api-servers';
-import { type Session } from '../sessions/session';
+import { ApiServers } from '../cluster/api-servers';
+import { type Session } from './session';
 
 export interface ListedResource {
   readonly group: string;

@@ -14,9 +14,9 @@ import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
 import { Aggregator } from '../../extensions/aggregation/aggregator';
 import { ProxyHandler } from '../../extensions/proxy/proxy-handler';
-import { type HttpAdapter } from '../http/http-adapter';
-import { isWebSocket, refusal, type Upgrade } from './negotiate';
-import { isStreamed, PodStreams } from './pod-streams';
+import { isWebSocket, refusal, type Upgrade } from '../streams/negotiate';
+import { isStreamed, PodStreams } from '../streams/pod-streams';
+import { type HttpAdapter } from './http-adapter';
 import { respondByWebSocket } from './websocket-response';
 
 const switchingProtocols = 101;

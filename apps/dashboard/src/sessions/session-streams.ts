@@ -2,7 +2,7 @@ import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { type Timer, tooManyRequests } from '#machinery';
 import { Gauge } from '#telemetry';
-import { SessionStore } from '../sessions/session-store';
+import { SessionStore } from './session-store';
 
 const MAX_OF_SESSION = 250;
 const CHECK_MS = 60_000;

@@ -5,14 +5,14 @@ import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
 import { type ControllerDependencies, InjectConfig, InjectDependencies } from '#controller';
 import { ApiError, forbidden, internalError, notFound, unauthorized } from '#machinery';
+import { ApiServers } from '../cluster/api-servers';
 import { type DashboardConfig } from '../config';
 import { isSameOrigin } from '../sessions/origin';
 import { type Session } from '../sessions/session';
 import { SessionFinder } from '../sessions/session-finder';
-import { ApiServers } from './api-servers';
+import { SessionStreams } from '../sessions/session-streams';
 import { headOf, responseHeadersOf, handshakeHeadersOf, upgradeHeadersOf } from './headers';
 import { prefix } from './proxy.controller';
-import { SessionStreams } from './session-streams';
 
 interface Upgraded {
   readonly response: IncomingMessage;

@@ -3,11 +3,11 @@ import { pipeline } from 'node:stream/promises';
 import { All, Controller, Req, Res } from '@nestjs/common';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { forbidden } from '#machinery';
+import { ApiServers } from '../cluster/api-servers';
 import { type Session } from '../sessions/session';
+import { SessionStreams } from '../sessions/session-streams';
 import { CurrentSession } from '../sessions/session.guard';
-import { ApiServers } from './api-servers';
 import { responseHeadersOf, requestHeadersOf } from './headers';
-import { SessionStreams } from './session-streams';
 
 export const prefix = '/kubernetes';
 

@@ -2,12 +2,12 @@ import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type WebSocket } from 'ws';
 import { badRequest, genericServerResponse } from '#machinery';
-import { type RenderOptions } from '../http/render';
-import { frameHeaderBytes, streamWatch } from '../http/watch-response';
 import { offerOf, watchRepresentation } from '../../core/request/accept';
 import { type ApiResult } from '../../core/request/api-result';
-import { acceptWebSocket } from './accept-web-socket';
-import { offeredProtocols, type Upgrade } from './negotiate';
+import { acceptWebSocket } from '../streams/accept-web-socket';
+import { offeredProtocols, type Upgrade } from '../streams/negotiate';
+import { type RenderOptions } from './render';
+import { frameHeaderBytes, streamWatch } from './watch-response';
 
 /** Protocols for byte streams such as logs; '' means that the client names none. */
 const byteProtocols: readonly string[] = ['', 'binary.k8s.io', 'base64.binary.k8s.io'];
