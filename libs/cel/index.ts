@@ -1,5 +1,5 @@
 /** Expressions in the Common Expression Language, with the functions of Kubernetes. See README.md. */
-export { type CelType, formatType, listOf, mapOf, optionalOf, parseType, structOf, types } from './src/check/types';
+export { type CelType, formatType, listOf, mapOf, optionalOf, parseType, structOf, types } from './src/values/types';
 export { type SizedType } from './src/cost/estimate';
 export {
   checkTypes,

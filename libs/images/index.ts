@@ -25,6 +25,6 @@ export { type ImageStoreOptions } from './src/options';
 export { type Pruned } from './src/reclaimer';
 export { type RegistryConfig } from './src/registry/endpoints';
 export { type RegistryNetwork } from './src/registry/dispatchers';
-export { parseReference } from './src/registry/reference';
+export { parseReference } from './src/reference';
 export { registryOptionsOf, type RegistrySettings } from './src/registry/registry-settings';
 export { Dispatchers } from './src/registry/dispatchers';

@@ -25,6 +25,7 @@ export { holdHostMutex, withHostMutex } from './src/host-mutex';
 export { hostAddresses, hostIpv6Address } from './src/host-addresses';
 export { groupsOf, users } from './src/identities';
 export { main, runProcess } from './src/main';
+export { type PostgresServer, type ServerAddress } from './src/postgres-server';
 export { type ComponentContext, type ProcessContext } from './src/process-context';
 export { ProcessReporter } from './src/process-reporter';
 export { type Address, parsers } from './src/setting-kinds';

@@ -11,7 +11,7 @@ export {
   type ResourceStats,
 } from './src/stats/pod-stats';
 export { createDockerRuntime, type DockerRuntime } from './src/docker/docker-runtime';
-export { bridgeName, type PodNetworkConfig } from './src/docker/network';
+export { bridgeName, type PodNetworkConfig } from './src/pod-network-config';
 export { readFakeAnnotations } from './src/fake/annotations';
 export { createFakeRuntime, type FakeRuntime } from './src/fake/fake-runtime';
 export { connectToDocker } from './src/docker/connection';

@@ -1,10 +1,10 @@
 import { actualCost, costsByResult } from './cost/actual';
 import { listCost, mapCost, structCost } from './cost/factors';
-import { maximumWeight, Weights } from './cost/weights';
 import { type Functions } from './functions/declarations';
 import { keywords } from './syntax/keywords';
 import { type CallNode, type Entry, type FoldNode, type Node } from './syntax/nodes';
 import { type CelMap, hasKey, isMap, keyOf, keysOf, Optional, typeName, TypeValue, valueOf } from './values/values';
+import { maximumWeight, Weights } from './values/weights';
 
 /** An evaluation that has become too expensive. */
 export class CostLimitExceeded extends Error {

@@ -1,12 +1,12 @@
 import { chargeValidation } from '#machinery';
 import { type CheckedExpression, checkExpression, type CheckOptions } from './check/checker';
-import { type CelType, types } from './check/types';
 import { estimateCost, type SizedType } from './cost/estimate';
 import { CostLimitExceeded, Evaluation } from './evaluator';
 import { allFunctions } from './functions';
 import { type Node, partsOf } from './syntax/nodes';
 import { type Names, parse } from './syntax/parser';
 import { CompilationError } from './syntax/problems';
+import { type CelType, types } from './values/types';
 
 /** The values of the variables. Integers are `bigint`. */
 export type Variables = Readonly<Record<string, unknown>>;

@@ -1,7 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import { ignoreCodes } from '#process/host';
 
 /** Where Debian, Fedora, openSUSE, RHEL and Alpine keep their CAs. The first that exists counts. */
 const bundles = [
@@ -14,7 +13,9 @@ const bundles = [
 const directories = ['/etc/ssl/certs', '/etc/pki/tls/certs'];
 
 /** These places belong to other programs, and only root may read some of them. */
-const unusable = ignoreCodes('ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES');
+function unusable(error: NodeJS.ErrnoException): undefined {
+  if (!['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'].includes(error.code ?? '')) throw error;
+}
 
 /** The certificates in a PEM text. */
 export function certificatesIn(text: string): string[] {

@@ -1,5 +1,5 @@
 import { type ImageRecord } from './catalog';
-import { formatReference, parseReference, type Reference, repositoryOf } from './registry/reference';
+import { formatReference, parseReference, type Reference, repositoryOf } from './reference';
 
 /** Finds an image by reference or by ID, of which at least the first 12 digits are needed. */
 export function findImage(images: readonly ImageRecord[], image: string): ImageRecord | undefined {

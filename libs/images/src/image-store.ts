@@ -19,8 +19,8 @@ import { type ImageUsage, type Pruned, Reclaimer } from './reclaimer';
 import { LayerStore } from './layers/layer-store';
 import { defaultLimits, type ImageStoreOptions } from './options';
 import { Puller } from './pull';
+import { formatReference, parseReference } from './reference';
 import { machinePlatform } from './registry/platform';
-import { formatReference, parseReference } from './registry/reference';
 import { RegistryClient } from './registry/registry-client';
 
 /** The layers and configuration for a container. */

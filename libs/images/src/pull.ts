@@ -1,12 +1,13 @@
 import { type Clock, Semaphore } from '#machinery';
 import { ignoreMissing, RuntimeError } from '#process/host';
+import { download } from './download';
 import { type ImageCredentials } from './image-service';
 import { type BlobStore } from './content/blob-store';
 import { chainIds, digestOf, parseDigest } from './content/digest';
-import { download } from './content/download';
 import { parseConfig, type ParsedConfig } from './image-config';
 import { type ChainLayer, type LayerProgress } from './layers/layer-store';
 import { type ImageLimits } from './options';
+import { formatReference, type Reference } from './reference';
 import {
   type Descriptor,
   type ImageManifest,
@@ -17,7 +18,6 @@ import {
   selectManifest,
 } from './registry/manifest';
 import { type Platform } from './registry/platform';
-import { formatReference, type Reference } from './registry/reference';
 import { type Fetched, type RegistryClient, type Source } from './registry/registry-client';
 import { ContentError } from './registry/registry-error';
 import { SharedTasks } from './shared-tasks';

@@ -4,6 +4,6 @@ export { LayerWriter } from '../src/layers/layer-writer';
 export { canChown } from '../src/layers/owners';
 export { SpecialFiles } from '../src/layers/special-files';
 export { TarError } from '../src/tar/header';
-export { packTree } from '../src/tar/pack-tree';
+export { packTree } from '../src/layers/pack-tree';
 export { readTar, type TarEntry, type TarHeader } from '../src/tar/tar-reader';
 export { endOfArchive, packDirectory, packFile } from '../src/tar/tar-writer';

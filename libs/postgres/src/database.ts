@@ -1,10 +1,10 @@
 import { type ClientBase } from 'pg';
 import { type DataSource, type EntitySchema, type MigrationInterface } from 'typeorm';
 import { type Clock, delay } from '#machinery';
+import { type PostgresServer, type ServerAddress } from '#process';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { PostgresError } from './postgres-error';
 import { useSchema } from './search-path';
-import { type PostgresServer, type ServerAddress } from './server-address';
 
 export interface DatabaseOptions {
   readonly server: PostgresServer;

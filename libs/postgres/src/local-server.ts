@@ -4,13 +4,13 @@ import { constants, existsSync } from 'node:fs';
 import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, delay, type Timer } from '#machinery';
+import { type PostgresServer, type ServerAddress } from '#process';
 import { ignoreMissing } from '#process/host';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { type Account, chooseAccount } from './account';
 import { PostgresError } from './postgres-error';
 import { endOrphan, isReady } from './postmaster';
 import { findPrograms, type Programs } from './programs';
-import { type PostgresServer, type ServerAddress } from './server-address';
 import { databaseUser, hostAuthentication, serverArguments, userMap } from './server-configuration';
 
 export interface LocalServerOptions {

@@ -1,44 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
 import { errorMessage } from '#machinery';
+import { type PostgresServer, type ServerAddress } from '#process';
 import { urlParameters } from './connection-url';
 import { PostgresError } from './postgres-error';
-
-/** How to connect to a server. */
-export interface ServerAddress {
-  /** Host name, or the directory of a Unix socket. */
-  readonly host: string;
-  readonly port: number;
-  readonly username: string;
-  readonly password?: string;
-  readonly database: string;
-  /** Absent: without TLS. */
-  readonly ssl?: TlsSettings;
-  readonly applicationName?: string;
-  readonly connectTimeoutMs?: number;
-  /** Command-line options for the server's process: `-c statement_timeout=5s`. */
-  readonly options?: string;
-  readonly usesChannelBinding?: boolean;
-  /** Tried in turn if this address fails: the same host with or without TLS, and the URL's other hosts. */
-  readonly alternatives?: readonly ServerAddress[];
-  /** Parameters of the URL that have no effect. */
-  readonly ignoredParameters?: readonly string[];
-}
-
-interface TlsSettings {
-  readonly rejectUnauthorized: boolean;
-  readonly checkServerIdentity: (...of: Parameters<typeof checkServerIdentity>) => Error | undefined;
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
-  readonly passphrase?: string;
-  readonly crl?: string;
-}
-
-export interface PostgresServer {
-  /** Where the server accepts connections. Starts it if necessary. @throws PostgresError if it does not start */
-  address(): Promise<ServerAddress>;
-}
 
 /** PEM files for connections to a server. */
 export interface ServerTls {
@@ -144,7 +109,7 @@ function modeOf(parameters: UrlParameters, { caPem }: ServerTls): string {
   return mode;
 }
 
-function tlsSettings(mode: string, parameters: UrlParameters, tls: ServerTls): TlsSettings {
+function tlsSettings(mode: string, parameters: UrlParameters, tls: ServerTls): ServerAddress['ssl'] {
   const ca =
     parameters.get('sslrootcert') === 'system' ? undefined : (readFile(parameters, 'sslrootcert') ?? tls.caPem);
   const cert = readFile(parameters, 'sslcert') ?? tls.certificatePem;

@@ -1,4 +1,5 @@
-import { type PostgresServer, remoteServer } from './server-address';
+import { type PostgresServer } from '#process';
+import { remoteServer } from './server-address';
 
 /** The values of `databaseSettings` in `#process`. Files have been read. */
 type DatabaseSettings = {

@@ -13,10 +13,10 @@ import {
 } from '#controller';
 import { type Clock, getOrCreate } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
-import { type PostgresServer } from '#postgres';
 import { type Logger, type Registry } from '#telemetry';
 import { type ClientFactory } from './client-factory';
 import { users } from './identities';
+import { type PostgresServer } from './postgres-server';
 
 /** A certificate for the servers of components. */
 export interface ServingIdentity {

@@ -2,10 +2,10 @@ import { type MethodDefinition, status } from '@grpc/grpc-js';
 import { clusterService, type etcdserverpb, maintenanceService } from '#protocols/etcd';
 import { type Clock } from '#machinery';
 import { type ConnectOperatorOptions } from '../src/connect-options';
+import { type Member } from '../src/membership/membership';
 import { type MemberStatus, type StoreOperator } from '../src/store-operator';
 import { storeErrors } from '../src/errors';
 import { StoreError } from '../src/key-value-store';
-import { type Member } from '../src/replication/membership';
 import { Connection, isServiceError } from './connection';
 import { failureOf } from './status';
 

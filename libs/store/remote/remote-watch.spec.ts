@@ -3,7 +3,7 @@ import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-j
 import { etcdserverpb, watchService } from '#protocols/etcd';
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
-import { connectStore } from '../src/connect-store';
+import { connectStore } from '../connect';
 import { type KeyValueStore, type WatchBatch } from '../src/key-value-store';
 
 type WatchStream = ServerDuplexStream<etcdserverpb.WatchRequest, etcdserverpb.WatchResponse>;

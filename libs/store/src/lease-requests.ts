@@ -1,8 +1,8 @@
 import { type LeaseStatus } from './key-value-store';
 import { type Lessor } from './lessor';
 import { type MemberMetrics } from './member-metrics';
+import { clusterErrors } from './membership/cluster-errors';
 import { type Leases } from './mvcc/leases';
-import { clusterErrors } from './replication/cluster-errors';
 import {
   decodeLeaseStatus,
   encodeResponse,

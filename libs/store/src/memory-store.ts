@@ -4,11 +4,11 @@ import { type Logger, Registry } from '#telemetry';
 import { type LocalStore } from './administration';
 import { createMemberMetrics } from './member-metrics';
 import { ReplicatedStore } from './replicated-store';
-import { MemoryJournal } from './replication/journal';
 import { LeaderRequests } from './replication/leader-requests';
 import { LogWindow } from './replication/log-window';
 import { Replicator } from './replication/replicator';
 import { StateMachine } from './state-machine';
+import { MemoryJournal } from './wal/journal';
 
 export interface MemoryStoreOptions {
   readonly clock: Clock;

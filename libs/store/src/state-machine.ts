@@ -4,12 +4,12 @@ import { authorize } from './auth/authorize';
 import { type Command } from './command';
 import { storeErrors } from './errors';
 import { type DeleteRangeResponse, type PutResponse, StoreError, type TxnResponse } from './key-value-store';
+import { Membership } from './membership/membership';
 import { Keyspace } from './mvcc/keyspace';
 import { Leases } from './mvcc/leases';
 import { Transaction } from './mvcc/transaction';
 import { type Version } from './mvcc/version';
 import { growthOf } from './quota';
-import { Membership } from './replication/membership';
 
 /** The response to each type of command. */
 export interface Responses {

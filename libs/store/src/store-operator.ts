@@ -1,5 +1,5 @@
 import { type StoreStatus } from './key-value-store';
-import { type Member } from './replication/membership';
+import { type Member } from './membership/membership';
 
 /** Status of one member, as it reports itself. */
 export interface MemberStatus extends StoreStatus {

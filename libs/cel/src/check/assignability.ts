@@ -1,4 +1,4 @@
-import { type CelType, isDyn, isSameType } from './types';
+import { type CelType, isDyn, isSameType } from '../values/types';
 
 /** Type checking has taken more steps than the expression may. */
 export class TooComplexError extends Error {

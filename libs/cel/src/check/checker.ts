@@ -12,9 +12,6 @@ import {
 } from '../syntax/nodes';
 import { keywords } from '../syntax/keywords';
 import { CompilationError, type Problem } from '../syntax/problems';
-import { typeName } from '../values/values';
-import { areAssignable, isAssignable, mostGeneral, substitute, Substitutions, TooComplexError } from './assignability';
-import { literalProblems } from './literals';
 import {
   type CelType,
   formatType,
@@ -26,7 +23,10 @@ import {
   types,
   typeOf,
   unwrapOptional,
-} from './types';
+} from '../values/types';
+import { typeName } from '../values/values';
+import { areAssignable, isAssignable, mostGeneral, substitute, Substitutions, TooComplexError } from './assignability';
+import { literalProblems } from './literals';
 
 /** What is known about the parts of an expression. */
 export interface CheckedExpression {

@@ -3,7 +3,7 @@ import { compilePattern } from '../functions/patterns';
 import { type CallNode, type Node, partsOf } from '../syntax/nodes';
 import { type Problem } from '../syntax/problems';
 import { Duration, Timestamp } from '../values/times';
-import { type CelType, formatType, types, unwrapOptional } from './types';
+import { type CelType, formatType, types, unwrapOptional } from '../values/types';
 
 /**
  * Finds literals that would always fail, and lists and maps with values of different types. Upstream checks them after the types, and

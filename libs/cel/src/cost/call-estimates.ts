@@ -1,4 +1,4 @@
-import { type CelType } from '../check/types';
+import { type CelType } from '../values/types';
 import {
   accessors,
   authorizationCost,

@@ -1,6 +1,6 @@
 import { type CheckedExpression } from '../check/checker';
-import { type CelType, unwrapOptional } from '../check/types';
 import { type CallNode, type FoldNode, type Node } from '../syntax/nodes';
+import { type CelType, unwrapOptional } from '../values/types';
 import { sizeOf } from '../values/values';
 import { anyOf, estimateCall, type Operand } from './call-estimates';
 import { listCost, mapCost, structCost } from './factors';

@@ -1,4 +1,4 @@
-import { type CelType, parseType, splitTypes } from '../check/types';
+import { type CelType, parseType, splitTypes } from '../values/types';
 import { Extension, isMap, Optional, typeName } from '../values/values';
 
 /** One form of a function. */

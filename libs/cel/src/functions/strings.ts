@@ -1,5 +1,5 @@
-import { checkLength } from '../cost/weights';
 import { sizeOf, typeName } from '../values/values';
+import { checkLength } from '../values/weights';
 import { type Functions } from './declarations';
 import { format } from './format';
 

@@ -10,8 +10,8 @@ import { parseConfig, type ParsedConfig } from '../image-config';
 import { type ChainLayer, type LayerStore } from '../layers/layer-store';
 import { diffIdOf } from '../layers/unpack';
 import { type ImageLimits } from '../options';
+import { formatReference, parseReference } from '../reference';
 import { type Platform } from '../registry/platform';
-import { formatReference, parseReference } from '../registry/reference';
 import { archivedImages, configOf } from './image-archive';
 import { Spool, store } from './spool';
 

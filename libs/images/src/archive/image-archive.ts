@@ -1,4 +1,5 @@
 import { digestOf } from '../content/digest';
+import { formatReference, parseReference } from '../reference';
 import {
   isIndex,
   maxConfigBytes,
@@ -8,7 +9,6 @@ import {
   selectManifest,
 } from '../registry/manifest';
 import { type Platform } from '../registry/platform';
-import { formatReference, parseReference } from '../registry/reference';
 import { ContentError } from '../registry/registry-error';
 import { type Spool, type SpooledFile } from './spool';
 

@@ -2,7 +2,7 @@ import { type Clock, errorMessage, getOrCreate } from '#machinery';
 import { SettingsError } from '#process';
 import { type Logger } from '#telemetry';
 import { type ImageCredentials } from '../image-service';
-import { parseReference, repositoryOf } from '../registry/reference';
+import { parseReference, repositoryOf } from '../reference';
 import { CredentialProvider } from './credential-provider';
 import { loginFiles, loginsInFile } from './docker-logins';
 import { type ProgramContext } from './login-program';

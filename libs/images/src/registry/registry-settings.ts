@@ -3,9 +3,9 @@ import { statSync } from 'node:fs';
 import { certificatesIn } from '#client';
 import { parseBlock } from '#network';
 import { SettingsError } from '#process';
+import { parseReference } from '../reference';
 import { type RegistryNetwork } from './dispatchers';
 import { type RegistryConfig, type RegistryConfigs } from './endpoints';
-import { parseReference } from './reference';
 import { standardCertDirectories } from './trust';
 
 /** The node agent's settings of these names. */

@@ -1,8 +1,8 @@
+import { formatReference, parseReference } from '../reference';
 import { parseChallenges } from './challenge';
 import { endpointsOf } from './endpoints';
 import { acceptedManifests, isIndex, parseManifest, selectManifest } from './manifest';
 import { machinePlatform, type Platform } from './platform';
-import { formatReference, parseReference } from './reference';
 import { RegistryError } from './registry-error';
 import { nextDelayMs, retryAfterMs } from './retry';
 

@@ -1,5 +1,5 @@
 import { type DownwardAPIVolumeFile, type Volume, type VolumeProjection } from '#api';
-import { setClaimSpecDefaults } from '../storage/claim-defaults';
+import { setClaimSpecDefaults } from './claim-defaults';
 import { pullPolicy } from './container-defaults';
 
 const READABLE = 0o644;

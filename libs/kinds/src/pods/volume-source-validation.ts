@@ -23,7 +23,7 @@ import {
   required,
   requiredOneOf,
 } from '../validation/checks';
-import { validateClaimSpec } from '../storage/claim-spec-validation';
+import { validateClaimSpec } from './claim-spec-validation';
 import { validateResourceFieldRef, validateVolumeFieldRef } from './environment-validation';
 import { validateAnnotations } from './pod-annotations-validation';
 import { type PodContext, validateDriverName, validateKeyToPath, validateMode } from './volume-parts-validation';

@@ -8,13 +8,13 @@ import {
   milliValue,
   parseQuantity,
 } from '#machinery';
+import { validateClaimSpec } from '../pods/claim-spec-validation';
 import { immutable, oneOf, qualifiedName, sameValue } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { isNative } from '../validation/resources';
 import { unifiedDiff } from '../validation/unified-diff';
 import { fractionWarnings, volumeAnnotationWarnings } from '../common/warnings';
 import { type Validation } from '../validation/validation';
-import { validateClaimSpec } from './claim-spec-validation';
 
 const spec = FieldPath.of('spec');
 

@@ -2,10 +2,10 @@ import { type PersistentVolumeClaim, type PersistentVolumeClaimSpec, resources }
 import { addFinalizer } from '../common/finalizers';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { UNSET } from '../common/text';
+import { setClaimSpecDefaults } from '../pods/claim-defaults';
 import { roundResourceList } from '../pods/resource-defaults';
 import { type ResourceStrategy } from '../strategy';
 import { accessModesText, storageClassOf } from './access-modes';
-import { setClaimSpecDefaults } from './claim-defaults';
 import { claimValidation, validateClaimStatus } from './claim-validation';
 
 export function setClaimDefaults(claim: PersistentVolumeClaim): void {

@@ -1,6 +1,7 @@
 import { type PersistentVolume, type PersistentVolumeSpec } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { validateNodeSelector } from '../pods/affinity-validation';
+import { positiveQuantity, validateAccessModes } from '../pods/claim-spec-validation';
 import { volumeWarnings } from './volume-warnings';
 import { validateDriverName } from '../pods/volume-parts-validation';
 import { hostPathTypes, validateNfs } from '../pods/volume-source-validation';
@@ -19,7 +20,6 @@ import {
 import { goStruct } from '../validation/go-struct';
 import { unifiedDiff } from '../validation/unified-diff';
 import { type Validation } from '../validation/validation';
-import { positiveQuantity, validateAccessModes } from './claim-spec-validation';
 
 const spec = FieldPath.of('spec');
 type Spec = DeepReadonly<PersistentVolumeSpec>;

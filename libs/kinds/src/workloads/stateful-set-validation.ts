@@ -1,9 +1,9 @@
 import { type PodTemplateSpec, type StatefulSet, type StatefulSetSpec, type Volume } from '#api';
 import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { fractionWarnings } from '../common/warnings';
+import { validateClaimSpec } from '../pods/claim-spec-validation';
 import { validateTemplateMetadata } from '../pods/pod-validation';
 import { podTemplateWarnings } from '../pods/pod-warnings';
-import { validateClaimSpec } from '../storage/claim-spec-validation';
 import { dnsLabel, each, isUnset, nonNegative, oneOf, sameValue } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';

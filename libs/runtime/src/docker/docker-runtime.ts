@@ -24,6 +24,7 @@ import {
   type SandboxConfig,
   type SandboxStatus,
 } from '../container-runtime';
+import { type PodNetworkConfig } from '../pod-network-config';
 import { engineSupportsRecursiveReadOnly } from '../recursive-read-only';
 import { isLocalImage, LocalImages } from '../local-image';
 import { PodPorts } from '../pod-ports';
@@ -45,7 +46,7 @@ import { DockerImageVolumes, type DockerImageVolumesOptions } from './image-volu
 import { Inspections } from './inspections';
 import { addPodAddress, checkProcess } from './ipv6';
 import { keys, type Owner, podAddressesOf } from './labels';
-import { PodNetwork, type PodNetworkConfig } from './network';
+import { PodNetwork } from './network';
 import { type NodeContainer, NodeContainerNetwork } from './node-container-network';
 import { OomScores } from './oom-score';
 import { podStatsOf } from './pod-stats';

@@ -3,10 +3,10 @@ import { type Duplex, type Readable } from 'node:stream';
 import { type ExecInspectInfo } from 'dockerode';
 import { type Clock, delay } from '#machinery';
 import { type ExecOptions, RuntimeError } from '../container-runtime';
+import { killTree } from '../process-tree';
 import { followSizes } from '../terminal-sizes';
 import { type Engine } from './engine';
 import { framesOf } from './multiplexed';
-import { killTree } from './process-tree';
 
 /** How often, and how many times, to ask for the exit code of a command whose output has ended. */
 const pollMs = 5;

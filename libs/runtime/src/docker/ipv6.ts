@@ -1,21 +1,9 @@
 import { runProgram } from '#process/host';
+import { bridgeLinkLocalAddress, type Ipv6Network } from '../pod-network-config';
 import { readKernelFile } from '../stats/kernel-files';
-
-/** The IPv6 part of the pods' network. */
-export interface Ipv6Network {
-  readonly clusterCidr: string;
-  /** IPv6 address of the bridge, which is the default gateway of pods. */
-  readonly gateway: string;
-}
 
 /** Enables IPv6 in containers. Docker disables it if their network has only IPv4 addresses. */
 export const ipv6Sysctls: Readonly<Record<string, string>> = { 'net.ipv6.conf.all.disable_ipv6': '0' };
-
-/**
- * A link-local address for the bridge, added without duplicate address detection. Linux needs one to look up the neighbour
- * for a forwarded packet, and the address that it generates itself is unusable for up to two seconds after the first pod joins.
- */
-export const bridgeLinkLocalAddress = 'fe80::1';
 
 const limitMs = 10_000;
 

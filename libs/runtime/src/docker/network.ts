@@ -1,32 +1,11 @@
-import { createHash } from 'node:crypto';
 import { type NetworkCreateOptions, type NetworkInspectInfo } from 'dockerode';
 import { type Logger } from '#telemetry';
 import { RuntimeError } from '../container-runtime';
+import { bridgeName, type PodNetworkConfig } from '../pod-network-config';
 import { type Engine } from './engine';
 import { messageOf } from './errors';
-import { addBridgeAddresses, type Ipv6Network } from './ipv6';
+import { addBridgeAddresses } from './ipv6';
 import { keys } from './labels';
-
-export interface PodNetworkConfig {
-  readonly cluster: string;
-  /** The addresses of all pods of the cluster. */
-  readonly clusterCidr: string;
-  /** The bridge's own address. */
-  readonly gateway: string;
-  /** Set in a dual-stack cluster. */
-  readonly ipv6?: Ipv6Network;
-  /** Default: `nestor-<cluster>`. */
-  readonly name?: string;
-  /** The name of the bridge interface. Default: `nst` and a hash of the cluster's name. */
-  readonly bridge?: string;
-  /**
-   * Whether the engine masquerades traffic that leaves the bridge. Must be false where pods of other hosts need to see the pods'
-   * own addresses. Default: true.
-   */
-  readonly isMasqueraded?: boolean;
-  /** The MTU of the pods' interfaces. Default: the engine's, 1500. */
-  readonly mtu?: number;
-}
 
 const masqueradeOption = 'com.docker.network.bridge.enable_ip_masquerade';
 const gatewayModeOption = 'com.docker.network.bridge.gateway_mode_ipv4';
@@ -39,11 +18,6 @@ const protectedSince = 28;
 
 export function networkName({ name, cluster }: Pick<PodNetworkConfig, 'name' | 'cluster'>): string {
   return name ?? `nestor-${cluster}`;
-}
-
-/** At most 15 characters, the limit for an interface's name. */
-export function bridgeName({ bridge, cluster }: Pick<PodNetworkConfig, 'bridge' | 'cluster'>): string {
-  return bridge ?? `nst${createHash('sha256').update(cluster).digest('hex').slice(0, 10)}`;
 }
 
 /** The cluster's bridge network, created on first use. Agents of several nodes may call `ensure` at the same time. */

@@ -4,10 +4,10 @@ import { type SandboxConfig } from '../container-runtime';
 import { interfaceOf, NativeNetwork } from '../native/network/native-network';
 import { type Relay } from '../native/rootless/relay';
 import { SyscallHelper } from '../native/syscall-helper';
+import { type PodNetworkConfig } from '../pod-network-config';
 import { interfacesOf } from '../stats/interface-stats';
 import { type Engine } from './engine';
 import { keys, type PodAddresses, podAddressesOf } from './labels';
-import { type PodNetworkConfig } from './network';
 
 /** Says that this process runs in a container on the engine, and sees the processes of the engine's host. */
 export interface NodeContainer {

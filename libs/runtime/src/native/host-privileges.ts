@@ -3,7 +3,7 @@ import { exists } from '#process/host';
 import { enableControllers } from '../cgroups/controllers';
 import { cgroupHierarchies } from '../cgroups/hierarchies';
 import { type HostPrivileges } from './oci/oci-spec';
-import { ownUserNamespace } from './rootless/user-namespace';
+import { ownUserNamespace } from './user-namespace';
 
 /**
  * The privileges and limits of this process, and the cgroup controllers of the kernel.

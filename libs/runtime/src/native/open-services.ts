@@ -7,6 +7,7 @@ import { type Clock, Semaphore } from '#machinery';
 import { removeDirectory, tryProgram } from '#process/host';
 import { cgroupOf } from '../cgroups/parent';
 import { RuntimeError } from '../container-runtime';
+import { type PodNetworkConfig } from '../pod-network-config';
 import { Containers } from './containers';
 import { hostPrivileges } from './host-privileges';
 import { type Layout } from './layout';
@@ -16,12 +17,11 @@ import { NativeNetwork } from './network/native-network';
 import { findPrograms, type WantedPrograms } from './oci-runtime/find-programs';
 import { type Supervisor } from './oci-runtime/supervisor';
 import { Records } from './records';
-import { userNamespaceObstacles } from './rootless/user-namespace';
 import { type SandboxDependencies, preparePause, Sandboxes } from './sandboxes';
 import { SyscallHelper } from './syscall-helper';
 import { settleUnfinished } from './unfinished';
+import { userNamespaceObstacles } from './user-namespace';
 import { type Logger } from '#telemetry';
-import { type PodNetworkConfig } from '../docker/network';
 import { type RootlessNetwork } from './rootless/host-ports';
 
 export interface NativeServices extends SandboxDependencies {

@@ -4,7 +4,7 @@ import { type Clock, delay } from '#machinery';
 import { exists, ignoreCodes, ignoreMissing, removeDirectory } from '#process/host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
-import { type PodNetworkConfig } from '../docker/network';
+import { type PodNetworkConfig } from '../pod-network-config';
 import { Layout } from './layout';
 import { unmount } from './mounts';
 import { CniNetwork, standardCniDirectories } from './network/cni/cni-network';

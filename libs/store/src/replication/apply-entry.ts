@@ -2,9 +2,9 @@ import { type ConfChange, decodeConfChange, type Entry } from '#raft';
 import { type Command } from '../command';
 import { decodeCommand } from '../command-codec';
 import { StoreError } from '../key-value-store';
+import { type MemberChange } from '../membership/membership';
 import { type Outcome, type StateMachine } from '../state-machine';
-import { decodeEntryData } from './entry-data';
-import { type MemberChange } from './membership';
+import { decodeEntryData } from '../wal/entry-data';
 
 /** The result of applying an entry. `request` starts with the id of the request that proposed it. */
 export type Applied =

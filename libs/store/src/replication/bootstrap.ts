@@ -4,9 +4,9 @@ import { encodeConfChange, type Entry } from '#raft';
 import { type Logger } from '#telemetry';
 import { storeErrors } from '../errors';
 import { type Identity } from '../file-header';
-import { encodeMemberChange, NO_REQUEST } from './entry-data';
-import { type ClusterDescription, decodeDescription } from './member-codec';
-import { type Member } from './membership';
+import { type ClusterDescription, decodeDescription } from '../membership/member-codec';
+import { type Member } from '../membership/membership';
+import { encodeMemberChange, NO_REQUEST } from '../wal/entry-data';
 import { type PeerTransport } from './peer-transport';
 
 /** How a member finds the others on its first start, and what it publishes about itself. */

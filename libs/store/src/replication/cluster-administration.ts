@@ -1,11 +1,11 @@
 import crypto from 'node:crypto';
 import { type RaftStatus } from '#raft';
 import { storeErrors } from '../errors';
+import { clusterErrors } from '../membership/cluster-errors';
+import { type Member, type MemberChange } from '../membership/membership';
 import { type StateMachine } from '../state-machine';
-import { clusterErrors } from './cluster-errors';
-import { decodeEntryData, encodeMemberChange, NO_REQUEST } from './entry-data';
+import { decodeEntryData, encodeMemberChange, NO_REQUEST } from '../wal/entry-data';
 import { encodeResponse, type LeaderRequests } from './leader-requests';
-import { type Member, type MemberChange } from './membership';
 import { type Replicator } from './replicator';
 
 /** Operations on the members of a cluster. Every promise rejects with `StoreError` and etcd's message. */

@@ -2,7 +2,7 @@ import { type Clock } from '#machinery';
 import { ByteReader } from '../byte-reader';
 import { ByteWriter } from '../byte-writer';
 import { type LeaseStatus, StoreError, type StoreErrorCode } from '../key-value-store';
-import { clusterErrors } from './cluster-errors';
+import { clusterErrors } from '../membership/cluster-errors';
 import { type PeerTransport } from './peer-transport';
 import { type Replicator } from './replicator';
 

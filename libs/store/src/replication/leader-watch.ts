@@ -1,7 +1,7 @@
 import { type SoftState } from '#raft';
 import { type Clock } from '#machinery';
 import { type StoreError } from '../key-value-store';
-import { clusterErrors } from './cluster-errors';
+import { clusterErrors } from '../membership/cluster-errors';
 
 const NO_LEADER: SoftState = { leader: 0n, role: 'follower' };
 

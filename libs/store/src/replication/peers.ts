@@ -4,13 +4,13 @@ import { type Logger } from '#telemetry';
 import { type FileSystem } from '../files';
 import { type Identity } from '../file-header';
 import { StoreError } from '../key-value-store';
+import { clusterErrors } from '../membership/cluster-errors';
+import { type ClusterDescription, decodeDescription, encodeDescription } from '../membership/member-codec';
+import { type Member } from '../membership/membership';
 import { adoptSnapshot, discardSnapshot, type ReceivedSnapshot, receiveSnapshot } from '../snapshot/received-snapshot';
 import { loadSnapshot } from '../snapshot/load-snapshot';
 import { snapshotSections, captureState } from '../snapshot/snapshot-sections';
 import { type StateMachine } from '../state-machine';
-import { clusterErrors } from './cluster-errors';
-import { type ClusterDescription, decodeDescription, encodeDescription } from './member-codec';
-import { type Member } from './membership';
 import { type PeerHandler, type PeerTransport, type SnapshotMessage } from './peer-transport';
 import { type Replicator } from './replicator';
 

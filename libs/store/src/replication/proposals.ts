@@ -4,10 +4,10 @@ import { decodeCommand, encodeCommand } from '../command-codec';
 import { storeErrors } from '../errors';
 import { type StoreError } from '../key-value-store';
 import { type MemberMetrics } from '../member-metrics';
+import { clusterErrors } from '../membership/cluster-errors';
+import { type MemberChange } from '../membership/membership';
 import { type Response } from '../state-machine';
-import { clusterErrors } from './cluster-errors';
-import { encodeMemberChange } from './entry-data';
-import { type MemberChange } from './membership';
+import { encodeMemberChange } from '../wal/entry-data';
 import { RequestIds } from './request-ids';
 
 /** Limits for one round, so that applying it takes a few milliseconds. */

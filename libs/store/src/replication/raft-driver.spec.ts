@@ -1,5 +1,5 @@
 import { RaftNode } from '#raft';
-import { type Journal, MemoryJournal } from './journal';
+import { type Journal, MemoryJournal } from '../wal/journal';
 import { LogWindow } from './log-window';
 import { RaftDriver, type RaftDriverHost } from './raft-driver';
 

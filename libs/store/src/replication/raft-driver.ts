@@ -8,7 +8,7 @@ import {
   type SoftState,
 } from '#raft';
 import { StoreError } from '../key-value-store';
-import { type Journal, type JournalBatch } from './journal';
+import { type Journal, type JournalBatch } from '../wal/journal';
 import { type LogWindow } from './log-window';
 
 /** What the driver needs from its owner. */

@@ -5,7 +5,7 @@ import { type Command } from '../command';
 import { type StoreError } from '../key-value-store';
 import { type MemberMetrics } from '../member-metrics';
 import { type Outcome, type StateMachine } from '../state-machine';
-import { type Journal } from './journal';
+import { type Journal } from '../wal/journal';
 import { type LogWindow } from './log-window';
 
 /** Size of the log kept for lagging followers after a snapshot. */

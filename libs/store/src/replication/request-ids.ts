@@ -1,5 +1,5 @@
 import { ByteReader } from '../byte-reader';
-import { encodeRequestId } from './entry-data';
+import { encodeRequestId } from '../wal/entry-data';
 
 const ID_BYTES = 8;
 

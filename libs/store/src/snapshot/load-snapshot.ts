@@ -5,8 +5,8 @@ import { storeErrors } from '../errors';
 import { type FileSystem, type StoreFile } from '../files';
 import { decodeHeader, HEADER_BYTES, headerCrc, type Identity } from '../file-header';
 import { readFrame } from '../frame';
+import { decodeMembership } from '../membership/member-codec';
 import { readVersion, type Version } from '../mvcc/version';
-import { decodeMembership } from '../replication/member-codec';
 import { StateMachine } from '../state-machine';
 import { ALARM_CORRUPT, SECTOR_BYTES, SectionType } from './snapshot-file';
 

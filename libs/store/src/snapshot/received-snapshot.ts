@@ -3,7 +3,7 @@ import { errorMessage } from '#machinery';
 import { storeErrors } from '../errors';
 import { type FileSystem, isNoSpace } from '../files';
 import { checkIdentity, type Identity } from '../file-header';
-import { type Membership } from '../replication/membership';
+import { type Membership } from '../membership/membership';
 import { checkSnapshot } from './load-snapshot';
 import { snapshotName } from './snapshot-file';
 

@@ -4,10 +4,10 @@ import { ByteWriter } from '../byte-writer';
 import { encodeHeader, headerCrc, type Identity } from '../file-header';
 import { crc32 } from '../checksums';
 import { appendFrame } from '../frame';
+import { encodeMembership } from '../membership/member-codec';
 import { type Lease } from '../mvcc/leases';
 import { type Tree } from '../mvcc/keyspace';
 import { type Version } from '../mvcc/version';
-import { encodeMembership } from '../replication/member-codec';
 import { type StateMachine } from '../state-machine';
 import { ALARM_CORRUPT, SectionType } from './snapshot-file';
 

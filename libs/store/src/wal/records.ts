@@ -1,7 +1,7 @@
 import { type Entry, type HardState } from '#raft';
 import { type ByteReader } from '../byte-reader';
 import { type ByteWriter } from '../byte-writer';
-import { encodeRequestId, NO_REQUEST } from '../replication/entry-data';
+import { encodeRequestId, NO_REQUEST } from './entry-data';
 
 /** Types of frames in the log; the numbers are part of the format. */
 export const RecordType = { hardState: 1, entry: 2, snapshotMark: 3 } as const;

@@ -9,7 +9,7 @@ import { type FileSystem, isNoSpace, type StoreFile } from '../files';
 import { encodeHeader, HEADER_BYTES, headerCrc, type Identity } from '../file-header';
 import { appendFrame, FRAME_OVERHEAD_BYTES } from '../frame';
 import { type StoreError } from '../key-value-store';
-import { type Journal, type JournalBatch } from '../replication/journal';
+import { type Journal, type JournalBatch } from './journal';
 import { RecordType, type SnapshotMark, writeEntry, writeHardState, writeSnapshotMark } from './records';
 import { type RecoveredLog } from './recover';
 import { type SegmentName, segmentName } from './segment';

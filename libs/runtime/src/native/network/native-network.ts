@@ -4,14 +4,9 @@ import { errorMessage } from '#machinery';
 import { nthAddress } from '#network';
 import { hasProgram, ignoreMissing, runProgram, tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
-import { bridgeLinkLocalAddress } from '../../docker/ipv6';
-import { bridgeName, type PodNetworkConfig } from '../../docker/network';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
-import { isErrno, kernelErrors, type SyscallHelper } from '../syscall-helper';
-import { acceptForwarding, removeForwarding } from './forwarding';
-import { type LinkRequest, sendToKernel } from './links';
-import { podRules } from './packet-filter';
-import { HostPorts, type RootlessNetwork } from '../rootless/host-ports';
+import { bridgeLinkLocalAddress, bridgeName, type PodNetworkConfig } from '../../pod-network-config';
+import { type LinkRequest, sendToKernel } from '../netlink/links';
 import {
   addAddress,
   addAlternativeName,
@@ -25,7 +20,11 @@ import {
   deleteLink,
   setMtu,
   setUp,
-} from './rtnetlink';
+} from '../netlink/rtnetlink';
+import { isErrno, kernelErrors, type SyscallHelper } from '../syscall-helper';
+import { acceptForwarding, removeForwarding } from './forwarding';
+import { podRules } from './packet-filter';
+import { HostPorts, type RootlessNetwork } from '../rootless/host-ports';
 
 type Pod = Pick<SandboxConfig, 'ip' | 'ipv6' | 'portMappings'>;
 

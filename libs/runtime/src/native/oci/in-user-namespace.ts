@@ -1,6 +1,6 @@
 import { hasId, type IdRange } from '#process/host';
 import { RuntimeError } from '../../container-runtime';
-import { type UserNamespace } from '../rootless/user-namespace';
+import { type UserNamespace } from '../user-namespace';
 import { type OciMount, type OciProcess, type OciSpec } from './spec-types';
 
 /** A device of the host that a container gets. */

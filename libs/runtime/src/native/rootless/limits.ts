@@ -1,5 +1,5 @@
 import { type RuntimeLimit } from '../../container-runtime';
-import { type UserNamespace } from './user-namespace';
+import { type UserNamespace } from '../user-namespace';
 
 /**
  * The node conditions for the limitations of a node without root. True means that the limitation exists, as with the kubelet's

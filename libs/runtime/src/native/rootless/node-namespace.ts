@@ -14,8 +14,8 @@ import {
   withSubordinateIds,
 } from '#process/host';
 import { isAlive, processRef, type ProcessRef, signalProcess } from '../processes';
+import { userNamespaceObstacles } from '../user-namespace';
 import { outwardsAddress, resolverAddress, socketAddress } from './addresses';
-import { userNamespaceObstacles } from './user-namespace';
 
 const pollMs = 5;
 

@@ -1,5 +1,5 @@
-import { sendToKernel } from '../network/links';
-import { addAddress, addDefaultRouteBy, addLocalNetwork, addPair, setUp } from '../network/rtnetlink';
+import { sendToKernel } from '../netlink/links';
+import { addAddress, addDefaultRouteBy, addLocalNetwork, addPair, setUp } from '../netlink/rtnetlink';
 import { isErrno, KernelError, kernelErrors, SyscallHelper } from '../syscall-helper';
 import { nodeAddress, outwardsAddress, resolverAddress } from './addresses';
 import { outwardsFilter } from './outwards-filter';

@@ -1,4 +1,4 @@
-import { attribute, bytesOf, text } from '../network/netlink-attributes';
+import { attribute, bytesOf, text } from '../netlink/netlink-attributes';
 import { outwardsAddress, ownRange } from './addresses';
 
 /**

@@ -3,14 +3,14 @@ import path from 'node:path';
 import { storeErrors } from '../errors';
 import { type FileSystem, nodeFileSystem } from '../files';
 import { type Identity } from '../file-header';
+import { type Member, Membership } from '../membership/membership';
 import { type Keyspace } from '../mvcc/keyspace';
-import { type ClusterOptions, foundingIdentity, foundingMembers } from '../replication/bootstrap';
-import { type Member, Membership } from '../replication/membership';
-import { randomId } from '../replication/open-member';
+import { readSnapshotArchive } from '../snapshot/snapshot-archive';
+import { captureState } from '../snapshot/snapshot-sections';
+import { writeSnapshot } from '../snapshot/write-snapshot';
 import { Wal } from '../wal/wal';
-import { readSnapshotArchive } from './snapshot-archive';
-import { captureState } from './snapshot-sections';
-import { writeSnapshot } from './write-snapshot';
+import { type ClusterOptions, foundingIdentity, foundingMembers } from './bootstrap';
+import { randomId } from './open-member';
 
 /**
  * Amount by which a restore advances the revision, as etcd recommends: more than a store writes between a snapshot and

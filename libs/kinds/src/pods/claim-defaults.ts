@@ -1,5 +1,5 @@
 import { type PersistentVolumeClaimSpec } from '#api';
-import { roundResources } from '../pods/resource-defaults';
+import { roundResources } from './resource-defaults';
 
 /** Sets the defaults of a claim spec, also in ephemeral volumes of pods and in StatefulSets. */
 export function setClaimSpecDefaults(spec: PersistentVolumeClaimSpec): void {

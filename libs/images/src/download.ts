@@ -1,13 +1,13 @@
 import { type Hash } from 'node:crypto';
 import fs from 'node:fs/promises';
-import { type Descriptor } from '../registry/manifest';
-import { type BlobStream, type RegistryClient, type Source } from '../registry/registry-client';
-import { ContentError, RegistryError } from '../registry/registry-error';
-import { messageOf } from '../registry/registry-http';
-import { withRetries } from '../registry/retry';
-import { type BlobStore } from './blob-store';
-import { hashFor } from './digest';
-import { readBlob } from '../layers/decompress';
+import { type BlobStore } from './content/blob-store';
+import { hashFor } from './content/digest';
+import { readBlob } from './layers/decompress';
+import { type Descriptor } from './registry/manifest';
+import { type BlobStream, type RegistryClient, type Source } from './registry/registry-client';
+import { ContentError, RegistryError } from './registry/registry-error';
+import { messageOf } from './registry/registry-http';
+import { withRetries } from './registry/retry';
 
 /**
  * Downloads a blob into the store, and checks its size and digest. Resolves with its path. Resumes the partial download of an

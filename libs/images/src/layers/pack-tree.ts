@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import fs, { type BigIntStats, constants } from 'node:fs';
 import { promisify } from 'node:util';
 import { errorMessage } from '#machinery';
-import { maxPathLength } from '../layers/layer-tree';
-import { getXattrs, type XattrsByPath } from '../layers/xattrs';
-import { type Extent, maxExtents } from './sparse';
-import { maxMetadataBytes } from './tar-reader';
-import { encodeHeader, paddingAfter, type WrittenHeader } from './tar-writer';
+import { type Extent, maxExtents } from '../tar/sparse';
+import { maxMetadataBytes } from '../tar/tar-reader';
+import { encodeHeader, paddingAfter, type WrittenHeader } from '../tar/tar-writer';
+import { maxPathLength } from './layer-tree';
+import { getXattrs, type XattrsByPath } from './xattrs';
 
 const read = promisify(fs.read);
 const chunkBytes = 1 << 20;

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import fc from 'fast-check';
-import { LayerWriter } from '../layers/layer-writer';
-import { SpecialFiles } from '../layers/special-files';
+import { readTar } from '../tar/tar-reader';
+import { encodeHeader, endOfArchive } from '../tar/tar-writer';
+import { inPieces } from '../tar/tar.fixture';
+import { LayerWriter } from './layer-writer';
 import { packTree } from './pack-tree';
-import { readTar } from './tar-reader';
-import { encodeHeader, endOfArchive } from './tar-writer';
-import { inPieces } from './tar.fixture';
+import { SpecialFiles } from './special-files';
 
 const GiB = 2 ** 30;
 

@@ -3,8 +3,8 @@ import { type KeyValueStore, StoreError } from '../key-value-store';
 import { type DiskStore } from '../disk-store';
 import { openStore } from '../open-store';
 import { SimulatedFiles } from '../simulated-files.fixture';
+import { snapshotStatus } from '../snapshot/snapshot-status';
 import { DEFAULT_REVISION_BUMP, restoreSnapshot } from './restore-snapshot';
-import { snapshotStatus } from './snapshot-status';
 
 const file = '/saved';
 let files: SimulatedFiles;

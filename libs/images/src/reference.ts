@@ -1,4 +1,4 @@
-import { normalizeImage } from '../normalize-image';
+import { normalizeImage } from './normalize-image';
 
 /** A parsed image reference (github.com/distribution/reference). */
 export interface Reference {

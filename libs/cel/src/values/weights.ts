@@ -1,4 +1,4 @@
-import { isMap, Optional } from '../values/values';
+import { isMap, Optional } from './values';
 
 /** Functions whose time does not depend on the size of their arguments. */
 const constantTime = new Set(['_[_]', '_[?_]', 'dyn', 'type', 'hasValue', 'value', 'first', 'last', 'optional.of']);

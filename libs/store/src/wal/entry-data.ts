@@ -1,7 +1,7 @@
 import { ByteReader } from '../byte-reader';
 import { ByteWriter } from '../byte-writer';
-import { readMember, readUrls, writeMember, writeUrls } from './member-codec';
-import { type MemberChange } from './membership';
+import { readMember, readUrls, writeMember, writeUrls } from '../membership/member-codec';
+import { type MemberChange } from '../membership/membership';
 
 /**
  * Identifies the request that proposed an entry, so that the proposing member recognizes it when it is applied. Member
