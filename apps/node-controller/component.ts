@@ -38,7 +38,7 @@ export const component = electedComponent({
       kind: 'file',
       isWiring: true,
       optional: true,
-      absent: 'signs none',
+      absent: 'no certificates are signed',
       help: 'private key of the CA in TLS_CA_FILE, to sign certificates of nodes and clients',
     },
     NODE_CIDR_MASK_SIZE: { kind: 'integer', default: '24', help: "prefix length of each node's address range" },

@@ -24,7 +24,7 @@ export const settings = {
   PROMETHEUS_CA_FILE: {
     kind: 'file',
     optional: true,
-    absent: 'public authorities',
+    absent: 'public CAs',
     help: "CA of PROMETHEUS_URL's certificate",
   },
 } as const satisfies SettingsTable;

@@ -2,7 +2,11 @@ import { oidcSettings, type SettingsTable } from '#process';
 
 /** Settings from the environment. */
 export const settings = {
-  LISTEN_ADDRESS: { kind: 'address', default: '0.0.0.0:8443', help: 'address to serve the page on, over HTTPS' },
+  LISTEN_ADDRESS: {
+    kind: 'address',
+    default: '0.0.0.0:8443',
+    help: 'HTTPS address of the dashboard; nestor up and nestor server default to 127.0.0.1:8443',
+  },
   PUBLIC_URL: {
     kind: 'url',
     optional: true,
@@ -23,13 +27,13 @@ export const settings = {
     help: 'scopes to request from the issuer, besides openid',
   },
   EVENT_RETENTION: { kind: 'duration', default: '720h', help: 'how long events are kept' },
-  CHANGE_RETENTION: { kind: 'duration', default: '2160h', help: 'how long it is kept who changed what' },
+  CHANGE_RETENTION: { kind: 'duration', default: '2160h', help: 'retention of the change history' },
   METRICS_RETENTION: { kind: 'duration', default: '336h', help: 'how long the usage of pods and nodes is kept' },
   SERVING_CERT_FILE: {
     kind: 'file',
     optional: true,
-    absent: "one of the cluster's authority",
-    help: 'certificate of the page',
+    absent: "issued by the cluster's CA",
+    help: 'serving certificate of the dashboard',
   },
   SERVING_KEY_FILE: { kind: 'file', optional: true, help: 'private key of SERVING_CERT_FILE' },
 } as const satisfies SettingsTable;

@@ -22,7 +22,7 @@ export const settings = {
     ADVERTISE_ADDRESS: {
       kind: 'ip',
       optional: true,
-      absent: "listen address, or the machine's first",
+      absent: "listen address, or the machine's first address",
       help: 'address on which pods reach this server',
     },
     REPLICA: {

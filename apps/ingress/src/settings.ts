@@ -8,7 +8,7 @@ export const settings = {
   INGRESS_ADDRESSES: {
     kind: 'list',
     optional: true,
-    absent: "the machine's first",
+    absent: "the machine's first address",
     help: 'addresses at which clients reach the ingress, for the status of Ingresses',
   },
   INGRESS_GATEWAY_NETWORK: {

@@ -14,13 +14,13 @@ export const settings = {
     kind: 'url',
     optional: true,
     absent: 'lines are only in the database',
-    help: 'server that gets all lines, too',
+    help: 'server to which all log lines are forwarded',
   },
   LOGS_FORWARD_TO: {
     kind: 'choice',
     choices: ['elasticsearch', 'opensearch', 'loki'],
     default: 'elasticsearch',
-    help: 'what the server at LOGS_FORWARD_URL is',
+    help: 'type of the server at LOGS_FORWARD_URL',
   },
   LOGS_FORWARD_AUTHORIZATION_FILE: {
     kind: 'path',
@@ -31,13 +31,13 @@ export const settings = {
   LOGS_FORWARD_CA_FILE: {
     kind: 'file',
     optional: true,
-    absent: 'public authorities',
+    absent: 'public CAs',
     help: "CA of LOGS_FORWARD_URL's certificate",
   },
   LOGS_FORWARD_INDEX: {
     kind: 'string',
     default: 'nestor-logs',
-    help: 'beginning of the names of the indices, which end with the day (Elasticsearch, OpenSearch)',
+    help: 'prefix of the names of the daily indices (Elasticsearch, OpenSearch)',
   },
   LOGS_FORWARD_TENANT: { kind: 'string', optional: true, absent: 'none', help: 'tenant (Loki)' },
 } as const satisfies SettingsTable;

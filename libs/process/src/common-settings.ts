@@ -69,7 +69,7 @@ export const extensionServerSettings = wiring({
   ADVERTISE_ADDRESS: {
     kind: 'ip',
     optional: true,
-    absent: "the machine's first",
+    absent: "the machine's first address",
     help: 'address at which gateways reach this server',
   },
   REPLICA: {
@@ -92,7 +92,7 @@ export const databaseSettings = {
   DATABASE_CA_FILE: {
     kind: 'file',
     optional: true,
-    absent: 'public authorities',
+    absent: 'public CAs',
     help: "CA of the server's certificate",
   },
   DATABASE_CERT_FILE: { kind: 'file', optional: true, help: 'client certificate for the server' },
@@ -104,19 +104,19 @@ export const oidcSettings = {
   OIDC_ISSUER_URL: {
     kind: 'url',
     optional: true,
-    absent: 'no users of an issuer',
-    help: 'URL of the OpenID Connect issuer of users, with https',
+    absent: 'OIDC sign-in is off',
+    help: 'HTTPS URL of the OpenID Connect issuer that signs users in',
   },
   OIDC_CLIENT_ID: {
     kind: 'string',
     optional: true,
     needs: 'OIDC_ISSUER_URL',
-    help: 'client ID at the issuer, for which ID tokens must be',
+    help: 'OIDC client ID; ID tokens must have it as their audience',
   },
   OIDC_CA_FILE: {
     kind: 'file',
     optional: true,
-    absent: 'public authorities',
+    absent: 'public CAs',
     needs: 'OIDC_ISSUER_URL',
     help: "CA of the issuer's certificate",
   },

@@ -17,7 +17,7 @@ const largestWrite = 320 * 1024;
  * deletion of the pod that has filled it. Space is given up in small steps, since that pod may take what is not used at once.
  */
 export class DiskReserve {
-  /** The size below which the store gets no more. */
+  /** Writes of the store stop drawing on the reserve at this size, so that later starts still find space on a full disk. */
   private floor = keptForStarts;
 
   constructor(private readonly file: string) {}

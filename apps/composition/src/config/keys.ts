@@ -82,7 +82,7 @@ export const clusterOptions = {
   clusterDns: {
     kind: 'ip',
     optional: true,
-    absent: 'the tenth of serviceCidr',
+    absent: 'the tenth address of serviceCidr',
     help: 'cluster IP of the Service kube-dns; only for a new cluster',
   },
   bus: {

@@ -37,6 +37,6 @@ export const pullSettings = {
   PREFER_LOCAL_IMAGES: {
     kind: 'bool',
     default: 'false',
-    help: 'whether pods with the pull policy Always use an image that was built or loaded on the node, instead of pulling it',
+    help: 'whether pods with the pull policy Always use an image that was built or loaded on the node, instead of pulling it; nestor up and nestor server default to true',
   },
 } as const satisfies SettingsTable;

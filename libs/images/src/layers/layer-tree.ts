@@ -76,7 +76,8 @@ export class LayerTree {
       made.push(child);
       return child;
     });
-    if (parent === undefined) throw new UnsafeLayerError('not reached: missing directories are made');
+    if (parent === undefined)
+      throw new Error(`internal error: the directory ${show(components)} was not added to the layer`);
     return { parent, name, made };
   }
 

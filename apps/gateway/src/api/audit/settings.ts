@@ -38,7 +38,7 @@ export const auditSettings = {
     kind: 'duration',
     default: '10s',
     needs: 'AUDIT_WEBHOOK_CONFIG_FILE',
-    help: 'break before a batch is sent again',
+    help: 'delay before the first retry of a failed batch',
   },
   AUDIT_WEBHOOK_BATCH_BUFFER_SIZE: {
     kind: 'integer',

@@ -13,9 +13,9 @@ export const oidcUserSettings = {
   OIDC_USERNAME_PREFIX: {
     kind: 'string',
     optional: true,
-    absent: 'OIDC_ISSUER_URL and #; none for the claim email',
+    absent: 'OIDC_ISSUER_URL followed by #, or none if the claim is email',
     needs: 'OIDC_ISSUER_URL',
-    help: 'text before names of users; - for none',
+    help: 'prefix of user names; - for none',
   },
   OIDC_GROUPS_CLAIM: {
     kind: 'string',
@@ -28,7 +28,7 @@ export const oidcUserSettings = {
     kind: 'string',
     optional: true,
     needs: 'OIDC_GROUPS_CLAIM',
-    help: 'text before names of groups',
+    help: 'prefix of group names',
   },
   OIDC_REQUIRED_CLAIM: {
     kind: 'list',
@@ -45,7 +45,7 @@ export const oidcUserSettings = {
   AUTHENTICATION_CONFIG: {
     kind: 'path',
     optional: true,
-    absent: 'one issuer at most',
+    absent: 'the OIDC_* settings apply',
     help: 'path of an AuthenticationConfiguration of apiserver.config.k8s.io/v1, instead of OIDC_*',
   },
 } as const satisfies SettingsTable;

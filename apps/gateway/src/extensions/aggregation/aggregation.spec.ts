@@ -263,7 +263,7 @@ describe('API aggregation', () => {
     socket.destroy();
   });
 
-  it('keeps the tokens of browsers, which are among the WebSocket protocols', async () => {
+  it('removes the bearer token from Sec-WebSocket-Protocol', async () => {
     server.received.length = 0;
     const token = `base64url.bearer.authorization.k8s.io.${Buffer.from('admin').toString('base64url')}`;
     const request = https.request(`${harness.gateway.url}${widgets}/a/echo`, {

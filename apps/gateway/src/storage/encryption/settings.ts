@@ -6,7 +6,7 @@ export const encryptionSettings = {
   ENCRYPTION_PROVIDER_CONFIG: {
     kind: 'path',
     optional: true,
-    absent: 'objects are stored as they are',
+    absent: 'no encryption at rest',
     help: 'path of an EncryptionConfiguration of apiserver.config.k8s.io/v1',
   },
   ENCRYPTION_PROVIDER_CONFIG_AUTOMATIC_RELOAD: {

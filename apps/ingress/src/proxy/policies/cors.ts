@@ -19,7 +19,7 @@ export function corsFields(cors: Cors, request: Fields): Fields | undefined {
   ];
 }
 
-/** What browsers ask before they send a request to another origin. */
+/** Headers of the response to a CORS preflight. */
 export function preflightFields(cors: Cors, request: Fields): Fields {
   // Browsers take `*` literally if the request has credentials.
   const allowed = (configured: string, asked: string): string =>
