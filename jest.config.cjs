@@ -30,8 +30,13 @@ const swc = (parser, transform, lazy) => [
 
 /** @param lazy whether a library is loaded at its first use instead of at the import */
 const transforms = ({ lazy }) => ({
-  // As in the build, an index loads a file when one of its exports is first used.
-  [lazy ? '(apps|libs).+index[.]ts$' : '(cluster|composition).index[.]ts$']: swc({}, {}, { patterns: ['^[.]/'] }),
+  // As in the build, an index loads a file when one of its exports is first used. SWC cannot do that for the
+  // `export * as` of #api and #protocols/etcd.
+  [lazy ? '(apps|libs).+(?<!libs.api.|etcd.)index[.]ts$' : '(cluster|composition).index[.]ts$']: swc(
+    {},
+    {},
+    { patterns: ['^[.]/'] },
+  ),
   '^.+\\.[cm]?[jt]s$': swc({ decorators: true }, { legacyDecorator: true, decoratorMetadata: true }, lazy),
   '^.+\\.tsx$': swc({ tsx: true }, { react: { runtime: 'automatic' } }, lazy),
 });
