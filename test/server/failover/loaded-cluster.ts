@@ -148,11 +148,14 @@ export class LoadedCluster {
       const stored = new Set(items.map(({ metadata }) => metadata?.name));
       for (const name of names) if (!stored.has(name)) lost.add(name);
     }
+    // On a busy machine, new writes would pile up faster than these are deleted, and each call would take longer.
+    for (const writer of this.writers.values()) writer.isPaused = true;
     for (let at = 0; at < names.length; at += 8) {
       const remove = (name: string) => this.api('host1').delete(resources.configMaps, { namespace: LEDGER, name });
       // They only keep the store small, so one that stays does no harm.
       await Promise.allSettled(names.slice(at, at + 8).map(remove));
     }
+    for (const writer of this.writers.values()) writer.isPaused = false;
     return [...lost];
   }
 

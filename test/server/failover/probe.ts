@@ -5,6 +5,7 @@ const PAUSE_MS = 250;
 
 /** Starts an action four times a second, without waiting for the earlier ones, and records the results. */
 export class Probe {
+  isPaused = false;
   readonly failures: { readonly at: number; readonly message: string }[] = [];
   private readonly successes: number[] = [];
   private readonly pending = new Set<Promise<unknown>>();
@@ -13,6 +14,7 @@ export class Probe {
   /** @param action must have a time limit */
   constructor(action: () => Promise<unknown>) {
     this.timer = setInterval(() => {
+      if (this.isPaused) return;
       const attempt = action()
         .then(
           () => this.successes.push(performance.now()),
