@@ -20,7 +20,7 @@ export { ensureDeploymentPki } from './src/keys/deployment-pki';
 export { readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';
 export { ServerCluster } from './src/keys/server-cluster';
-export { type LocalServer, readLocalServer } from './src/machine/local-server';
+export { LocalServer, readLocalServer } from './src/machine/local-server';
 export { withServerPorts } from './src/machine/port-checks';
 export { LockHeldError, withClusterLock } from './src/machine/store-lock';
 export { askServer, NoResponseError } from './src/machine/supervisor-client';

@@ -1,10 +1,22 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type ClusterReport, ControlSocket, lockDirectory, nestorProgram, releaseStartupMemory } from '#cluster';
+import {
+  type ClusterReport,
+  ControlSocket,
+  gatewayTls,
+  lockDirectory,
+  nestorProgram,
+  releaseStartupMemory,
+} from '#cluster';
 import { createLogger } from '#telemetry';
 import { ChildExit, UserError, withInterruption } from '#terminal';
+import { createHttpsApplication, listen } from './api/https-application';
+import { type EndReason, Lifetime } from './machine/lifetime';
 import { readLocalServer } from './machine/local-server';
-import { type EndReason, Supervisor } from './supervisor';
+import { type TlsOptions } from './machine/supervisor-client';
+import { OptionalServices } from './processes/optional-services';
+import { Supervisor } from './processes/supervisor';
+import { ServerModule } from './server.module';
 
 /** Set by a parent that starts the supervisor again when it exits with `RESTART_CODE`: systemd, or an earlier supervisor. */
 export const restartVariable = 'NESTOR_PARENT_RESTARTS';
@@ -24,12 +36,17 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
   const { directory, self, config } = local;
   const lock = await lockDirectory(directory);
   if (lock === undefined) throw new UserError(`the server in ${directory.root} is running already`);
-  const supervisor = new Supervisor(local, createLogger('supervisor', { level: config.options.logLevel }));
-  const { services, server } = supervisor;
-  const stop = (): void => supervisor.end('stop');
+  const logger = createLogger('supervisor', { level: config.options.logLevel });
+  const readKeys = (): TlsOptions => {
+    const { caPem: ca, certificatePem: cert, keyPem: key } = gatewayTls(directory, 'tls');
+    return { ca, cert, key };
+  };
+  const application = await createHttpsApplication(ServerModule.forRoot(local, logger), readKeys, logger);
+  const [lifetime, services] = [application.get(Lifetime), application.get(OptionalServices)];
+  const stop = (): void => lifetime.end('stop');
   const report = (): ClusterReport => ({
     pid: process.pid,
-    phase: server.signal.aborted ? 'stopping' : 'ready',
+    phase: lifetime.signal.aborted ? 'stopping' : 'ready',
     activity: '',
     server: `https://${self.address}:${config.options.port}`,
     kubeconfig: directory.kubeconfig,
@@ -41,20 +58,21 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
   });
   let control: ControlSocket | undefined;
   const close = async (): Promise<void> => {
-    await supervisor.stop();
+    await application.close();
     await control?.close();
     await lock.release();
   };
   try {
     const actions = { stop, logs: () => services.request('logs'), dashboard: () => services.request('dashboard') };
     control = await ControlSocket.listen(directory.socket, report, actions);
-    await supervisor.start();
+    await listen(application, self.address);
+    application.get(Supervisor).start();
   } catch (error) {
     await close();
     throw error;
   }
-  void releaseStartupMemory(server.signal);
-  return { stop, stopped: supervisor.ended.finally(close) };
+  void releaseStartupMemory(lifetime.signal);
+  return { stop, stopped: lifetime.ended.finally(close) };
 }
 
 /** Resolves when the server has stopped for good, at the latest after `interrupted` aborts. */

@@ -48,7 +48,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
   let identity: NodeIdentity | undefined;
-  let stopServing: (() => void) | undefined;
+  let stopServing: (() => Promise<void>) | undefined;
   let lock: Awaited<ReturnType<typeof lockWorker>>;
   try {
     identity = await ensureNodeIdentity({
@@ -109,7 +109,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
     if (code !== 0) throw new UserError(`the node agent ended with exit code ${code}`);
   } finally {
     process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
-    stopServing?.();
+    await stopServing?.();
     await lock?.release();
     await identity?.stop();
   }

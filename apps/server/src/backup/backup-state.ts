@@ -3,8 +3,7 @@ import { type CronSchedule, errorMessage, formatTime, localZone, nextRun, parseC
 import { type KeyValueStore } from '#store';
 import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
-import { type LocalServer } from '../machine/local-server';
-import { type StatusSection } from '../machine/server-task';
+import { type LocalServer, type StatusSection } from '../machine/local-server';
 import { storeKeyOf } from '../machine/store-lock';
 import { type BackupSummary, describeGaps } from './backup-catalog';
 

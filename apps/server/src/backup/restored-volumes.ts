@@ -1,11 +1,10 @@
 import { mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ServerDirectory } from '#cluster';
-import { endOfArchive, LayerWriter, packTree, readTar, SpecialFiles } from '#images/tar';
-import { isDns1123Subdomain } from '#machinery';
+import { LayerWriter, readTar, SpecialFiles } from '#images/tar';
 import { writeFileAtomically } from '#pki';
 import { exists, ignoreMissing, removeDirectory, runProgram } from '#process/host';
-import { findLocalVolumes, type LocalVolume, volumeRecord } from '#snapshot';
+import { type LocalVolume, volumeRecord } from '#snapshot';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { askWithTls, streamWithTls, type TlsOptions } from '../machine/supervisor-client';
@@ -35,31 +34,6 @@ export function heldFolder({ server }: ServerDirectory): string {
 
 export async function awaitedMachines(directory: ServerDirectory): Promise<string[]> {
   return (await readdir(heldFolder(directory)).catch(ignoreMissing)) ?? [];
-}
-
-/** The requests of the server that holds volumes. */
-export function holderRequests(directory: ServerDirectory) {
-  const heldFor = async (server: string): Promise<LocalVolume[]> =>
-    (await findLocalVolumes({ nodes: heldFolder(directory) })).filter(({ node }) => node === server);
-  return {
-    list: async (node: string): Promise<HeldVolume[]> =>
-      Promise.all(
-        (await heldFor(node)).map(async ({ name, path, directory: data }) => ({
-          name,
-          path,
-          hasData: await exists(data),
-        })),
-      ),
-    async *pack(node: string, name: string): AsyncGenerator<Buffer> {
-      const volume = (await heldFor(node)).find((one) => one.name === name);
-      if (volume === undefined) throw new UserError(`this server holds no volume ${name} for ${node}`);
-      yield* packTree(volume.directory, name);
-      yield endOfArchive;
-    },
-    release: async (node: string): Promise<void> => {
-      if (isDns1123Subdomain(node).length === 0) await removeDirectory(join(heldFolder(directory), node));
-    },
-  };
 }
 
 /**

@@ -5,21 +5,35 @@ import {
   type NetworkPlan,
   readIdentity,
   readServerIdentity,
+  type ServerAddress,
   serverDirectory,
   type ServerDirectory,
   type ServerIdentity,
 } from '#cluster';
 import { SettingsError } from '#process';
+import { type StoreMember } from '#store';
 import { UserError } from '#terminal';
 import { ClusterConfig, ConfigFile, decodeText } from '../../../composition';
 
-/** What the files of this machine's server say. */
-export interface LocalServer {
-  readonly directory: ServerDirectory;
-  readonly self: ServerIdentity;
-  readonly cluster: ClusterIdentity;
-  readonly plan: NetworkPlan;
-  readonly config: ClusterConfig;
+export const LOGGER = Symbol('Logger');
+
+/** A module's part of `nestor status`. */
+export interface StatusSection {
+  /** For people. */
+  readonly lines: readonly string[];
+  /** Any problem makes `nestor status` fail. */
+  readonly problems: readonly string[];
+  /** For `--output json`. */
+  readonly details?: unknown;
+}
+
+/** What the files of this machine's server say. A class, so that Nest can inject it. */
+export abstract class LocalServer {
+  abstract readonly directory: ServerDirectory;
+  abstract readonly self: ServerIdentity;
+  abstract readonly cluster: ClusterIdentity;
+  abstract readonly plan: NetworkPlan;
+  abstract readonly config: ClusterConfig;
 }
 
 /** The server need not run. @throws UserError if the directory has no server, or its `cluster.yaml` is invalid */
@@ -36,4 +50,9 @@ export async function readLocalServer(dataDir: string): Promise<LocalServer> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new UserError(`${directory.configFile} is missing`);
     throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
   }
+}
+
+/** A member that has never started has no name yet. */
+export function serverOf({ name, peerUrls: [url = ''] }: StoreMember): ServerAddress {
+  return { name, address: URL.canParse(url) ? new URL(url).hostname : '' };
 }

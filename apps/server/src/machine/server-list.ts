@@ -1,24 +1,15 @@
-import {
-  gatewayTls,
-  readKnownServers,
-  type ServerAddress,
-  type ServerDirectory,
-  storeUrl,
-  withSelfFirst,
-} from '#cluster';
+import { Inject, Injectable } from '@nestjs/common';
+import { gatewayTls, readKnownServers, type ServerAddress, storeUrl, withSelfFirst } from '#cluster';
 import { delay, jsonEquals, systemClock } from '#machinery';
 import { writeFileAtomically } from '#pki';
-import { connectOperator, type StoreMember, type StoreOperator } from '#store';
+import { connectOperator, type StoreOperator } from '#store';
 import { type Logger } from '#telemetry';
+import { LocalServer, LOGGER, serverOf } from './local-server';
 
 const POLL_MS = 1_000;
 
-/** A member that has never started has no name yet. */
-export function serverOf({ name, peerUrls: [url = ''] }: StoreMember): ServerAddress {
-  return { name, address: URL.canParse(url) ? new URL(url).hostname : '' };
-}
-
 /** The cluster's servers, which are the members of its store. Follows this server's member, and keeps a copy on the disk. */
+@Injectable()
 export class ServerList {
   private onVoting: (() => void) | undefined;
   /** Resolves when this server's member votes, and so serves requests. */
@@ -28,11 +19,10 @@ export class ServerList {
   private readonly listeners = new Set<() => void>();
 
   constructor(
-    private readonly directory: ServerDirectory,
-    private readonly self: ServerAddress,
-    private readonly logger: Logger,
+    private readonly local: LocalServer,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {
-    this.servers = readKnownServers(directory, self);
+    this.servers = readKnownServers(local.directory, local.self);
   }
 
   /** This server is the first. Includes servers that are down, and one that is catching up. */
@@ -40,10 +30,9 @@ export class ServerList {
     return this.servers;
   }
 
-  /** @returns a function that removes the listener, which must not throw */
-  onChange(listener: () => void): () => void {
+  /** @param listener must not throw */
+  onChange(listener: () => void): void {
     this.listeners.add(listener);
-    return () => void this.listeners.delete(listener);
   }
 
   /** Resolves when `signal` aborts. */
@@ -62,7 +51,7 @@ export class ServerList {
   }
 
   private async update(): Promise<void> {
-    const { directory, self } = this;
+    const { directory, self } = this.local;
     this.operator ??= await connectOperator({
       endpoint: storeUrl(self.address),
       tls: gatewayTls(directory, 'client'),

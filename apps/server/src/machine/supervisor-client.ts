@@ -23,7 +23,7 @@ export type TlsOptions = Pick<RequestOptions, 'ca' | 'cert' | 'key' | 'rejectUna
 
 /**
  * Sends a request to the supervisor at `address`, which may be this server's, and resolves with the JSON response.
- * @param name `<task>/<request>`
+ * @param name `<controller>/<operation>`
  * @throws UserError with the handler's message, or NoResponseError
  */
 export async function askServer<T>(

@@ -2,16 +2,20 @@ import { createSocket } from 'node:dgram';
 import { readdir, readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { join, relative } from 'node:path';
+import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, peerUrl } from '#cluster';
 import { delay, isDns1123Subdomain, isObject, Semaphore, systemClock } from '#machinery';
+import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { readSavedConfig } from '../../../composition';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER } from '../machine/local-server';
 import { clusterPorts, unreachablePorts } from '../machine/port-checks';
-import { type Server } from '../machine/server-task';
+import { ServerStore } from '../machine/server-store';
 import { askServer } from '../machine/supervisor-client';
 import { verifyCredential } from './join-token';
-import { type Members, type ServerMember } from './members';
+import { Members, type ServerMember } from './members';
 import {
   type Admission,
   type Applicant,
@@ -27,23 +31,27 @@ const WATCH_MS = 2_000;
 const DATAGRAMS = 3;
 
 /** The cluster's side of a join (`protocol.ts`). Every method checks the token. */
+@Injectable()
 export class Admissions {
   private readonly changes = new Semaphore(1);
 
   constructor(
-    private readonly server: Server,
+    private readonly local: LocalServer,
     private readonly members: Members,
+    private readonly store: ServerStore,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   async check(body: unknown): Promise<Invitation> {
     const voters = await this.checkApplicant(await this.authenticate(body));
-    const { cluster, directory } = this.server;
+    const { cluster, directory } = this.local;
     return { cluster, config: readSavedConfig(directory).config, servers: voters.map(addressOf) };
   }
 
   async probe(body: unknown): Promise<ProbeResult> {
     const { address } = await this.authenticate(body);
-    const { self, config } = this.server;
+    const { self, config } = this.local;
     const ports = [...clusterPorts(config.options.port).keys()];
     const [unreachable, closed] = await Promise.all([
       unreachablePorts(address, ports),
@@ -56,17 +64,18 @@ export class Admissions {
   /** Adds the applicant as a learner, which does not count for the quorum until its supervisor promotes it. */
   async admit(body: unknown): Promise<Admission> {
     const applicant = await this.authenticate(body);
-    const { members, server } = this;
+    const { members } = this;
     return this.changes.run(async () => {
       const voters = await this.checkApplicant(applicant);
       const learner = (await members.list()).find(({ isLearner }) => isLearner);
       if (learner !== undefined && learner.address !== applicant.address) return null;
       // An earlier attempt from the same machine.
       if (learner !== undefined) await members.remove(learner);
-      const keys = await readKeys(server.directory.authority);
+      const keys = await readKeys(this.local.directory.authority);
       const { id } = await members.operate((operator) => operator.memberAdd([peerUrl(applicant.address)], true));
       this.removeIfAbandoned(id).catch((error: unknown) => {
-        if (!server.signal.aborted) server.logger.error({ err: error }, `cannot follow the join of ${applicant.name}`);
+        if (!this.lifetime.signal.aborted)
+          this.logger.error({ err: error }, `cannot follow the join of ${applicant.name}`);
       });
       return { keys, servers: voters.map(addressOf) };
     });
@@ -81,7 +90,7 @@ export class Admissions {
 
   private async authenticate(body: unknown): Promise<Applicant> {
     const { token, name, address } = isObject(body) ? body : ({} as Record<string, unknown>);
-    await this.server.withStore((store) => verifyCredential(store, token, systemClock.now()));
+    await this.store.use((store) => verifyCredential(store, token, systemClock.now()));
     if (
       typeof name !== 'string' ||
       isDns1123Subdomain(name).length > 0 ||
@@ -94,7 +103,7 @@ export class Admissions {
 
   /** @returns the voting members */
   private async checkApplicant({ name, address }: Applicant): Promise<ServerMember[]> {
-    const { members, server } = this;
+    const { members } = this;
     const voters = (await members.list()).filter(({ isLearner }) => !isLearner);
     const twin = voters.find((voter) => voter.name === name || voter.address === address);
     const removal = (lost: string): string => `run nestor server remove ${lost} on another server first`;
@@ -108,7 +117,7 @@ export class Admissions {
       if (await members.isUp(voter)) continue;
       throw new UserError(`the store of the server ${voter.name} is down. Start it, or ${removal(voter.name)}`);
     }
-    const { items } = await asAdministrator({ dataDir: server.directory.root }, (client) =>
+    const { items } = await asAdministrator({ dataDir: this.local.directory.root }, (client) =>
       client.list(resources.nodes, { fieldSelector: `metadata.name=${name}` }),
     );
     if (items.some(({ metadata }) => metadata?.annotations?.[restoredServerAnnotation] === undefined))
@@ -117,7 +126,9 @@ export class Admissions {
   }
 
   private async removeIfAbandoned(id: bigint): Promise<void> {
-    const { directory, signal, logger } = this.server;
+    const { directory } = this.local;
+    const { signal } = this.lifetime;
+    const { logger } = this;
     for (let seenAt = systemClock.monotonic(); ;) {
       await delay(systemClock, WATCH_MS, signal);
       const learner = (await this.members.list()).find((member) => member.id === id && member.isLearner);

@@ -3,7 +3,7 @@ import { asAdministrator, operate, type ServerAddress, type ServerDirectory, sto
 import { delay, ignoring, objectKey, systemClock } from '#machinery';
 import { type StoreMember, type StoreOperator } from '#store';
 import { UserError } from '#terminal';
-import { serverOf } from '../machine/server-list';
+import { serverOf } from '../machine/local-server';
 
 export type ServerMember = ServerAddress & Pick<StoreMember, 'id' | 'isLearner'>;
 

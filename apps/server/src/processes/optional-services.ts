@@ -1,12 +1,13 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, type ClusterReport } from '#cluster';
 import { errorMessage, hasReason, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type ClusterConfig, DatabaseOnDemand } from '../../../composition';
-import { type LocalServer } from '../machine/local-server';
-import { type ProcessGroup } from './process-group';
+import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { ProcessGroup } from './process-group';
 
 export type ServiceName = 'logs' | 'dashboard';
 
@@ -17,15 +18,15 @@ function hasExternalDatabase(config: ClusterConfig, name: ServiceName): boolean 
 }
 
 /** Starts the log service, the dashboard and their database when `cluster.yaml` enables them or a command needs them. */
+@Injectable()
 export class OptionalServices {
   private readonly database: DatabaseOnDemand;
-  private databaseUrl: string | undefined;
   private readonly states = new Map<ServiceName, 'starting' | 'ready' | Error>();
 
   constructor(
     private readonly local: LocalServer,
     private readonly processes: ProcessGroup,
-    logger: Logger,
+    @Inject(LOGGER) logger: Logger,
   ) {
     this.database = new DatabaseOnDemand({ directory: local.directory.postgres, clock: systemClock, logger });
   }
@@ -47,12 +48,6 @@ export class OptionalServices {
     );
   }
 
-  /** Variables for the process of a service. */
-  variablesOf(name: string): Readonly<Record<string, string>> {
-    const isOwn = (name === 'logs' || name === 'dashboard') && !hasExternalDatabase(this.local.config, name);
-    return isOwn && this.databaseUrl !== undefined ? { DATABASE_URL: this.databaseUrl } : {};
-  }
-
   report(): Pick<ClusterReport, 'dashboard' | 'logsError'> {
     const [logs, dashboard] = [this.states.get('logs'), this.states.get('dashboard')];
     const listen = this.local.config.environmentOf('dashboard')['LISTEN_ADDRESS'] ?? '127.0.0.1:8443';
@@ -66,12 +61,13 @@ export class OptionalServices {
   }
 
   /** Why services have no process. */
-  problems(): string[] {
-    return [...this.states].flatMap(([name, state]) =>
+  status(): StatusSection {
+    const problems = [...this.states].flatMap(([name, state]) =>
       state instanceof Error && !this.processes.names().includes(name)
         ? `${name} does not start: ${state.message}`
         : [],
     );
+    return { lines: [], problems };
   }
 
   stop(): Promise<void> {
@@ -83,7 +79,8 @@ export class OptionalServices {
     if (!hasExternalDatabase(config, name)) {
       const { host, port, username, database } = await this.database.address();
       const socket = host.replace('/proc/self/', `/proc/${process.pid}/`);
-      this.databaseUrl = `postgres://${username}@${encodeURIComponent(socket)}:${port}/${database}`;
+      const url = `postgres://${username}@${encodeURIComponent(socket)}:${port}/${database}`;
+      this.processes.variables.set(name, { DATABASE_URL: url });
     }
     if (name === 'dashboard' && !(await this.hasLogService())) this.request('logs');
     if (name === 'logs' && !config.options.logs) await writeFile(directory.logsMarker, '');

@@ -2,11 +2,15 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { Inject, Injectable } from '@nestjs/common';
 import { healthPorts, type ProcessName, RotatingLog } from '#cluster';
 import { delay, errorMessage, getOrCreate, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
-import { type ServerProcesses } from '../machine/server-task';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { commandOf } from './process-commands';
 import { type ProcessCommand, SupervisedProcess } from './supervised-process';
 
 export interface ProcessStatus {
@@ -24,24 +28,28 @@ const CHECK_MS = 5_000;
 const logLimits = { maxBytes: 10 << 20, keep: 2 };
 
 /** The child processes of a supervisor, with their logs and health checks. */
-export class ProcessGroup implements ServerProcesses {
+@Injectable()
+export class ProcessGroup {
+  /** Additional environment variables for the next start of a process. */
+  readonly variables = new Map<ProcessName, Readonly<Record<string, string>>>();
   private readonly processes = new Map<ProcessName, SupervisedProcess>();
   private readonly removed = new Set<ProcessName>();
   private readonly logs: RotatingLog[] = [];
 
   constructor(
-    private readonly commandOf: (name: ProcessName) => ProcessCommand,
-    private readonly logDirectory: string,
-    private readonly logger: Logger,
-    private readonly signal: AbortSignal,
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
+  /** The processes that this server runs, in the order of their start. */
   names(): ProcessName[] {
     return (Object.keys(healthPorts) as ProcessName[]).filter((name) => this.processes.has(name));
   }
 
   start(name: ProcessName): void {
-    this.signal.throwIfAborted();
+    this.lifetime.signal.throwIfAborted();
     this.removed.delete(name);
     getOrCreate(this.processes, name, () => this.create(name)).start();
   }
@@ -51,12 +59,14 @@ export class ProcessGroup implements ServerProcesses {
     if (!this.removed.has(name)) this.start(name);
   }
 
+  /** Stops the process, and starts it with its current settings. Resolves when it is ready. */
   async restart(name: ProcessName): Promise<void> {
     await this.processes.get(name)?.stop();
     this.start(name);
     await this.waitUntilReady(name);
   }
 
+  /** Makes `nats-server` read its configuration and certificates again. */
   reloadNats(): void {
     this.processes.get('nats')?.signal('SIGHUP');
   }
@@ -70,7 +80,7 @@ export class ProcessGroup implements ServerProcesses {
       if (problem === undefined) return;
       if (restarts > maxRestarts || systemClock.monotonic() > deadline)
         throw new UserError(`${name} is not ready: ${problem}`);
-      await delay(systemClock, POLL_MS, this.signal);
+      await delay(systemClock, POLL_MS, this.lifetime.signal);
     }
   }
 
@@ -101,9 +111,11 @@ export class ProcessGroup implements ServerProcesses {
   private create(name: ProcessName): SupervisedProcess {
     const { logger } = this;
     const onError = (error: Error): void => logger.error({ err: error }, `cannot write the log of ${name}`);
-    const log = new RotatingLog(join(this.logDirectory, `${name}.log`), { ...logLimits, onError });
+    const log = new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...logLimits, onError });
     this.logs.push(log);
-    return new SupervisedProcess({ name, command: () => this.commandOf(name), log, clock: systemClock, logger });
+    const command = (): ProcessCommand =>
+      commandOf(name, this.local, this.servers.current(), this.variables.get(name) ?? {});
+    return new SupervisedProcess({ name, command, log, clock: systemClock, logger });
   }
 }
 

@@ -3,8 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ServerAddress, version } from '#cluster';
 import { errorMessage, systemClock, unlessAborted } from '#machinery';
-import { type LocalServer } from '../machine/local-server';
-import { type RunningTask, type StatusSection } from '../machine/server-task';
+import { type LocalServer, type StatusSection } from '../machine/local-server';
 import { type ProcessStatus } from '../processes/process-group';
 
 /** The response to `supervisor/status`. */
@@ -17,10 +16,14 @@ export interface ServerStatus extends ServerAddress {
   readonly processes: readonly ProcessStatus[];
   /** The certificate that expires first. */
   readonly certificate: { readonly name: string; readonly expires: string };
-  /** By task. */
+  /** By module. */
   readonly sections: Readonly<Record<string, StatusSection>>;
   /** Those of the processes, the certificates and the sections. Empty if the server is healthy. */
   readonly problems: readonly string[];
+}
+
+interface StatusSource {
+  status(): Promise<StatusSection> | StatusSection;
 }
 
 const SECTION_MS = 6_000;
@@ -29,15 +32,13 @@ const EXPIRY_WARNING_MS = 30 * 86_400_000;
 
 export async function serverStatus(
   { directory, self }: LocalServer,
-  processes: readonly Promise<ProcessStatus>[],
-  tasks: ReadonlyMap<string, RunningTask>,
+  processes: Promise<readonly ProcessStatus[]>,
+  sources: Readonly<Record<string, StatusSource>>,
 ): Promise<ServerStatus> {
   const [states, certificate, sections] = await Promise.all([
-    Promise.all(processes),
+    processes,
     firstToExpire(directory.authority, self.name),
-    Promise.all(
-      [...tasks].filter(([, task]) => task.status !== undefined).map(([name, task]) => sectionOf(name, task)),
-    ),
+    Promise.all(Object.entries(sources).map(([name, source]) => sectionOf(name, source))),
   ]);
   const time = systemClock.now();
   const expiresSoon = Date.parse(certificate.expires) - time < EXPIRY_WARNING_MS;
@@ -58,9 +59,9 @@ export async function serverStatus(
   };
 }
 
-async function sectionOf(name: string, task: RunningTask): Promise<readonly [string, StatusSection]> {
+async function sectionOf(name: string, source: StatusSource): Promise<readonly [string, StatusSection]> {
   try {
-    return [name, await unlessAborted(AbortSignal.timeout(SECTION_MS), async () => task.status!())];
+    return [name, await unlessAborted(AbortSignal.timeout(SECTION_MS), async () => source.status())];
   } catch (error) {
     const isLate = error instanceof DOMException && error.name === 'TimeoutError';
     const reason = isLate

@@ -1,10 +1,14 @@
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { createHttpClient } from '#client';
 import { gatewayTls } from '#cluster';
 import { leaseElector } from '#controller';
 import { announcedAddresses, createRunCommand } from '#host-network';
-import { delay, errorMessage, jsonEquals, systemClock as clock } from '#machinery';
-import { type Server } from '../machine/server-task';
+import { errorMessage, jsonEquals, systemClock as clock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
 import { checkHealth } from '../processes/process-group';
+import { virtualAddressProblem } from './address-checks';
 
 /** The address moves within five seconds. The holder gives it up a second before another server may take it. */
 const election = { leaseDurationMs: 3_000, renewDeadlineMs: 2_000, retryPeriodMs: 400 };
@@ -19,35 +23,55 @@ const BACKOFF_MS = 5_000;
  * Holds the virtual address while this server has the Lease `kube-system/virtual-address`. It renews the Lease through its own gateway,
  * so it loses the address when that gateway fails or is cut off from the store's majority.
  */
-export class VirtualAddress {
-  isHeld = false;
+@Injectable()
+export class VirtualAddress implements OnApplicationBootstrap {
+  private isHeld = false;
   /** The last failure, until the next attempt. */
-  problem: string | undefined;
+  private problem: string | undefined;
 
   constructor(
-    private readonly server: Server,
-    private readonly address: string,
+    private readonly local: LocalServer,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
+  onApplicationBootstrap(): void {
+    const address = this.local.config.options.virtualAddress;
+    if (address === undefined) return;
+    this.problem = virtualAddressProblem(address, this.local.self.address);
+    if (this.problem === undefined) this.lifetime.track(this.run(address));
+  }
+
+  status(): StatusSection {
+    const { self, config } = this.local;
+    return {
+      lines: this.isHeld ? [`${self.name} holds the virtual address ${config.options.virtualAddress}`] : [],
+      problems: this.problem === undefined ? [] : [this.problem],
+    };
+  }
+
   /** Resolves when the supervisor stops, after it has released the address and the Lease. */
-  async run(): Promise<void> {
-    const { signal, logger } = this.server;
+  private async run(address: string): Promise<void> {
+    const { signal } = this.lifetime;
+    const { logger } = this;
     while (!signal.aborted) {
       try {
-        if (await this.isServing()) await this.compete();
-        else await pause(CHECK_MS, signal);
+        if (await this.isServing()) await this.compete(address);
+        else await this.lifetime.pause(CHECK_MS);
       } catch (error) {
         logger.error({ err: error }, 'cannot hold the virtual address');
-        this.problem = `cannot hold the virtual address ${this.address}: ${errorMessage(error)}`;
-        await pause(BACKOFF_MS, signal);
+        this.problem = `cannot hold the virtual address ${address}: ${errorMessage(error)}`;
+        await this.lifetime.pause(BACKOFF_MS);
         this.problem = undefined;
       }
     }
   }
 
   /** Returns when the ingress fails or the certificates change. */
-  private async compete(): Promise<void> {
-    const { directory, self, config, logger, signal } = this.server;
+  private async compete(address: string): Promise<void> {
+    const { directory, self, config } = this.local;
+    const { signal } = this.lifetime;
+    const { logger } = this;
     const tls = gatewayTls(directory, 'kubelet-client');
     const client = createHttpClient({
       server: `https://${self.address}:${config.options.port}`,
@@ -72,11 +96,11 @@ export class VirtualAddress {
     const ended = new AbortController();
     const until = AbortSignal.any([signal, ended.signal]);
     const watch = async (): Promise<void> => {
-      do await pause(CHECK_MS, until);
+      do await this.lifetime.pause(CHECK_MS, until);
       while (!until.aborted && jsonEquals(tls, gatewayTls(directory, 'kubelet-client')) && (await this.isServing()));
     };
     try {
-      await Promise.race([elector.run((term) => this.hold(term)), watch()]);
+      await Promise.race([elector.run((term) => this.hold(address, term)), watch()]);
     } finally {
       ended.abort();
       await elector.stop();
@@ -84,30 +108,26 @@ export class VirtualAddress {
     }
   }
 
-  private async hold(term: AbortSignal): Promise<void> {
-    const { cluster, logger } = this.server;
+  private async hold(address: string, term: AbortSignal): Promise<void> {
+    const { cluster } = this.local;
+    const { logger } = this;
     const addresses = await announcedAddresses({ cluster: cluster.name, run: createRunCommand(), logger });
     try {
       for (let isOnTime = true; !term.aborted;) {
         // After a suspension the elector must first find out whether the term has ended.
-        if (isOnTime) await addresses.borrow(this.address, LIFETIME_SECONDS);
+        if (isOnTime) await addresses.borrow(address, LIFETIME_SECONDS);
         this.isHeld = true;
         const before = clock.monotonic();
-        await pause(REFRESH_MS, term);
+        await this.lifetime.pause(REFRESH_MS, term);
         isOnTime = clock.monotonic() - before < election.leaseDurationMs;
       }
     } finally {
       this.isHeld = false;
-      await addresses.giveBack(this.address);
+      await addresses.giveBack(address);
     }
   }
 
   private async isServing(): Promise<boolean> {
-    return !this.server.config.options.ingress || (await checkHealth('ingress')) === undefined;
+    return !this.local.config.options.ingress || (await checkHealth('ingress')) === undefined;
   }
-}
-
-/** Returns early if the signal aborts. */
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return delay(clock, ms, signal).catch(() => undefined);
 }

@@ -1,15 +1,19 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { type Readable } from 'node:stream';
+import { Body, Controller, type DynamicModule, Inject, Module } from '@nestjs/common';
 import { type DataDirectory, hasOnlyVolumes, serverPorts } from '#cluster';
 import { errorMessage } from '#machinery';
 import { removeDirectory } from '#process/host';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
-import { SupervisorApi } from '../api/supervisor-api';
+import { createHttpsApplication, listen } from '../api/https-application';
+import { CallerSignal, Operation } from '../api/operation';
 import { expectVolumes, receiveVolumes } from '../backup/restored-volumes';
 import { streamFromCommand } from '../backup/volume-command';
 import { type CopyRequest, listVolumes, type LocalNode } from '../backup/volume-source';
+import { LOGGER } from '../machine/local-server';
 import { NoResponseError, type TlsOptions } from '../machine/supervisor-client';
 import { identityDirectory } from './node-process';
 
@@ -23,24 +27,47 @@ export interface Worker {
   readonly signal: AbortSignal;
 }
 
+const WORKER = Symbol('Worker');
+
+@Controller('backup')
+class WorkerController {
+  constructor(@Inject(WORKER) private readonly worker: Worker) {}
+
+  @Operation('list')
+  list(): ReturnType<typeof listVolumes> {
+    return listVolumes(this.worker.directory, this.worker.node.name);
+  }
+
+  @Operation('copy')
+  copy(@Body() request: CopyRequest, @CallerSignal() signal: AbortSignal): Promise<Readable> {
+    const { directory, node, logger } = this.worker;
+    return streamFromCommand(directory, ['node', 'volumes'], { node, request }, logger, signal);
+  }
+}
+
+@Module({ controllers: [WorkerController] })
+class WorkerModule {
+  static forRoot(worker: Worker): DynamicModule {
+    const providers = [
+      { provide: WORKER, useValue: worker },
+      { provide: LOGGER, useValue: worker.logger },
+    ];
+    return { module: WorkerModule, global: true, providers, exports: [LOGGER] };
+  }
+}
+
 /**
  * Fetches the volumes that a restored backup has for this worker, and then serves its volumes to the server that takes a backup. Call it
  * before the node agent starts, which would give pods empty volumes.
  * @returns a function that stops it
  */
-export async function serveVolumes(worker: Worker): Promise<() => void> {
-  const { directory, node, address, logger } = worker;
+export async function serveVolumes(worker: Worker): Promise<() => Promise<void>> {
+  const { directory, address, logger } = worker;
   await fetchRestoredVolumes(worker);
-  const api = new SupervisorApi(() => tlsOf(directory, 'serving.pem'), logger);
-  api.add('backup', {
-    requests: {
-      list: () => listVolumes(directory, node.name),
-      copy: (request: CopyRequest, signal) =>
-        streamFromCommand(directory, ['node', 'volumes'], { node, request }, logger, signal),
-    },
-  });
-  await api.listen(address);
-  return () => api.close();
+  const readKeys = (): TlsOptions => tlsOf(directory, 'serving.pem');
+  const application = await createHttpsApplication(WorkerModule.forRoot(worker), readKeys, logger);
+  await listen(application, address);
+  return () => application.close();
 }
 
 /**

@@ -1,9 +1,15 @@
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type ProcessName } from '#cluster';
 import { delay, errorMessage, Semaphore, systemClock } from '#machinery';
 import { type CaRotation, readRotation, writeRotation } from '#pki';
+import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
-import { type RunningTask, type Server, type ServerTask, type StatusSection } from '../machine/server-task';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { ProcessGroup } from '../processes/process-group';
 import { objectionTo, type RotationState, stepOf } from './rotation-state';
+import { ensureServerKeys } from './server-keys';
 
 /** Certificates are renewed ten weeks before they expire. */
 const RENEWAL_CHECK_MS = 3_600_000;
@@ -13,23 +19,31 @@ const RELOAD_MS = 65_000;
 const neverRestarted: readonly ProcessName[] = ['nats', 'node-agent', 'ingress'];
 
 /** Renews this server's certificates, and carries out its part of `nestor pki rotate-ca`. */
-export const keysTask: ServerTask = { name: 'keys', start: (server) => new ServerKeys(server) };
-
-class ServerKeys implements RunningTask {
-  readonly requests = {
-    rotation: () => this.read(),
-    advance: (wanted: CaRotation) => this.changes.run(() => this.advance(wanted)),
-  };
+@Injectable()
+export class KeysService implements OnModuleInit {
   private readonly changes = new Semaphore(1);
-  private readonly renewing: Promise<void>;
+  private readonly updates = new Semaphore(1);
   private renewalProblem: string | undefined;
 
-  constructor(private readonly server: Server) {
-    this.renewing = this.renewUntilStopped();
-  }
+  constructor(
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
+    private readonly processes: ProcessGroup,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
 
-  stop(): Promise<void> {
-    return this.renewing;
+  /** Other providers can use the certificates from `onApplicationBootstrap` on. */
+  async onModuleInit(): Promise<void> {
+    await this.refreshKeys().catch((error: unknown) => {
+      throw new UserError(`cannot prepare the certificates: ${errorMessage(error)}`, { cause: error });
+    });
+    this.servers.onChange(() => {
+      this.refreshKeys().catch((error: unknown) =>
+        this.logger.error({ err: error }, 'cannot update the configuration'),
+      );
+    });
+    this.lifetime.track(this.renewUntilStopped());
   }
 
   async status(): Promise<StatusSection> {
@@ -40,18 +54,32 @@ class ServerKeys implements RunningTask {
     };
   }
 
-  private read(): Promise<RotationState | undefined> {
-    return readRotation(this.server.directory.authority);
+  read(): Promise<RotationState | undefined> {
+    return readRotation(this.local.directory.authority);
+  }
+
+  /** Goes on if the caller disappears, so that no process stays down. */
+  advance(wanted: CaRotation): Promise<void> {
+    return this.changes.run(() => this.enterPhase(wanted));
+  }
+
+  /** Updates certificates and `nats.conf` for the current servers. @returns the names of the new certificates */
+  private refreshKeys(): Promise<readonly string[]> {
+    return this.updates.run(async () => {
+      const issued = await ensureServerKeys(this.local, this.servers.current());
+      this.processes.reloadNats();
+      return issued;
+    });
   }
 
   private async renewUntilStopped(): Promise<void> {
-    const { signal, logger } = this.server;
+    const { signal } = this.lifetime;
+    const { logger } = this;
     for (;;) {
-      // Rejects only if the signal aborts.
-      await delay(systemClock, RENEWAL_CHECK_MS, signal).catch(() => undefined);
+      await this.lifetime.pause(RENEWAL_CHECK_MS);
       if (signal.aborted) return;
       try {
-        const certificates = await this.server.refreshKeys();
+        const certificates = await this.refreshKeys();
         if (certificates.length > 0) logger.info({ certificates }, 'certificates renewed');
         this.renewalProblem = undefined;
       } catch (error) {
@@ -61,13 +89,12 @@ class ServerKeys implements RunningTask {
     }
   }
 
-  /** Goes on if the caller disappears, so that no process stays down. */
-  private async advance(wanted: CaRotation): Promise<void> {
+  private async enterPhase(wanted: CaRotation): Promise<void> {
     const own = await this.read();
     const objection = objectionTo(wanted, own);
     if (objection !== undefined) throw new UserError(objection);
     if (own?.isLoaded && stepOf(own) === stepOf(wanted)) return;
-    const write = (state: RotationState): Promise<void> => writeRotation(this.server.directory.authority, state);
+    const write = (state: RotationState): Promise<void> => writeRotation(this.local.directory.authority, state);
     if (wanted.phase !== 'done') {
       await write({ ...wanted, isLoaded: false });
       await this.load(wanted);
@@ -76,8 +103,9 @@ class ServerKeys implements RunningTask {
   }
 
   private async load({ phase }: CaRotation): Promise<void> {
-    const { processes, signal } = this.server;
-    await this.server.refreshKeys();
+    const { signal } = this.lifetime;
+    const { processes } = this;
+    await this.refreshKeys();
     const reloadedAt = systemClock.monotonic() + RELOAD_MS;
     // Servers read the CAs of their clients only at the start.
     for (const name of processes.names()) if (!neverRestarted.includes(name)) await processes.restart(name);

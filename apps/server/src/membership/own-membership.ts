@@ -1,63 +1,47 @@
-import { gatewayTls, peerUrl, version } from '#cluster';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { peerUrl } from '#cluster';
 import { delay, errorMessage, systemClock } from '#machinery';
-import { publicKeyPin } from '#pki';
+import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
-import { type Server, type ServerTask } from '../machine/server-task';
-import { Admissions } from './admission';
-import { formatJoinToken, issueCredential } from './join-token';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { ProcessGroup } from '../processes/process-group';
 import { Members } from './members';
-import { type Hello } from './protocol';
 
 const PROMOTION_RETRY_MS = 250;
 const REMOVAL_CHECK_MS = 10_000;
 /** The processes that need the gateway. */
 const components = ['dashboard', 'logs', 'ingress', 'node-agent', 'controllers'] as const;
 
-/** Lets machines join, and takes this server into and out of the store. */
-export const membershipTask: ServerTask = {
-  name: 'membership',
-  start(server) {
-    const { directory, servers, signal } = server;
-    const members = new Members(directory, () => servers.current());
-    const admissions = new Admissions(server, members);
-    const own = new OwnMembership(server, members);
-    void own.follow().catch((error: unknown) => {
-      if (!signal.aborted) throw error;
-    });
-    const caPem = (): string => gatewayTls(directory, 'tls').caPem;
-    return {
-      status: () => ({ lines: [], problems: own.problem === undefined ? [] : [own.problem] }),
-      publicRequests: {
-        hello: (): Hello => ({ version, time: systemClock.now(), caPem: caPem() }),
-        check: (body) => admissions.check(body),
-        probe: (body) => admissions.probe(body),
-        admit: (body) => admissions.admit(body),
-        withdraw: (body) => admissions.withdraw(body),
-      },
-      requests: {
-        token: async ({ ttlMs }: { readonly ttlMs: number }) =>
-          formatJoinToken({
-            addresses: servers.current().map(({ address }) => address),
-            caHash: publicKeyPin(caPem()),
-            credential: await server.withStore((store) => issueCredential(store, systemClock.now(), ttlMs)),
-          }),
-        leave: () => own.leave(),
-      },
-    };
-  },
-};
-
-class OwnMembership {
-  problem: string | undefined = 'its store member does not vote yet';
+/** Takes this server into and out of the store. */
+@Injectable()
+export class OwnMembership implements OnApplicationBootstrap {
+  private problem: string | undefined = 'its store member does not vote yet';
 
   constructor(
-    private readonly server: Server,
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
     private readonly members: Members,
+    private readonly processes: ProcessGroup,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
+  onApplicationBootstrap(): void {
+    void this.follow().catch((error: unknown) => {
+      if (!this.lifetime.signal.aborted) throw error;
+    });
+  }
+
+  status(): StatusSection {
+    return { lines: [], problems: this.problem === undefined ? [] : [this.problem] };
+  }
+
   /** Makes this server's member a voter. Stops the processes if the others have removed it. Rejects when the supervisor stops. */
-  async follow(): Promise<void> {
-    const { signal, processes, logger } = this.server;
+  private async follow(): Promise<void> {
+    const { signal } = this.lifetime;
+    const { processes, logger } = this;
     let isVoter = false;
     for (;;) {
       await delay(systemClock, isVoter ? REMOVAL_CHECK_MS : PROMOTION_RETRY_MS, signal);
@@ -76,8 +60,8 @@ class OwnMembership {
 
   /** Takes the node and the store member out of the cluster. The supervisor keeps running. */
   async leave(): Promise<void> {
-    const { members, server } = this;
-    const { self, processes } = server;
+    const { members, processes } = this;
+    const { self } = this.local;
     const member = (await members.list()).find(({ address }) => address === self.address);
     if (member === undefined) return;
     await members.checkRemoval(member);
@@ -98,8 +82,8 @@ class OwnMembership {
 
   /** @returns whether the member is a voter */
   private async promote(): Promise<boolean> {
-    const { members } = this;
-    const { self, servers } = this.server;
+    const { members, servers } = this;
+    const { self } = this.local;
     // A new member does not know yet that it is a learner.
     const others = servers.current().slice(1);
     const all = await members.list([...others, self]);
@@ -114,7 +98,8 @@ class OwnMembership {
   }
 
   private async isRemoved(): Promise<boolean> {
-    const { self, servers } = this.server;
+    const { self } = this.local;
+    const { servers } = this;
     const others = servers.current().slice(1);
     if (others.length === 0 || (await this.members.isUp(self))) return false;
     const lists = await Promise.allSettled(others.map((other) => this.members.list([other])));

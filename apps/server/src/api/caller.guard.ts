@@ -1,0 +1,39 @@
+import { type TLSSocket } from 'node:tls';
+import { type CanActivate, type ExecutionContext, ForbiddenException, Injectable } from '@nestjs/common';
+import { Reflector } from '@nestjs/core';
+import { type FastifyRequest } from 'fastify';
+import { isObject } from '#machinery';
+
+/**
+ * Who may call a route besides the group `system:masters`. `node`: the node that the body names in `node`. `anybody`: also callers without
+ * a certificate, so the handler must check the body.
+ */
+export type Callers = 'administrators' | 'node' | 'anybody';
+
+export const OpenTo = Reflector.createDecorator<Callers>();
+
+/** Authorizes by the client certificate. A route without `OpenTo` is for administrators. */
+@Injectable()
+export class CallerGuard implements CanActivate {
+  constructor(private readonly reflector: Reflector) {}
+
+  canActivate(context: ExecutionContext): boolean {
+    const request = context.switchToHttp().getRequest<FastifyRequest>();
+    const callers = this.reflector.get(OpenTo, context.getHandler());
+    const { isAdministrator, node } = identifyCaller(request);
+    if (isAdministrator || callers === 'anybody') return true;
+    if (callers !== 'node' || node === undefined)
+      throw new ForbiddenException("this request needs the certificate of one of the cluster's administrators");
+    if (isObject(request.body) && request.body['node'] === node) return true;
+    throw new ForbiddenException(`the node ${node} may only ask for itself`);
+  }
+}
+
+export function identifyCaller(request: FastifyRequest): { readonly isAdministrator: boolean; readonly node?: string } {
+  const socket = request.socket as TLSSocket;
+  if (!socket.authorized || socket.destroyed) return { isAdministrator: false };
+  const { CN, O } = socket.getPeerCertificate().subject;
+  const groups = [O].flat();
+  const node = groups.includes('system:nodes') ? /^system:node:(.+)$/.exec(String(CN))?.[1] : undefined;
+  return { isAdministrator: groups.includes('system:masters'), node };
+}

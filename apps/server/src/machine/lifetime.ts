@@ -1,0 +1,39 @@
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
+import { delay, systemClock } from '#machinery';
+import { type Logger } from '#telemetry';
+import { UserError } from '#terminal';
+import { LOGGER } from './local-server';
+
+/** Why a supervisor ends. After `restart` it starts again from the installed files. */
+export type EndReason = 'stop' | 'restart';
+
+/** Tells background work when the supervisor stops, and waits for that work before the processes stop. */
+@Injectable()
+export class Lifetime implements OnModuleDestroy {
+  private readonly stopping = new AbortController();
+  private readonly loops: Promise<void>[] = [];
+  /** Aborts when the application closes. */
+  readonly signal = this.stopping.signal;
+  end: (reason: EndReason) => void = () => undefined;
+  /** Resolves at the first call of `end`. The owner of the application then closes it. */
+  readonly ended = new Promise<EndReason>((resolve) => (this.end = resolve));
+
+  constructor(@Inject(LOGGER) private readonly logger: Logger) {}
+
+  /** @param loop must resolve soon after `signal` aborts. If it rejects before that, the process exits. */
+  track(loop: Promise<void>): void {
+    this.loops.push(loop);
+  }
+
+  /** Returns early if the signal aborts. */
+  pause(ms: number, signal = this.signal): Promise<void> {
+    return delay(systemClock, ms, signal).catch(() => undefined);
+  }
+
+  async onModuleDestroy(): Promise<void> {
+    this.stopping.abort(new UserError('the server is stopping'));
+    for (const result of await Promise.allSettled(this.loops))
+      if (result.status === 'rejected')
+        this.logger.error({ err: result.reason }, 'background work did not stop cleanly');
+  }
+}

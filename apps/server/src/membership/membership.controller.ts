@@ -1,0 +1,63 @@
+import { Body, Controller } from '@nestjs/common';
+import { gatewayTls, version } from '#cluster';
+import { systemClock } from '#machinery';
+import { publicKeyPin } from '#pki';
+import { Operation } from '../api/operation';
+import { LocalServer } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { ServerStore } from '../machine/server-store';
+import { Admissions } from './admission';
+import { formatJoinToken, issueCredential } from './join-token';
+import { OwnMembership } from './own-membership';
+import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
+
+/** A machine that joins has no certificate yet. `Admissions` checks the token in its requests. */
+@Controller('membership')
+export class MembershipController {
+  constructor(
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
+    private readonly store: ServerStore,
+    private readonly admissions: Admissions,
+    private readonly membership: OwnMembership,
+  ) {}
+
+  @Operation('hello', 'anybody')
+  hello(): Hello {
+    return { version, time: systemClock.now(), caPem: gatewayTls(this.local.directory, 'tls').caPem };
+  }
+
+  @Operation('check', 'anybody')
+  check(@Body() body: unknown): Promise<Invitation> {
+    return this.admissions.check(body);
+  }
+
+  @Operation('probe', 'anybody')
+  probe(@Body() body: unknown): Promise<ProbeResult> {
+    return this.admissions.probe(body);
+  }
+
+  @Operation('admit', 'anybody')
+  admit(@Body() body: unknown): Promise<Admission> {
+    return this.admissions.admit(body);
+  }
+
+  @Operation('withdraw', 'anybody')
+  withdraw(@Body() body: unknown): Promise<void> {
+    return this.admissions.withdraw(body);
+  }
+
+  @Operation('token')
+  async token(@Body('ttlMs') ttlMs: number): Promise<string> {
+    return formatJoinToken({
+      addresses: this.servers.current().map(({ address }) => address),
+      caHash: publicKeyPin(gatewayTls(this.local.directory, 'tls').caPem),
+      credential: await this.store.use((store) => issueCredential(store, systemClock.now(), ttlMs)),
+    });
+  }
+
+  @Operation('leave')
+  leave(): Promise<void> {
+    return this.membership.leave();
+  }
+}

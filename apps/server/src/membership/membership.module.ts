@@ -1,0 +1,25 @@
+import { Module } from '@nestjs/common';
+import { LocalServer } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { ProcessesModule } from '../processes/processes.module';
+import { Admissions } from './admission';
+import { Members } from './members';
+import { MembershipController } from './membership.controller';
+import { OwnMembership } from './own-membership';
+
+@Module({
+  imports: [ProcessesModule],
+  controllers: [MembershipController],
+  providers: [
+    Admissions,
+    OwnMembership,
+    // Commands use this class too, without Nest.
+    {
+      provide: Members,
+      inject: [LocalServer, ServerList],
+      useFactory: ({ directory }: LocalServer, servers: ServerList) => new Members(directory, () => servers.current()),
+    },
+  ],
+  exports: [OwnMembership],
+})
+export class MembershipModule {}

@@ -1,0 +1,72 @@
+import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { type ProcessName } from '#cluster';
+import { systemClock, unlessAborted, waitAtMost } from '#machinery';
+import { makePrivateDirectory } from '#pki';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { OptionalServices } from './optional-services';
+import { ProcessGroup, type ProcessStatus } from './process-group';
+
+/** How long a process waits for the one before it. Afterwards it starts anyway, and retries its connections itself. */
+const DEPENDENCY_MS = 30_000;
+
+/** Starts and stops the processes of one server in the order of their dependencies. */
+@Injectable()
+export class Supervisor implements OnModuleInit, OnApplicationShutdown {
+  private background: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
+    private readonly processes: ProcessGroup,
+    private readonly services: OptionalServices,
+    private readonly lifetime: Lifetime,
+  ) {}
+
+  async onModuleInit(): Promise<void> {
+    await makePrivateDirectory(this.local.directory.logs);
+  }
+
+  /** Starts the processes in the background. It is no hook, because no process may start if the port cannot be opened. */
+  start(): void {
+    const { signal } = this.lifetime;
+    const starting = this.startProcesses().catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+    });
+    this.background = Promise.all([this.servers.follow(signal), starting]);
+  }
+
+  status(): Promise<ProcessStatus[]> {
+    const names = new Set([...this.required(), ...this.processes.names()]);
+    return Promise.all([...names].map((name) => this.processes.statusOf(name)));
+  }
+
+  /** Pods keep running. */
+  async onApplicationShutdown(): Promise<void> {
+    await this.processes.stop(this.servers.current().length > 1);
+    await this.services.stop();
+    await this.background;
+  }
+
+  private required(): ProcessName[] {
+    const ingress = this.local.config.options.ingress ? (['ingress'] as const) : [];
+    return ['store', 'nats', 'gateway', 'controllers', 'node-agent', ...ingress];
+  }
+
+  private async startProcesses(): Promise<void> {
+    const { processes } = this;
+    processes.start('store');
+    processes.start('nats');
+    const voting = unlessAborted(this.lifetime.signal, () => this.servers.voting);
+    // The status reports what is not ready.
+    await Promise.allSettled([
+      waitAtMost(systemClock, DEPENDENCY_MS, voting),
+      processes.waitUntilReady('nats', DEPENDENCY_MS),
+    ]);
+    processes.startUnlessRemoved('gateway');
+    await Promise.allSettled([processes.waitUntilReady('gateway', DEPENDENCY_MS)]);
+    for (const name of this.required()) processes.startUnlessRemoved(name);
+    this.services.resume();
+  }
+}

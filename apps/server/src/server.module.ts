@@ -1,0 +1,21 @@
+import { type DynamicModule, Module } from '@nestjs/common';
+import { type Logger } from '#telemetry';
+import { BackupModule } from './backup/backup.module';
+import { KeysModule } from './keys/keys.module';
+import { type LocalServer } from './machine/local-server';
+import { MachineModule } from './machine/machine.module';
+import { MembershipModule } from './membership/membership.module';
+import { ProcessesModule } from './processes/processes.module';
+import { StatusController } from './status/status.controller';
+import { UpgradeController } from './upgrade/upgrade.controller';
+import { VirtualAddressModule } from './virtual-address/virtual-address.module';
+
+@Module({
+  imports: [ProcessesModule, KeysModule, MembershipModule, BackupModule, VirtualAddressModule],
+  controllers: [StatusController, UpgradeController],
+})
+export class ServerModule {
+  static forRoot(local: LocalServer, logger: Logger): DynamicModule {
+    return { module: ServerModule, imports: [MachineModule.forRoot(local, logger)] };
+  }
+}
