@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { promisify } from 'node:util';
+import { join } from 'node:path';
+import { pathDirectories, runProgram } from '#process/host';
 import { PostgresError } from './postgres-error';
 
 /** The programs `initdb` and `postgres` of one installation. */
@@ -44,10 +43,9 @@ export async function findPrograms(
 
 /** The PATH, then Debian's installations, latest first. */
 function searchedDirectories(): readonly string[] {
-  const onPath = (process.env['PATH'] ?? '').split(delimiter).filter((entry) => entry !== '');
   const versions = existsSync(debianRoot) ? readdirSync(debianRoot) : [];
   const latestFirst = versions.sort((a, b) => Number(b) - Number(a));
-  return [...onPath, ...latestFirst.map((version) => join(debianRoot, version, 'bin'))];
+  return [...pathDirectories(), ...latestFirst.map((version) => join(debianRoot, version, 'bin'))];
 }
 
 function hasPrograms(directory: string): boolean {
@@ -57,7 +55,7 @@ function hasPrograms(directory: string): boolean {
 /** `postgres (PostgreSQL) 15.18 (Debian 15.18-0+deb12u1)` */
 async function majorOf(directory: string): Promise<number> {
   const program = join(directory, 'postgres');
-  const { stdout } = await promisify(execFile)(program, ['--version']);
+  const stdout = await runProgram(program, ['--version']);
   const [, major] = /PostgreSQL\) (\d+)/.exec(stdout) ?? [];
   if (major === undefined) throw new PostgresError(`${program} --version reports no version of PostgreSQL`);
   return Number(major);

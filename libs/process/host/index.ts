@@ -11,5 +11,12 @@ export {
   parseIdMap,
   hasId,
 } from './src/id-maps';
-export { type ProgramResult, tryProgram, runProgram, hasProgram } from './src/run-program';
+export {
+  type ProgramResult,
+  tryProgram,
+  runProgram,
+  hasProgram,
+  findProgram,
+  pathDirectories,
+} from './src/run-program';
 export { RuntimeError, type RuntimeErrorCode } from './src/runtime-error';

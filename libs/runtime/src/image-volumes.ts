@@ -1,13 +1,9 @@
-import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
 import { type ImageStore } from '#images';
 import { errorMessage } from '#machinery';
-import { exists, ignoreMissing } from '#process/host';
+import { exists, ignoreMissing, runProgram } from '#process/host';
 import { RuntimeError } from './container-runtime';
-
-const run = promisify(execFile);
 
 /** Distinguishes volumes from containers among the users of images. */
 const userPrefix = 'volume ';
@@ -41,7 +37,7 @@ export class ImageVolumes {
 
   /** Succeeds if nothing is mounted at the directory. */
   async unmount(directory: string): Promise<void> {
-    if (await isMounted(directory)) await run('umount', ['--lazy', directory]);
+    if (await isMounted(directory)) await runProgram('umount', ['--lazy', directory]);
     await fs.rm(lowerOf(directory), { recursive: true, force: true });
     await this.images.release(userPrefix + directory);
   }
@@ -69,7 +65,7 @@ async function mountLayers(layers: readonly string[], directory: string, isRootl
   await Promise.all(highestFirst.map((layer, index) => fs.symlink(layer, path.join(lower, String(index)))));
   const names = [...highestFirst.keys(), ...empty];
   const all = [...options, `lowerdir=${names.join(':')}`, ...(isRootless ? ['userxattr'] : [])];
-  await run('mount', ['-t', 'overlay', '-o', all.join(','), 'overlay', directory], { cwd: lower });
+  await runProgram('mount', ['-t', 'overlay', '-o', all.join(','), 'overlay', directory], { cwd: lower });
 }
 
 function lowerOf(directory: string): string {

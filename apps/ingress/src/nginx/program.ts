@@ -1,5 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { findProgram, pathDirectories, tryProgram } from '#process/host';
 
 export interface NginxProgram {
   readonly version: string;
@@ -9,17 +8,15 @@ export interface NginxProgram {
 
 export const command = 'nginx';
 /** Debian installs nginx in /usr/sbin, which is only in the PATH of root. */
-export const searchPath = [process.env['PATH'] ?? '', '/usr/local/sbin', '/usr/sbin'].join(':');
+const directories = [...pathDirectories(), '/usr/local/sbin', '/usr/sbin'];
+export const searchPath = directories.join(':');
 
 /** @throws Error that says why the installed nginx cannot be used */
 export async function findNginx(): Promise<NginxProgram> {
-  try {
-    const { stderr } = await promisify(execFile)(command, ['-V'], { env: { PATH: searchPath }, timeout: 10_000 });
-    return readBuild(stderr);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new Error('nginx is not installed', { cause: error });
-    throw error;
-  }
+  if (findProgram(command, directories) === undefined) throw new Error('nginx is not installed');
+  const { code, stderr } = await tryProgram(command, ['-V'], { env: { PATH: searchPath }, limitMs: 10_000 });
+  if (code !== 0) throw new Error(`nginx -V failed: ${stderr.trim()}`);
+  return readBuild(stderr);
 }
 
 /** @param text what `nginx -V` prints. @throws Error if this build cannot be used */

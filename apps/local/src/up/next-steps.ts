@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
-import { delimiter, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { type ClusterReport, packageRoot } from '#cluster';
+import { findProgram, pathDirectories } from '#process/host';
 
 const kubectlPage = 'https://kubernetes.io/docs/tasks/tools/#kubectl';
 
@@ -37,7 +37,7 @@ function isRootsHome({ context, kubeconfig }: ClusterReport, env: NodeJS.Process
 
 function hasKubectl({ PATH = '', PATHEXT = '.exe' }: NodeJS.ProcessEnv): boolean {
   const endings = process.platform === 'win32' ? ['', ...PATHEXT.split(';')] : [''];
-  return PATH.split(delimiter).some((folder) => endings.some((ending) => existsSync(join(folder, `kubectl${ending}`))));
+  return endings.some((ending) => findProgram(`kubectl${ending}`, pathDirectories({ PATH })) !== undefined);
 }
 
 function quoted(word: string): string {

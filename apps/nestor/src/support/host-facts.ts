@@ -1,19 +1,19 @@
-import { execFile } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import os from 'node:os';
+import { tryProgram } from '#process/host';
 
 const COMMAND_MS = 20_000;
 const MAX_TEXT_BYTES = 2 << 20;
 
 /** Runs a program, and resolves with all that it has printed. A failure is part of the text. */
 export function outputOf(program: string, ...args: string[]): Promise<string> {
-  return new Promise((resolve) => {
-    const limits = { timeout: COMMAND_MS, killSignal: 'SIGKILL', maxBuffer: MAX_TEXT_BYTES } as const;
-    execFile(program, args, limits, (error, stdout, stderr) => {
-      const failure = error?.killed ? `stopped after ${COMMAND_MS / 1000} s or 2 MiB` : `failed: ${error?.code}`;
-      resolve(`${stdout}${stderr}${error ? `(${failure})\n` : ''}`);
-    });
-  });
+  return tryProgram(program, args, { limitMs: COMMAND_MS, maxOutput: MAX_TEXT_BYTES }).then(
+    ({ code, exceeded, stdout, stderr }) => {
+      const failure = exceeded ? `stopped after ${COMMAND_MS / 1000} s or 2 MiB` : `failed: ${code}`;
+      return `${stdout}${stderr}${code === 0 ? '' : `(${failure})\n`}`;
+    },
+    (error: Error) => `(failed: ${((error.cause ?? error) as NodeJS.ErrnoException).code})\n`,
+  );
 }
 
 /** The last whole lines of a file, 2 MiB at most. */

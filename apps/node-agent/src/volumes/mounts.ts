@@ -1,10 +1,6 @@
-import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
-import { ignoreMissing, removeDirectory } from '#process/host';
-
-const run = promisify(execFile);
+import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
 
 /** Runs mount(8). Requires root. */
 export async function mount(
@@ -13,7 +9,7 @@ export async function mount(
   { type, options = [] }: { readonly type?: string; readonly options?: readonly string[] },
 ): Promise<void> {
   if (process.getuid?.() !== 0) throw new Error(`mounting ${type ?? options.join(',')} at ${target} needs root`);
-  await run('mount', [
+  await runProgram('mount', [
     ...(type === undefined ? [] : ['-t', type]),
     ...(options.length === 0 ? [] : ['-o', options.join(',')]),
     source,
@@ -37,7 +33,7 @@ export async function mountsBelow(directory: string): Promise<string[]> {
 
 /** Detaches the topmost mount at `target`. Processes that use it keep it. */
 export async function unmount(target: string): Promise<void> {
-  await run('umount', ['--lazy', target]);
+  await runProgram('umount', ['--lazy', target]);
 }
 
 export async function isMountPoint(directory: string): Promise<boolean> {

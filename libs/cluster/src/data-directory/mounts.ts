@@ -1,10 +1,7 @@
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { promisify } from 'node:util';
-
-const run = promisify(execFile);
+import { runProgram } from '#process/host';
 
 /** Mount points at and below a directory, the deepest first, from the text of /proc/self/mountinfo (proc(5)). */
 export function mountsBelow(mountInfo: string, directory: string): string[] {
@@ -49,7 +46,7 @@ export async function unmountTree(directory: string): Promise<string[]> {
   // The table has no links in its paths. A mount that is not found would be deleted with its data.
   const root = await realpath(directory);
   const mounts = mountsBelow(await readFile('/proc/self/mountinfo', 'utf8'), root);
-  for (const path of mounts) await run('umount', ['-l', path]);
+  for (const path of mounts) await runProgram('umount', ['-l', path]);
   return mounts;
 }
 

@@ -1,6 +1,7 @@
 import { nftTableName } from '#network';
+import { type ProgramResult } from '#process/host';
 import { type Logger } from '#telemetry';
-import { type CommandResult, type RunCommand } from '../host/command';
+import { type RunCommand } from '../host/command';
 import { listNftTables } from '../host/nft-tables';
 
 export interface HostFirewallOptions {
@@ -61,7 +62,7 @@ export class HostFirewall {
     }
   }
 
-  private iptables(verb: '-C' | '-I' | '-D', rule: Rule): Promise<CommandResult> {
+  private iptables(verb: '-C' | '-I' | '-D', rule: Rule): Promise<ProgramResult> {
     const { cluster, run } = this.options;
     // Named by cluster: another cluster may get the same addresses while this one is still being removed.
     const comment = ['-m', 'comment', '--comment', `${nftTableName(cluster)} pods`];

@@ -1,10 +1,10 @@
+import { type ProgramResult } from '#process/host';
 import { silentLogger } from '#telemetry';
-import { type CommandResult } from '../host/command';
 import { PodFlows } from './pod-flows';
 
 test('pods that end while the program runs share the next run', async () => {
-  const runs: { readonly input: string; readonly end: (result: CommandResult) => void }[] = [];
-  const run = (_: readonly string[], input = ''): Promise<CommandResult> =>
+  const runs: { readonly input: string; readonly end: (result: ProgramResult) => void }[] = [];
+  const run = (_: readonly string[], input = ''): Promise<ProgramResult> =>
     new Promise((end) => runs.push({ input, end }));
   const flows = new PodFlows(run, silentLogger());
   const first = flows.delete('10.244.0.1');

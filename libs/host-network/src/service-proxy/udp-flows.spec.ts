@@ -1,6 +1,6 @@
 import { type RuleSet, type ServicePortRule } from '#network';
+import { type ProgramResult } from '#process/host';
 import { silentLogger } from '#telemetry';
-import { type CommandResult } from '../host/command';
 import { type HostFiles } from '../host/host-files';
 import { UdpFlows } from './udp-flows';
 
@@ -26,7 +26,7 @@ const rule: ServicePortRule = {
 };
 const dns: RuleSet = { rules: [rule] };
 
-function start(run: () => Promise<CommandResult>): { flows: UdpFlows; inputs: string[]; warnings: unknown[] } {
+function start(run: () => Promise<ProgramResult>): { flows: UdpFlows; inputs: string[]; warnings: unknown[] } {
   const inputs: string[] = [];
   const warnings: unknown[] = [];
   const logger = {

@@ -1,10 +1,8 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { promisify } from 'node:util';
 import { Semaphore } from '#machinery';
-import { ignoreMissing, removeDirectory } from '#process/host';
+import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { isOwned, ownerSuffix } from '../content/owner';
 import { type ImageLimits } from '../options';
@@ -16,7 +14,6 @@ import { SpecialFiles } from './special-files';
 import { unpack } from './unpack';
 import { ZstdError } from './zstd-frames';
 
-const run = promisify(execFile);
 /** The number of layers to unpack concurrently. Each needs a CPU core and one or two threads of Node's pool. */
 const maxConcurrentUnpacks = 2;
 
@@ -219,7 +216,7 @@ export class LayerStore {
     await removeDirectory(path.join(home, 'special'));
     await fs.writeFile(path.join(home, 'layer.json'), JSON.stringify(record), { mode: 0o600 });
     // One syncfs(2) instead of thousands of fsync(2). Node has no API for it.
-    if (this.options.isDurable) await run('sync', ['--file-system', home]);
+    if (this.options.isDurable) await runProgram('sync', ['--file-system', home]);
     try {
       await fs.rename(home, this.home(record.chainId));
     } catch (error) {

@@ -1,8 +1,5 @@
-import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
-import { promisify } from 'node:util';
-
-const run = promisify(execFile);
+import { runProgram } from '#process/host';
 
 export interface SpecialFile {
   readonly type: 'character' | 'block' | 'fifo';
@@ -44,7 +41,7 @@ export class SpecialFiles {
 
   private async mknod(what: readonly string[]): Promise<string> {
     const path = `${this.directory}/${this.count++}`;
-    await run('mknod', ['-m', '600', path, ...what]);
+    await runProgram('mknod', ['-m', '600', path, ...what]);
     return path;
   }
 }

@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
 import { readAtMost } from '#machinery';
-import { hasProgram } from '#process/host';
+import { hasProgram, tryProgram } from '#process/host';
 
 const maxDumpBytes = 256 * 2 ** 20;
 
@@ -28,22 +27,10 @@ export type XattrsByPath = ReadonlyMap<string, ReadonlyMap<string, Buffer>>;
  * message if this fails, and otherwise with undefined. As in containerd, an image is usable without them.
  */
 export async function setXattrs(root: string, wanted: XattrsByPath): Promise<string | undefined> {
-  const child = spawn('setfattr', ['--no-dereference', '--restore=-'], {
-    cwd: root,
-    stdio: ['pipe', 'ignore', 'pipe'],
-  });
-  // EPIPE: the program has ended, and its exit code says why.
-  child.stdin.on('error', () => undefined);
-  const ended = once(child, 'close') as Promise<[number | null]>;
-  try {
-    child.stdin.end(dumpOf(wanted));
-    const [said, [code]] = await Promise.all([text(child.stderr), ended]);
-    return code === 0 ? undefined : said.trim().slice(0, 500) || `setfattr ended with ${code}`;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT')
-      return 'the program setfattr is not installed (Debian: attr)';
-    throw error;
-  }
+  if (!(await hasProgram('setfattr'))) return 'the program setfattr is not installed (Debian: attr)';
+  const options = { cwd: root, input: dumpOf(wanted) };
+  const { code, stderr } = await tryProgram('setfattr', ['--no-dereference', '--restore=-'], options);
+  return code === 0 ? undefined : stderr.trim().slice(0, 500) || `setfattr ended with ${code}`;
 }
 
 /**

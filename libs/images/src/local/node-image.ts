@@ -2,14 +2,10 @@ import { createHash } from 'node:crypto';
 import { access, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import tls from 'node:tls';
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { ignoreCodes } from '#process/host';
+import { findProgram, ignoreCodes, pathDirectories, runProgram } from '#process/host';
 import { type ImageFile, type LocalImage } from './docker-archive';
 import { type Architecture } from './pause-program';
 import { librariesOf, unusualDirectories } from './shared-libraries';
-
-const run = promisify(execFile);
 
 /** Part of the image's key. Change it together with the content below, so that nodes rebuild the image after an update. */
 const layout = 'node-image-2';
@@ -83,7 +79,7 @@ export interface NodeImage {
  * whether the existing image is up to date. A change of a shared library alone does not change the key.
  */
 export async function planNodeImage(architecture: Architecture): Promise<NodeImage> {
-  const programs = await findPrograms();
+  const programs = findPrograms();
   const sources = await Promise.all(programs.map(withSize));
   const description = JSON.stringify([layout, process.version, architecture, sources]);
   const key = createHash('sha256').update(description).digest('hex').slice(0, 12);
@@ -138,11 +134,11 @@ async function withSize(program: Program): Promise<Program & { readonly size: nu
   return { ...program, size, mtimeMs };
 }
 
-async function findPrograms(): Promise<Program[]> {
+function findPrograms(): Program[] {
   const node = { path: '/usr/local/bin/node', source: process.execPath };
-  const busybox = await which('busybox');
+  const busybox = which('busybox');
   if (busybox !== undefined) return [node, { path: busyboxPath, source: busybox }];
-  const found = await Promise.all(wanted.map(async (name) => ({ name, source: await which(name) })));
+  const found = wanted.map((name) => ({ name, source: which(name) }));
   if (found[0]?.source === undefined) {
     throw new Error('cannot build nestor.local/node: this machine has neither busybox nor sh');
   }
@@ -156,25 +152,14 @@ async function findPrograms(): Promise<Program[]> {
 async function applets(programs: readonly Program[]): Promise<ImageFile[]> {
   const busybox = programs.find(({ path: target }) => target === busyboxPath);
   if (busybox === undefined) return [];
-  const { stdout } = await run(busybox.source, ['--list']);
+  const stdout = await runProgram(busybox.source, ['--list']);
   const names = stdout.split('\n').filter((name) => /^[a-z0-9][\w.-]*$/i.test(name) && name !== 'busybox');
   return names.map((name) => ({ path: `/bin/${name}`, linkTo: 'busybox' }));
 }
 
 /** The path of a program of this machine. */
-export async function which(name: string): Promise<string | undefined> {
-  for (const directory of [
-    '/bin',
-    '/usr/bin',
-    '/usr/local/bin',
-    ...(process.env['PATH'] ?? '').split(path.delimiter),
-    '/usr/sbin',
-    '/sbin',
-  ]) {
-    const file = path.join(directory, name);
-    if (await exists(file)) return file;
-  }
-  return undefined;
+export function which(name: string): string | undefined {
+  return findProgram(name, ['/bin', '/usr/bin', '/usr/local/bin', ...pathDirectories(), '/usr/sbin', '/sbin']);
 }
 
 async function pluginsBeside(libraries: readonly string[]): Promise<string[]> {

@@ -1,7 +1,4 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-
-const run = promisify(execFile);
+import { tryProgram } from '#process/host';
 
 /** The directories that every dynamic loader searches by default. */
 const searched = [/^\/lib(64)?$/, /^\/usr\/lib(64)?$/, /^\/(usr\/)?lib\/[a-z0-9_]+-linux-[a-z]+$/];
@@ -29,12 +26,8 @@ export function parseLdd(text: string): string[] {
 }
 
 async function ldd(executable: string): Promise<string> {
-  try {
-    const { stdout } = await run('ldd', [executable], { env: { ...process.env, LC_ALL: 'C' } });
-    return stdout;
-  } catch (error) {
-    const { stdout = '', stderr = '' } = error as { stdout?: string; stderr?: string };
-    if (/not a (dynamic|valid dynamic)|statically linked/i.test(stdout + stderr)) return '';
-    throw error;
-  }
+  const { code, stdout, stderr } = await tryProgram('ldd', [executable], { env: { ...process.env, LC_ALL: 'C' } });
+  if (code === 0) return stdout;
+  if (/not a (dynamic|valid dynamic)|statically linked/i.test(stdout + stderr)) return '';
+  throw new Error(`ldd ${executable}: ${stderr.trim() || `exit code ${code}`}`);
 }

@@ -63,7 +63,7 @@ describe('logins of Docker and Podman', () => {
   it.each([
     ['echo the keychain is locked; exit 1', /docker-credential-store exited with code 1: the keychain is locked$/],
     ['echo secret', /docker-credential-store did not print a JSON object$/],
-    ['exec yes', /maxBuffer length exceeded$/],
+    ['exec yes', /printed more than 1 MiB$/],
   ])('names a helper that fails: %s', async (script, message) => {
     write('.docker/config.json', { credsStore: 'store' });
     write('docker-credential-store', `#!/bin/sh\n${script}`);

@@ -1,9 +1,9 @@
-import { execFile } from 'node:child_process';
 import { isObject, type JsonObject } from '#machinery';
+import { tryProgram } from '#process/host';
 
 /** The kubelet's limit for a credential provider. It leaves a user time to unlock a keychain, too. */
 const defaultLimitMs = 60_000;
-const maxOutputBytes = 1 << 20;
+const maxOutput = 1 << 20;
 const maxMessageLength = 500;
 
 export interface ProgramContext {
@@ -28,31 +28,25 @@ export class LoginProgramError extends Error {
 }
 
 /** Runs a program that prints credentials as a JSON object. Rejects with `LoginProgramError`, whose message never has that output. */
-export function runLoginProgram(
+export async function runLoginProgram(
   program: string,
   args: readonly string[],
   input: string,
   { env, signal, limitMs = defaultLimitMs }: ProgramContext,
 ): Promise<JsonObject> {
-  return new Promise((resolve, reject) => {
-    const options = { env, signal, timeout: limitMs, killSignal: 'SIGKILL', maxBuffer: maxOutputBytes } as const;
-    const child = execFile(program, args, options, (error, stdout, stderr) => {
-      const fail = (problem: string, output?: string): void =>
-        reject(new LoginProgramError(`${program} ${problem}`, output));
-      if (error === null) {
-        const response = parseObject(stdout);
-        return response === undefined ? fail('did not print a JSON object') : resolve(response);
-      }
-      if (error.code === 'ENOENT') return fail('is not installed');
-      if (typeof error.code === 'string') return fail(`has failed: ${error.message}`);
-      if (error.killed) return fail(`did not finish within ${limitMs / 1000} s`);
-      const said = stderr.trim().slice(0, maxMessageLength);
-      const ending = error.signal ? `was ended by ${error.signal}` : `exited with code ${error.code}`;
-      fail(`${ending}${said && `: ${said}`}`, stdout.trim().slice(0, maxMessageLength));
-    });
-    // EPIPE: the program exited without reading its input. Its exit code says why.
-    child.stdin?.on('error', () => undefined).end(input);
+  const fail = (problem: string, output?: string): never => {
+    throw new LoginProgramError(`${program} ${problem}`, output);
+  };
+  const result = await tryProgram(program, args, { input, env, signal, limitMs, maxOutput }).catch((error: Error) => {
+    const { code, message } = (error.cause ?? error) as NodeJS.ErrnoException;
+    return fail(code === 'ENOENT' ? 'is not installed' : `has failed: ${message}`);
   });
+  if (result.code === 0) return parseObject(result.stdout) ?? fail('did not print a JSON object');
+  if (result.exceeded === 'output') return fail('printed more than 1 MiB');
+  if (result.exceeded === 'time') return fail(`did not finish within ${limitMs / 1000} s`);
+  const said = result.stderr.trim().slice(0, maxMessageLength);
+  const ending = result.signal ? `was ended by ${result.signal}` : `exited with code ${result.code}`;
+  return fail(`${ending}${said && `: ${said}`}`, result.stdout.trim().slice(0, maxMessageLength));
 }
 
 /** Undefined if the text is not a JSON object. The parser's message is dropped, because it quotes the text. */

@@ -1,11 +1,18 @@
 import { spawn } from 'node:child_process';
+import { accessSync, constants } from 'node:fs';
+import { delimiter, isAbsolute, join } from 'node:path';
 import { RuntimeError } from './runtime-error';
 
 /** A program may report an error for each of a million files. */
-const maxErrorLength = 16 * 1024;
+const defaultLengths = { stdout: Infinity, stderr: 16 * 1024 };
+const lastOutputMs = 1_000;
 
 export interface ProgramResult {
+  /** 1 if a signal has ended the program, or its output is too long. */
   readonly code: number;
+  readonly signal?: NodeJS.Signals;
+  /** The limit for which the program was killed. */
+  readonly exceeded?: 'time' | 'output';
   readonly stdout: string;
   readonly stderr: string;
 }
@@ -17,27 +24,55 @@ export interface ProgramOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** Kills the program after this time. */
   readonly limitMs?: number;
+  /** Kills the program, and rejects. */
+  readonly signal?: AbortSignal;
+  /** Kills the program when it has printed more characters. Absent: only the start of standard error is kept. */
+  readonly maxOutput?: number;
 }
 
-/** Runs a program until it exits, with any exit code. Rejects with `RuntimeError` only if it cannot be started. */
+/**
+ * Runs a program until it exits, with any exit code. Rejects only if it cannot be started or is aborted, with a `RuntimeError` whose
+ * `cause` is the system's error.
+ */
 export function tryProgram(
   program: string,
   args: readonly string[],
-  { input, limitMs, ...options }: ProgramOptions = {},
+  { input, limitMs, maxOutput, ...options }: ProgramOptions = {},
 ): Promise<ProgramResult> {
-  return new Promise((resolve, reject) => {
-    const limit = limitMs === undefined ? {} : { timeout: limitMs, killSignal: 'SIGKILL' as const };
-    const child = spawn(program, args, { stdio: 'pipe', ...options, ...limit });
-    let stdout = '';
-    let stderr = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(0, maxErrorLength)));
-    child.once('error', (error) => reject(new RuntimeError('unavailable', `cannot run ${program}: ${error.message}`)));
-    child.once('close', (code) => resolve({ code: code ?? 1, stdout, stderr }));
+  // Not the `timeout` option of `spawn`, whose timer keeps this process alive if the program cannot be started.
+  let limit: NodeJS.Timeout | undefined;
+  return new Promise<ProgramResult>((resolve, reject) => {
+    const child = spawn(program, args, { ...options, killSignal: 'SIGKILL' });
+    const kill = (): void => {
+      child.kill('SIGKILL');
+      // Its own children may keep the pipes open. Output that is already in them is still read.
+      setTimeout(() => child.stdio.forEach((stream) => stream?.destroy()), lastOutputMs).unref();
+    };
+    child.on('error', (cause) =>
+      reject(new RuntimeError('unavailable', `cannot run ${program}: ${cause.message}`, { cause })),
+    );
+    if (child.pid === undefined) return;
+    child.once('error', kill);
+    if (limitMs !== undefined) limit = setTimeout(kill, limitMs);
+    const output = { stdout: '', stderr: '' };
+    let isTooLong = false;
+    for (const name of ['stdout', 'stderr'] as const) {
+      child[name].setEncoding('utf8').on('data', (text: string) => {
+        const room = (maxOutput ?? defaultLengths[name]) - output[name].length;
+        output[name] += text.slice(0, room);
+        if (maxOutput === undefined || text.length <= room || isTooLong) return;
+        isTooLong = true;
+        kill();
+      });
+    }
+    child.once('close', (code, signal) => {
+      if (isTooLong) resolve({ ...output, code: 1, signal: 'SIGKILL', exceeded: 'output' });
+      else if (signal) resolve({ ...output, code: 1, signal, ...(child.killed && { exceeded: 'time' }) });
+      else resolve({ ...output, code: code ?? 1 });
+    });
     // EPIPE: the program exited without reading its input. Its exit code says why.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(input);
-  });
+    child.stdin.on('error', () => undefined).end(input);
+  }).finally(() => clearTimeout(limit));
 }
 
 /** Like `tryProgram`, but resolves with standard output, and rejects with standard error if the exit code is not 0. */
@@ -46,9 +81,10 @@ export async function runProgram(
   args: readonly string[],
   options: ProgramOptions = {},
 ): Promise<string> {
-  const { code, stdout, stderr } = await tryProgram(program, args, options);
-  if (code !== 0) throw new Error(`${program}: ${stderr.trim() || `exit code ${code}`}`);
-  return stdout;
+  const { code, signal, stdout, stderr } = await tryProgram(program, args, options);
+  if (code === 0) return stdout;
+  const reason = stderr.trim() || (signal ?? `exit code ${code}`);
+  throw new Error(reason.startsWith(`${program}: `) ? reason : `${program}: ${reason}`);
 }
 
 /** Whether a program is installed: `--version` succeeds. */
@@ -57,4 +93,23 @@ export function hasProgram(program: string): Promise<boolean> {
     ({ code }) => code === 0,
     () => false,
   );
+}
+
+/** The directories of `PATH`, without relative ones. */
+export function pathDirectories({ PATH = '' }: NodeJS.ProcessEnv = process.env): string[] {
+  return PATH.split(delimiter).filter((directory) => isAbsolute(directory));
+}
+
+/** The path of the first executable of this name. Does not run it. */
+export function findProgram(name: string, directories: readonly string[] = pathDirectories()): string | undefined {
+  return directories.map((directory) => join(directory, name)).find(isExecutable);
+}
+
+function isExecutable(file: string): boolean {
+  try {
+    accessSync(file, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }

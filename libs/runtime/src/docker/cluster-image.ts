@@ -62,7 +62,7 @@ export async function ensureClusterImage(engine: Engine, options: ClusterImageOp
 /** Undefined if one that is required is missing. */
 async function programsOfMachine(): Promise<{ path: string; source: string }[] | undefined> {
   const names = [...required, ...optional];
-  const sources = await Promise.all(names.map(which));
+  const sources = names.map(which);
   if (sources.slice(0, required.length).includes(undefined)) return undefined;
   return sources.flatMap((source, index) => (source === undefined ? [] : { path: `/usr/bin/${names[index]}`, source }));
 }

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import { createHash, timingSafeEqual } from 'node:crypto';
 import md5Crypt from 'apache-md5';
+import { tryProgram } from '#process/host';
 
 /** The largest that `htpasswd` accepts. Each step doubles the time, for which the checks of all routes wait. */
 const maximumBcryptCost = 17;
@@ -34,17 +34,10 @@ function isSame(a: string, b: string): boolean {
   return first.length === second.length && timingSafeEqual(first, second);
 }
 
-function systemCrypt(password: string, hash: string): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const script = 'my ($hash, $text) = split /\\n/, join("", <STDIN>), 2; print crypt($text, $hash) // ""';
-    const child = spawn('perl', ['-e', script], { stdio: ['pipe', 'pipe', 'ignore'], timeout: cryptTimeoutMs });
-    let output = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
-    child.once('error', reject).once('close', (code, signal) => {
-      if (code === 0) resolve(output);
-      else reject(new Error(`perl ended with ${signal ?? `exit code ${code}`} while it computed a password hash`));
-    });
-    // The process may have ended already.
-    child.stdin.on('error', () => undefined).end(`${hash}\n${password}`);
-  });
+async function systemCrypt(password: string, hash: string): Promise<string> {
+  const script = 'my ($hash, $text) = split /\\n/, join("", <STDIN>), 2; print crypt($text, $hash) // ""';
+  const options = { input: `${hash}\n${password}`, limitMs: cryptTimeoutMs };
+  const { code, signal, stdout } = await tryProgram('perl', ['-e', script], options);
+  if (code === 0) return stdout;
+  throw new Error(`perl ended with ${signal ?? `exit code ${code}`} while it computed a password hash`);
 }

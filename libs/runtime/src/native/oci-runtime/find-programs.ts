@@ -1,6 +1,5 @@
-import { access, constants, readdir, readFile } from 'node:fs/promises';
-import path from 'node:path';
-import { exists } from '#process/host';
+import { readdir, readFile } from 'node:fs/promises';
+import { exists, findProgram } from '#process/host';
 import { cgroupHierarchies } from '../../cgroups/hierarchies';
 import { RuntimeError } from '../../container-runtime';
 import { installLauncher } from '../launcher/install';
@@ -35,8 +34,8 @@ export async function findPrograms(
   const own = await installLauncher(layout.programs);
   // In a user namespace crun and runc would need cgroups that this process may not create.
   if ((await ownUserNamespace()) !== undefined) wanted = { runtime: 'launcher' };
-  const name = wanted.runtime ?? (await nameInUse(layout)) ?? (await preferredRuntime());
-  const program = name === 'launcher' ? own.launcher : await inPath(name);
+  const name = wanted.runtime ?? (await nameInUse(layout)) ?? preferredRuntime();
+  const program = name === 'launcher' ? own.launcher : findProgram(name);
   if (program === undefined) {
     throw new RuntimeError('unavailable', `the containers of this node need ${name}, which is no longer installed`);
   }
@@ -59,9 +58,8 @@ async function nameInUse(layout: Layout): Promise<OciRuntimeName | undefined> {
   return undefined;
 }
 
-async function preferredRuntime(): Promise<OciRuntimeName> {
-  if ((await inPath('crun')) !== undefined) return 'crun';
-  return (await inPath('runc')) === undefined ? 'launcher' : 'runc';
+function preferredRuntime(): OciRuntimeName {
+  return (['crun', 'runc'] as const).find((name) => findProgram(name) !== undefined) ?? 'launcher';
 }
 
 /**
@@ -71,20 +69,4 @@ async function preferredRuntime(): Promise<OciRuntimeName> {
 async function isHybrid(): Promise<boolean> {
   const file = '/sys/fs/cgroup/unified/cgroup.controllers';
   return (await exists(file)) && (await readFile(file, 'utf8')).trim() !== '';
-}
-
-/** The absolute path of a program; undefined if it is not in PATH. */
-async function inPath(program: string): Promise<string | undefined> {
-  for (const directory of (process.env['PATH'] ?? '').split(':').filter((name) => path.isAbsolute(name))) {
-    const file = path.join(directory, program);
-    if (await isExecutable(file)) return file;
-  }
-  return undefined;
-}
-
-function isExecutable(file: string): Promise<boolean> {
-  return access(file, constants.X_OK).then(
-    () => true,
-    () => false,
-  );
 }

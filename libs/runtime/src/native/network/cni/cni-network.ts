@@ -1,7 +1,5 @@
-import { access, constants } from 'node:fs/promises';
-import path from 'node:path';
 import { errorMessage } from '#machinery';
-import { tryProgram } from '#process/host';
+import { findProgram, tryProgram } from '#process/host';
 import { type RuntimeLimit, type SandboxConfig } from '../../../container-runtime';
 import { engineOf, type NetworkList, passesResultToDelete, type PluginConfig, readNetworkLists } from './network-list';
 import { capabilityArguments, podArguments } from './plugin-arguments';
@@ -89,7 +87,7 @@ export class CniNetwork {
   ): Promise<void> {
     const prevResult = passesResultToDelete(list) ? result : undefined;
     for (const plugin of list.plugins.toReversed()) {
-      if ((await this.find(plugin.type)) === undefined) continue;
+      if (findProgram(plugin.type, this.directories.plugins) === undefined) continue;
       await this.run('DEL', id, config, namespace, list, plugin, prevResult).catch((error: unknown) => {
         if (result !== undefined) throw error;
       });
@@ -101,18 +99,18 @@ export class CniNetwork {
     const { configurations } = this.directories;
     const ignored: string[] = [];
     for await (const { file, list } of configurations === undefined ? [] : readNetworkLists(configurations)) {
-      const obstacle = await this.obstacleTo(list);
+      const obstacle = this.obstacleTo(list);
       if (obstacle === undefined) return { chosen: { file, list }, ignored };
       ignored.push(`${file} is ignored, because ${obstacle}`);
     }
     return { ignored };
   }
 
-  private async obstacleTo(list: NetworkList): Promise<string | undefined> {
+  private obstacleTo(list: NetworkList): string | undefined {
     const engine = engineOf(list);
     if (engine !== undefined) return `it belongs to ${engine}`;
     for (const { type } of list.plugins) {
-      if ((await this.find(type)) === undefined)
+      if (findProgram(type, this.directories.plugins) === undefined)
         return `its plugin "${type}" is not in ${this.directories.plugins.join(' or ')}`;
     }
     return undefined;
@@ -145,25 +143,12 @@ export class CniNetwork {
       CNI_ARGS: podArguments(id, config),
       CNI_PATH: this.directories.plugins.join(':'),
     };
-    const program = await this.find(plugin.type);
+    const program = findProgram(plugin.type, this.directories.plugins);
     if (program === undefined) throw new Error(`failed to find plugin "${plugin.type}" in path [${env.CNI_PATH}]`);
     const { code, stdout, stderr } = await tryProgram(program, [], { input: JSON.stringify(input), env, limitMs });
     if (code === 0) return stdout;
     const failed = `plugin type="${plugin.type}" name="${name}" failed (${command === 'ADD' ? 'add' : 'delete'})`;
     throw new Error(`${failed}: ${reasonOf(stdout) ?? (stderr.trim() || `exit code ${code}`)}`);
-  }
-
-  private async find(type: string): Promise<string | undefined> {
-    const { plugins } = this.directories;
-    for (const directory of plugins) {
-      const program = path.join(directory, type);
-      const isExecutable = await access(program, constants.X_OK).then(
-        () => true,
-        () => false,
-      );
-      if (isExecutable) return program;
-    }
-    return undefined;
   }
 }
 
