@@ -2,7 +2,8 @@ import { type BeforeApplicationShutdown, Injectable } from '@nestjs/common';
 import { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { Agent, request as httpsRequest, type RequestOptions } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { WebSocket } from 'ws';
+import { type WebSocket } from 'ws';
+import { openWebSocket } from '#client/streams';
 import { InjectConfig } from '#controller';
 import { ApiError, genericServerResponse, isObject, serviceUnavailable, unauthorized } from '#machinery';
 import { type DashboardConfig } from '../config';
@@ -132,18 +133,8 @@ export class ApiServers implements BeforeApplicationShutdown {
     const server = this.servers[this.current]!;
     const { ca, cert, key, headers } = this.optionsFor(server, credentials, { method: 'GET', path });
     const options = { ca, cert, key, headers, handshakeTimeout: HANDSHAKE_MS, perMessageDeflate: false };
-    const socket = new WebSocket(`wss://${server.host}${path}`, protocol, options);
-    return new Promise((resolve, reject) => {
-      socket.on('error', ({ message }) => reject(serviceUnavailable(`API server: ${message}`)));
-      socket.once('unexpected-response', (_request, response) => {
-        void errorOf(response)
-          .then(reject, reject)
-          .finally(() => socket.terminate());
-      });
-      socket.once('open', () => {
-        socket.pause();
-        resolve(socket);
-      });
+    return openWebSocket(`wss://${server.host}${path}`, protocol, options, errorOf).catch((error: Error) => {
+      throw error instanceof ApiError ? error : serviceUnavailable(`API server: ${error.message}`);
     });
   }
 

@@ -1,16 +1,14 @@
 import { existsSync } from 'node:fs';
-import { type RequestOptions } from 'node:https';
 import {
   type ClusterAccess,
   createKubeconfigClient,
   KubeconfigError,
   loadKubeconfig,
   type ObjectClient,
-  streamOptionsOf as requestOptionsOf,
 } from '#client';
 import { dataDirectory, type DataDirectory } from '#cluster';
 import { projectNameOf } from '#compose';
-import { ApiError, errorMessage, hasReason } from '#machinery';
+import { ApiError, hasReason } from '#machinery';
 import { UserError } from '#terminal';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, withProjectErrors } from './options';
 import { ProjectObjects } from './project-objects';
@@ -70,31 +68,4 @@ async function selectCluster({ dataDir, kubeconfig, context }: ClusterOptions): 
   }
   const access = await loadKubeconfig({ kubeconfig, context });
   return access.server === local?.server ? { access, directory } : { access };
-}
-
-/** For streams, which the API client does not offer. */
-export function streamOptionsOf(access: ClusterAccess): Promise<RequestOptions> {
-  return requestOptionsOf(access).catch((error: unknown) => {
-    throw new UserError(errorMessage(error));
-  });
-}
-
-/** The URL of a subresource of a pod. */
-export function podUrl(
-  { server }: ClusterAccess,
-  { metadata }: { metadata?: { namespace?: string; name?: string } },
-  subresource: string,
-): URL {
-  return new URL(
-    `${server.replace(/\/$/, '')}/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}/${subresource}`,
-  );
-}
-
-/** The message of a `Status`, or else the text itself. */
-export function messageOfResponse(body: string): string {
-  try {
-    return (JSON.parse(body) as { message?: string }).message ?? body;
-  } catch {
-    return body.trim();
-  }
 }

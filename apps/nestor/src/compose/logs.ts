@@ -1,10 +1,11 @@
 import { once, setMaxListeners } from 'node:events';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { type ClusterAccess } from '#client';
+import { type ClusterAccess, streamOptionsOf } from '#client';
+import { messageOfResponse, podUrl } from '#client/streams';
 import { delay, errorMessage, formatTime, systemClock } from '#machinery';
 import { UserError } from '#terminal';
-import { type ClusterOptions, messageOfResponse, podUrl, streamOptionsOf, withRunningProject } from './cluster';
+import { type ClusterOptions, withRunningProject } from './cluster';
 import { checkServiceNames, type ReplicaPod, replicaPods } from './replicas';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';

@@ -1,9 +1,8 @@
-import { type IncomingMessage } from 'node:http';
-import { WebSocket } from 'ws';
+import { PassThrough } from 'node:stream';
 import { type Pod } from '#api';
-import { type ServerAccess, streamOptionsOf } from '#client';
-import { type DeepReadonly, formatDuration, parseDuration, type Status } from '#machinery';
-import { channel } from '#streaming';
+import { type ServerAccess } from '#client';
+import { execInPod } from '#client/streams';
+import { type DeepReadonly, formatDuration, parseDuration } from '#machinery';
 
 export type HookPhase = 'pre' | 'post';
 
@@ -59,45 +58,15 @@ function parseCommand(text: string): readonly string[] {
 }
 
 /** Runs a hook through the API, as `kubectl exec` does. After a timeout, the command may go on in the container. */
-export async function execHook(
-  access: ServerAccess,
-  { metadata }: DeepReadonly<Pod>,
-  { container, command, timeoutMs }: Hook,
-): Promise<void> {
-  const url = new URL(`/api/v1/namespaces/${metadata?.namespace}/pods/${metadata?.name}/exec`, access.server);
-  url.search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' }).toString();
-  for (const part of command) url.searchParams.append('command', part);
-  const socket = new WebSocket(url, 'v5.channel.k8s.io', await streamOptionsOf(access));
-  let timer: NodeJS.Timeout;
-  return new Promise<void>((resolve, reject) => {
-    let [errors, status] = ['', ''];
-    const settle = (): void => {
-      const { status: result, message = 'the connection closed early' } = parseStatus(status);
-      if (result === 'Success') resolve();
-      else reject(new Error([message, errors.trim()].filter(Boolean).join(': ')));
-    };
-    timer = setTimeout(() => reject(new Error(`timed out after ${formatDuration(timeoutMs)}`)), timeoutMs);
-    socket.on('message', (data: Buffer) => {
-      if (data[0] === channel.stderr) errors = (errors + data.toString('utf8', 1)).slice(-MAX_OUTPUT_LENGTH);
-      if (data[0] === channel.error) status += data.toString('utf8', 1);
-    });
-    socket.on('unexpected-response', (_, response: IncomingMessage) => {
-      response
-        .on('data', (chunk: Buffer) => (status += chunk.toString()))
-        .on('error', reject)
-        .on('end', settle);
-    });
-    socket.on('error', reject).on('close', settle);
-  }).finally(() => {
-    clearTimeout(timer);
-    socket.terminate();
+export async function execHook(access: ServerAccess, pod: DeepReadonly<Pod>, hook: Hook): Promise<void> {
+  const { container, command, timeoutMs } = hook;
+  let errors = '';
+  const stderr = new PassThrough({ encoding: 'utf8' });
+  stderr.on('data', (text: string) => (errors = (errors + text).slice(-MAX_OUTPUT_LENGTH)));
+  const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
+  const result = await execInPod(access, pod, { container, command, stderr, signal }).catch((error: unknown) => {
+    throw signal.aborted ? new Error(`timed out after ${formatDuration(timeoutMs)}`) : error;
   });
-}
-
-function parseStatus(text: string): Partial<Status> {
-  try {
-    return JSON.parse(text) as Status;
-  } catch {
-    return text === '' ? {} : { message: text.slice(0, MAX_OUTPUT_LENGTH) };
-  }
+  if (result?.status === 'Success') return;
+  throw new Error([result?.message ?? 'the connection closed early', errors.trim()].filter(Boolean).join(': '));
 }
