@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import { dataDir, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
-import { integer } from '../options/parsers';
+import { integer, seconds } from '../options/parsers';
 
 /** The flags that override `cluster.yaml`. They have no defaults here, so that absent ones change nothing. */
 function addClusterOptions(command: Command): Command {
@@ -88,7 +88,11 @@ export function addClusterCommands(root: Command): void {
     .description('stop the control plane; containers keep running')
     .addOption(dataDir())
     .option('--purge', 'also remove containers, networks, packet filter rules and all data', false)
-    .option('--timeout <seconds>', 'time for a clean stop; --purge then kills the process', integer(1, 3600), 30)
+    .addOption(
+      new Option('--timeout <duration>', 'time for a clean stop; --purge then kills the process')
+        .argParser(seconds(1, 3600))
+        .default(30, '30s'),
+    )
     .action(lazyCommand(async () => (await import('./down.js')).down));
   root
     .command('status')

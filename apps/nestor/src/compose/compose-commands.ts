@@ -1,6 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { durationMs } from '#machinery';
 import { dataDir } from '../options/common-options';
-import { durationMs, integer } from '../options/parsers';
+import { integer, seconds } from '../options/parsers';
 import { type ClusterOptions } from './cluster';
 
 const repeated = (value: string, earlier: string[] = []): string[] => [...earlier, value];
@@ -63,7 +64,9 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .argument('[service...]', 'only these services, and those that they depend on')
     .option('-d, --detach', 'wait only until the services run')
     .option('--wait', 'wait until the services are healthy, also with --detach')
-    .option('--wait-timeout <seconds>', 'how long to wait', integer(1, 86_400), 600)
+    .addOption(
+      new Option('--wait-timeout <duration>', 'how long to wait').argParser(seconds(1, 86_400)).default(600, '10m'),
+    )
     .option('--build', 'also build the images that exist')
     .option('--no-build', 'build no images')
     .option('--force-recreate', 'also replace the containers that have not changed')
@@ -75,9 +78,9 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .description('remove the services and networks; volumes are kept')
     .option('-v, --volumes', 'also delete the volumes of these services, with their data')
     .option(
-      '-t, --timeout <seconds>',
+      '-t, --timeout <duration>',
       'time for containers to stop; default: their stop_grace_period',
-      integer(0, 86_400),
+      seconds(0, 86_400),
     )
     .option('--remove-orphans', "also remove the project's services that come from other files")
     .action(async (_, command: Command) => (await import('./down.js')).down(optionsOf(command)));
@@ -124,9 +127,9 @@ function lineCount(text: string): number {
   return text === 'all' ? Infinity : integer(0, Number.MAX_SAFE_INTEGER)(text);
 }
 
-/** Milliseconds since the epoch. */
+/** Milliseconds since the epoch. Refuses a bare number, which Docker reads as a Unix time. */
 function pastTime(text: string): number {
-  if (!/^\d{4}-/.test(text)) return Date.now() - durationMs(text);
-  if (Number.isNaN(Date.parse(text))) throw new InvalidArgumentError('must be a time such as 2030-01-02T13:00:00Z.');
-  return Date.parse(text);
+  const time = /^\d{4}-/.test(text) ? Date.parse(text) : Date.now() - (durationMs(text) ?? NaN);
+  if (!Number.isNaN(new Date(time).getTime())) return time;
+  throw new InvalidArgumentError('must be a time such as 2030-01-02T13:00:00Z, or a duration such as 10m.');
 }

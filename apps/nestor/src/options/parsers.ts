@@ -1,12 +1,23 @@
 import { InvalidArgumentError } from 'commander';
+import { durationMs as parseMs } from '#machinery';
 
+/** A million days, which a `Date` can still add to the present. */
+const MAX_MS = 86_400e9;
+
+/** Parses the duration of any flag to whole milliseconds. A number without a unit means seconds. */
 export function durationMs(text: string): number {
-  const [, amount, unit = 'h'] = /^(\d{1,6})([smhd]?)$/.exec(text) ?? [];
-  const units: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-  if (amount === undefined || (amount !== '0' && !/[smhd]$/.test(text))) {
-    throw new InvalidArgumentError('must be a duration such as 30m, 24h or 7d, or 0.');
-  }
-  return Number(amount) * (units[unit] ?? 0);
+  const ms = parseMs(text) ?? (text.trim() === '' ? NaN : Number(text) * 1000);
+  if (ms >= 0 && ms <= MAX_MS) return Math.ceil(ms);
+  throw new InvalidArgumentError('must be a duration such as 90s, 1h30m or 7d, or a number of seconds.');
+}
+
+/** Parses a duration to whole seconds, rounded up. */
+export function seconds(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const value = Math.ceil(durationMs(text) / 1000);
+    if (value < min || value > max) throw new InvalidArgumentError(`must be from ${min} to ${max} seconds.`);
+    return value;
+  };
 }
 
 export function integer(min: number, max: number): (text: string) => number {

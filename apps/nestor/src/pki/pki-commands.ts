@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import { dataDir } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
-import { integer } from '../options/parsers';
+import { integer, seconds } from '../options/parsers';
 
 export function addPkiCommands(pki: Command): void {
   const collect = (value: string, more: string[] = []): string[] => [
@@ -34,6 +34,10 @@ export function addPkiCommands(pki: Command): void {
     .description('replace the CA of a cluster of servers while it serves; run it again to resume')
     .addOption(dataDir())
     .addOption(new Option('--until <phase>', 'stop after this phase').choices(['trust', 'reissue']))
-    .option('--timeout <seconds>', 'how long to wait for a machine that does not follow', integer(1, 86_400), 120)
+    .addOption(
+      new Option('--timeout <duration>', 'how long to wait for a machine that does not follow')
+        .argParser(seconds(1, 86_400))
+        .default(120, '2m'),
+    )
     .action(lazyCommand(async () => (await import('./pki-rotate-ca.js')).rotateCa));
 }
