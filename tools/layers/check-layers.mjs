@@ -1,0 +1,47 @@
+// Checks the folders in the arguments by the rules of .dependency-cruiser.cjs, and for cycles between sibling folders.
+// dependency-cruiser's own `scope: 'folder'` counts tests, and misses cycles that lead through subfolders.
+import { cruise, format } from 'dependency-cruiser';
+import readOptions from 'dependency-cruiser/config-utl/extract-depcruise-options';
+import readTsConfig from 'dependency-cruiser/config-utl/extract-ts-config';
+
+const isSource = (file) => /^(apps|libs)\//.test(file) && !/\.(spec|contract|fixture)\.tsx?$/.test(file);
+
+/** For each folder, the siblings that it imports, with one of these imports. A folder includes its subfolders. */
+function siblingImports(modules) {
+  const graph = new Map();
+  for (const { source, dependencies } of modules) {
+    for (const { resolved } of dependencies) {
+      if (!isSource(source) || !isSource(resolved)) continue;
+      const paths = [source, resolved].map((file) => file.split('/').slice(0, -1));
+      const depth = paths[0].findIndex((name, index) => name !== paths[1][index]);
+      if (depth < 0 || depth === paths[1].length) continue;
+      const [from, to] = paths.map((path) => path.slice(0, depth + 1).join('/'));
+      graph.set(from, (graph.get(from) ?? new Map()).set(to, `${source} → ${resolved}`));
+    }
+  }
+  return graph;
+}
+
+const options = await readOptions('./.dependency-cruiser.cjs');
+const tsConfig = readTsConfig('tsconfig.json');
+const { output: result } = await cruise(process.argv.slice(2), options, options.enhancedResolveOptions, { tsConfig });
+const { output, exitCode } = await format(result, { outputType: 'err' });
+console.log(output);
+if (exitCode !== 0) process.exitCode = 1;
+
+const graph = siblingImports(result.modules);
+const visited = new Set();
+
+function reportCycles(folder, path) {
+  if (path.includes(folder)) {
+    const cycle = path.slice(path.indexOf(folder));
+    console.log(`error no-folder-cycle: ${[...cycle, folder].join(' → ')}`);
+    for (const [index, from] of cycle.entries()) console.log(`  ${graph.get(from).get(cycle[index + 1] ?? folder)}`);
+    process.exitCode = 1;
+  }
+  if (visited.has(folder)) return;
+  visited.add(folder);
+  for (const next of graph.get(folder)?.keys() ?? []) reportCycles(next, [...path, folder]);
+}
+
+for (const folder of graph.keys()) reportCycles(folder, []);
