@@ -73,7 +73,6 @@ export {
   type NetworkPlan,
   podPrefixFor,
 } from './src/network/network-plan';
-export { RotatingLog } from './src/rotating-log';
 export { gatewayTls, readKnownServers, storeAddressOf, withSelfFirst } from './src/servers/server-access';
 export {
   defaultServerRoot,

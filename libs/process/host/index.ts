@@ -11,6 +11,7 @@ export {
   parseIdMap,
   hasId,
 } from './src/id-maps';
+export { RotatingLog, shiftLogs } from './src/rotating-log';
 export {
   type ProgramResult,
   tryProgram,

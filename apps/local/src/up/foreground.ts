@@ -10,8 +10,8 @@ import {
   lockDirectory,
   ownNamespace,
   releaseStartupMemory,
-  RotatingLog,
 } from '#cluster';
+import { RotatingLog } from '#process/host';
 import { createLogger } from '#telemetry';
 import { type OutputOptions, UserError } from '#terminal';
 import { type ResolvedConfig } from '../../../composition';

@@ -1,5 +1,5 @@
-import { rename, stat } from 'node:fs/promises';
-import { ignoreMissing } from '#process/host';
+import { stat } from 'node:fs/promises';
+import { ignoreMissing, shiftLogs } from '#process/host';
 
 /** The kubelet's defaults (`containerLogMaxSize`, `containerLogMaxFiles`). */
 export const maxBytes = 10 * 2 ** 20;
@@ -15,14 +15,11 @@ export function olderLogs(file: string): string[] {
  * @returns whether the log's writer must now reopen it
  */
 export async function rotate(file: string, limit = maxBytes): Promise<boolean> {
-  const names = [...olderLogs(file), file];
   const size = await sizeOf(file);
   // An agent was killed after it had renamed the log, and before it told the writer.
-  if (size === undefined) return (await sizeOf(names.at(-2) ?? '')) !== undefined;
+  if (size === undefined) return (await sizeOf(`${file}.1`)) !== undefined;
   if (size < limit) return false;
-  for (const [index, name] of names.slice(1).entries()) {
-    if ((await sizeOf(name)) !== undefined) await rename(name, names[index] ?? name);
-  }
+  shiftLogs(file, maxFiles - 1);
   return true;
 }
 

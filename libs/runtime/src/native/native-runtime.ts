@@ -408,6 +408,7 @@ export class NativeRuntime implements ContainerRuntime {
     task.start();
   }
 
+  /** For containers that an older version has started with conmon. Nestor's supervisor rotates its log itself. */
   private async rotateLogs({ supervisor }: NativeServices): Promise<void> {
     for (const id of this.running) if (await rotate(this.layout.log(id))) await supervisor.reopenLog(id);
   }

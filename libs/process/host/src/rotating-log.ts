@@ -9,6 +9,14 @@ export interface RotatingLogOptions {
   readonly onError: (error: Error) => void;
 }
 
+/** Renames `<path>` to `<path>.1`, `<path>.1` to `<path>.2` and so on, up to `<path>.<keep>`. Skips missing files. */
+export function shiftLogs(path: string, keep: number): void {
+  for (let age = keep - 1; age >= 0; age--) {
+    const from = age === 0 ? path : `${path}.${age}`;
+    if (statSync(from, { throwIfNoEntry: false }) !== undefined) renameSync(from, `${path}.${age + 1}`);
+  }
+}
+
 /** A log file with rotation. Never splits a line over two files, and appends to an existing file. */
 export class RotatingLog {
   private stream: WriteStream | undefined;
@@ -41,10 +49,7 @@ export class RotatingLog {
     // Buffered lines still go to the rotated file, because its descriptor stays valid after the rename.
     this.close(this.stream);
     try {
-      for (let age = this.options.keep - 1; age >= 0; age--) {
-        const from = age === 0 ? this.path : `${this.path}.${age}`;
-        if (statSync(from, { throwIfNoEntry: false }) !== undefined) renameSync(from, `${this.path}.${age + 1}`);
-      }
+      shiftLogs(this.path, this.options.keep);
     } catch (error) {
       this.fail(error as Error);
     }
