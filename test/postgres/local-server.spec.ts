@@ -6,7 +6,7 @@ import { type MigrationInterface, type QueryRunner } from 'typeorm';
 import { type Clock, systemClock } from '#machinery';
 import { type Database, LocalServer, type LocalServerOptions, openDatabase } from '#postgres';
 import { silentLogger } from '#telemetry';
-import { settle } from '#testing';
+import { FakeClock, settle } from '#testing';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
 
@@ -37,6 +37,15 @@ describeWith(['postgres'], "the cluster's own PostgreSQL server", () => {
   function createServer(options: Partial<LocalServerOptions> = {}): LocalServer {
     const server = new LocalServer({ directory, clock, logger, ...options });
     stops.push(() => server.stop());
+    return server;
+  }
+
+  /** Starts a server, whose timers then belong to `later`. */
+  async function startWith(later: Clock): Promise<LocalServer> {
+    let timers = clock;
+    const server = createServer({ clock: { ...clock, setTimer: (ms, callback) => timers.setTimer(ms, callback) } });
+    await server.address();
+    timers = later;
     return server;
   }
 
@@ -89,21 +98,15 @@ describeWith(['postgres'], "the cluster's own PostgreSQL server", () => {
   });
 
   it('starts no new server when it is stopped before a restart', async () => {
-    const stopped: Promise<void>[] = [];
-    const setTimer: Clock['setTimer'] = (ms, callback) =>
-      clock.setTimer(ms, () => {
-        callback();
-        if (isCrashed) stopped.push(server.stop());
-      });
-    let isCrashed = false;
-    const server: LocalServer = createServer({ clock: { ...clock, setTimer } });
-    await server.address();
+    const timers = new FakeClock();
+    const server = await startWith(timers);
     const spawn = jest.spyOn(childProcess, 'spawn');
+    const setTimer = jest.spyOn(timers, 'setTimer');
     try {
-      isCrashed = true;
       process.kill(pid(), 'SIGKILL');
-      await eventually(() => expect(stopped).not.toHaveLength(0));
-      await Promise.all(stopped);
+      await eventually(() => expect(setTimer).toHaveBeenCalled());
+      await server.stop();
+      await timers.advance(60_000);
       expect(spawn).not.toHaveBeenCalled();
     } finally {
       spawn.mockRestore();
@@ -111,8 +114,7 @@ describeWith(['postgres'], "the cluster's own PostgreSQL server", () => {
   });
 
   it('replaces the server of a process that was killed', async () => {
-    const orphaned = createServer();
-    await orphaned.address();
+    await startWith(new FakeClock());
     const orphan = pid();
     const { source } = await open(createServer());
     await expect(source.query('SELECT count(*)::int FROM notes')).resolves.toEqual([{ count: 2 }]);
@@ -133,6 +135,15 @@ describeWith(['postgres'], "the cluster's own PostgreSQL server", () => {
     writeFileSync(file, '9\n');
     await expect(createServer().address()).rejects.toThrow('the data is from PostgreSQL 9');
     writeFileSync(file, version);
+  });
+
+  it('reports a failed start, and tries again on the next use', async () => {
+    const file = join(directory, 'data/postgresql.auto.conf');
+    writeFileSync(file, 'no_such_setting = 1');
+    const server = createServer();
+    await expect(server.address()).rejects.toThrow(/does not start; look at .*postgres.log \(exit code 1\)/);
+    writeFileSync(file, '');
+    await open(server);
   });
 
   it('leaves no process behind', async () => {

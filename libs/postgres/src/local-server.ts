@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { constants, existsSync } from 'node:fs';
+import { closeSync, constants, existsSync, fstatSync, ftruncateSync, openSync } from 'node:fs';
 import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, delay, type Timer } from '#machinery';
+import { type Clock, delay } from '#machinery';
 import { type PostgresServer, type ServerAddress } from '#process';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing, SupervisedProcess } from '#process/host';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { type Account, chooseAccount } from './account';
 import { PostgresError } from './postgres-error';
@@ -40,11 +40,8 @@ export class LocalServer implements PostgresServer, RunningComponent {
   private readonly data: string;
   private readonly sockets: string;
   private starting: Promise<ServerAddress> | undefined;
-  private child: ChildProcess | undefined;
+  private server: SupervisedProcess | undefined;
   private socketFolder: FileHandle | undefined;
-  private restart: Timer | undefined;
-  private restarting: Promise<void> | undefined;
-  private pauseMs = RESTART_MS;
   private isStopping = false;
 
   constructor(private readonly options: LocalServerOptions) {
@@ -64,10 +61,8 @@ export class LocalServer implements PostgresServer, RunningComponent {
 
   async stop(): Promise<void> {
     this.isStopping = true;
-    this.restart?.cancel();
     await this.starting?.catch(() => undefined);
-    await endChild(this.child);
-    await this.restarting;
+    await this.server?.stop();
     await this.socketFolder?.close();
     this.socketFolder = undefined;
   }
@@ -113,7 +108,7 @@ export class LocalServer implements PostgresServer, RunningComponent {
       const child = this.spawn(programs, account, 'initdb', options, [folder.fd], 'pipe');
       let output = '';
       child.stderr?.on('data', (chunk: Buffer) => (output += chunk.toString()));
-      const code = await exitOf(child);
+      const [code] = (await once(child, 'exit')) as [number | null];
       if (code !== 0)
         throw new PostgresError(`initdb cannot create ${this.data}: ${output.trim() || `exit code ${code}`}`);
     } finally {
@@ -122,59 +117,50 @@ export class LocalServer implements PostgresServer, RunningComponent {
     await rename(draft, this.data);
   }
 
-  /** Starts the server, and resolves when it accepts connections. */
+  /** Starts the server, and resolves when it accepts connections. Only from then on is it restarted. */
   private async run(programs: Programs, account: Account, deadline: number): Promise<void> {
-    const { clock, directory } = this.options;
+    const { clock, directory, logger } = this.options;
     const logFile = join(directory, 'postgres.log');
-    for (;;) {
-      const [folder, log] = await Promise.all([openFolder(this.data), openLog(logFile)]);
-      const folders = [folder.fd, this.socketFolder?.fd ?? -1];
-      const options = ['-k', '/proc/self/fd/4', ...serverArguments];
-      let child: ChildProcess;
-      let hasEnded = false;
-      try {
-        // `stop` ends the last child, so there must be none after it.
-        if (this.isStopping) throw new PostgresError('the PostgreSQL server is being stopped');
-        child = this.spawn(programs, account, 'postgres', options, folders, log.fd);
-        this.child = child;
-        // Before the next `await`, during which the child may already end.
-        void exitOf(child)
-          .catch(() => undefined)
-          .then(() => (hasEnded = true));
-      } finally {
-        await Promise.all([folder.close(), log.close()]);
-      }
-      while (!hasEnded && clock.monotonic() < deadline && !(await isReady(this.data, child.pid))) {
+    let wasReady = false;
+    const server: SupervisedProcess = new SupervisedProcess({
+      spawn: () => this.spawnServer(programs, account, logFile),
+      onExit: (how) =>
+        wasReady ? logger.warn({ how, logFile }, 'the PostgreSQL server has ended; restarting it') : void server.stop(),
+      backOff: { firstMs: RESTART_MS, maxMs: LONGEST_RESTART_MS, stableMs: LONGEST_RESTART_MS },
+      // PostgreSQL's fast and immediate shutdown.
+      stopSignals: ['SIGINT', 'SIGQUIT'],
+      stopMs: STOP_MS,
+      clock,
+    });
+    this.server = server;
+    while (!this.isStopping) {
+      server.start();
+      while (server.pid !== undefined && clock.monotonic() < deadline) {
+        wasReady = (await isReady(this.data, server.pid)) && server.pid !== undefined;
+        if (wasReady) return;
         await delay(clock, POLL_MS);
       }
-      if (!hasEnded && clock.monotonic() < deadline) {
-        child.once('exit', (code, signal) => this.ended(programs, account, signal ?? `exit code ${code}`));
-        return;
-      }
-      // Processes of a killed server may hold its memory for a moment.
-      if (this.isStopping || clock.monotonic() + LONGEST_RESTART_MS > deadline || !(await isStillInUse(logFile))) {
-        await endChild(child);
-        throw new PostgresError(`PostgreSQL does not start; look at ${logFile}`);
-      }
       await delay(clock, RESTART_MS);
+      await server.stop();
+      // Processes of a killed server may hold its memory for a moment.
+      if (clock.monotonic() + LONGEST_RESTART_MS > deadline || !(await isStillInUse(logFile)))
+        throw new PostgresError(`PostgreSQL does not start; look at ${logFile} (${server.lastExit ?? 'timed out'})`);
     }
+    throw new PostgresError('the PostgreSQL server is being stopped');
   }
 
-  private ended(programs: Programs, account: Account, how: string): void {
-    if (this.isStopping) return;
-    const { clock, logger } = this.options;
-    logger.warn({ how }, 'the PostgreSQL server has ended; restarting it');
-    this.restart = clock.setTimer(this.pauseMs, () => {
-      this.restarting = this.run(programs, account, clock.monotonic() + START_MS).then(
-        () => void (this.pauseMs = RESTART_MS),
-        (error: unknown) => {
-          if (this.isStopping) return;
-          logger.error({ err: error }, 'cannot restart the PostgreSQL server');
-          this.pauseMs = Math.min(LONGEST_RESTART_MS, this.pauseMs * 2);
-          this.ended(programs, account, 'failed restart');
-        },
-      );
-    });
+  private spawnServer(programs: Programs, account: Account, logFile: string): ChildProcess {
+    const log = openSync(logFile, 'a', 0o600);
+    let data: number | undefined;
+    try {
+      if (fstatSync(log).size > MAX_LOG_BYTES) ftruncateSync(log);
+      data = openSync(this.data, constants.O_RDONLY | constants.O_DIRECTORY);
+      const options = ['-k', '/proc/self/fd/4', ...serverArguments];
+      return this.spawn(programs, account, 'postgres', options, [data, this.socketFolder?.fd ?? -1], log);
+    } finally {
+      closeSync(log);
+      if (data !== undefined) closeSync(data);
+    }
   }
 
   /**
@@ -222,28 +208,7 @@ function openFolder(path: string): Promise<FileHandle> {
   return open(path, constants.O_RDONLY | constants.O_DIRECTORY);
 }
 
-async function openLog(path: string): Promise<FileHandle> {
-  const log = await open(path, 'a', 0o600);
-  if ((await log.stat()).size > MAX_LOG_BYTES) await log.truncate();
-  return log;
-}
-
 async function isStillInUse(logFile: string): Promise<boolean> {
   const lines = (await readFile(logFile, 'utf8')).trimEnd().split('\n');
   return lines.slice(-3).some((line) => line.includes('still in use'));
-}
-
-async function exitOf(child: ChildProcess): Promise<number | null> {
-  const [code] = (await once(child, 'exit')) as [number | null];
-  return code;
-}
-
-/** SIGINT is PostgreSQL's fast shutdown. */
-async function endChild(child: ChildProcess | undefined): Promise<void> {
-  if (child?.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  const exit = once(child, 'exit');
-  const limit = setTimeout(() => child.kill('SIGQUIT'), STOP_MS);
-  child.kill('SIGINT');
-  await exit;
-  clearTimeout(limit);
 }

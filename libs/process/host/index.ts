@@ -21,3 +21,4 @@ export {
   pathDirectories,
 } from './src/run-program';
 export { RuntimeError, type RuntimeErrorCode } from './src/runtime-error';
+export { SupervisedProcess } from './src/supervised-process';

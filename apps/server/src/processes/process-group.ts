@@ -5,14 +5,14 @@ import { text } from 'node:stream/consumers';
 import { Inject, Injectable } from '@nestjs/common';
 import { healthPorts, type ProcessName } from '#cluster';
 import { delay, errorMessage, getOrCreate, systemClock } from '#machinery';
-import { RotatingLog } from '#process/host';
+import { RotatingLog, type SupervisedProcess } from '#process/host';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { commandOf } from './process-commands';
-import { type ProcessCommand, SupervisedProcess } from './supervised-process';
+import { type ProcessCommand, superviseProcess } from './supervised-process';
 
 export interface ProcessStatus {
   readonly name: ProcessName;
@@ -116,7 +116,7 @@ export class ProcessGroup {
     this.logs.push(log);
     const command = (): ProcessCommand =>
       commandOf(name, this.local, this.servers.current(), this.variables.get(name) ?? {});
-    return new SupervisedProcess({ name, command, log, clock: systemClock, logger });
+    return superviseProcess({ name, command, log, clock: systemClock, logger });
   }
 }
 

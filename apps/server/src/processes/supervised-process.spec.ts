@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from '#machinery';
 import { silentLogger } from '#telemetry';
-import { SupervisedProcess } from './supervised-process';
+import { superviseProcess } from './supervised-process';
 
 /** Runs a shell script. Resolves with the first `count` delays before its restarts, which it skips. */
 async function delaysOf(argv: [string, ...string[]], count: number) {
@@ -18,7 +18,7 @@ async function delaysOf(argv: [string, ...string[]], count: number) {
   };
   const command = () => ({ argv, env: process.env, hasChannel: false });
   const log = { write: (line: string) => void lines.push(line) };
-  const supervised = new SupervisedProcess({ name: 'test', command, log, clock, logger: silentLogger() });
+  const supervised = superviseProcess({ name: 'test', command, log, clock, logger: silentLogger() });
   supervised.start();
   await last;
   await supervised.stop();

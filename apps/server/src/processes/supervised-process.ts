@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock } from '#machinery';
+import { SupervisedProcess } from '#process/host';
 import { type Logger } from '#telemetry';
 
 export interface ProcessCommand {
@@ -10,7 +11,7 @@ export interface ProcessCommand {
   readonly hasChannel: boolean;
 }
 
-export interface SupervisedProcessOptions {
+export interface ServerProcessOptions {
   readonly name: string;
   /** Called for each start. */
   readonly command: () => ProcessCommand;
@@ -20,61 +21,13 @@ export interface SupervisedProcessOptions {
   readonly logger: Logger;
 }
 
-/** The delay before a restart doubles up to the maximum, and resets when the process has run for `STABLE_MS`. */
-const FIRST_DELAY_MS = 500;
-const MAX_DELAY_MS = 15_000;
-const STABLE_MS = 60_000;
-/** Longer than the default `SHUTDOWN_TIMEOUT`, after which a component ends itself. */
-const KILL_AFTER_MS = 35_000;
-const OUTPUT_MS = 1_000;
 const MAX_REASON_LENGTH = 300;
 
-/** Runs a child process, and restarts it with exponential back-off when it exits. */
-export class SupervisedProcess {
-  /** Unplanned exits since the supervisor started. */
-  restarts = 0;
-  /** How the last unplanned exit happened, with the process's explanation. */
-  lastExit: string | undefined;
-  private child: ChildProcess | undefined;
-  private exited: Promise<void> = Promise.resolve();
-  private isWanted = false;
-  private delayMs = FIRST_DELAY_MS;
-  private timer: Timer | undefined;
-
-  constructor(private readonly options: SupervisedProcessOptions) {}
-
-  /** Undefined while the process is down. */
-  get pid(): number | undefined {
-    return this.child?.pid;
-  }
-
-  /** Does nothing if the process runs, or waits for its restart. */
-  start(): void {
-    if (this.isWanted) return;
-    this.isWanted = true;
-    this.delayMs = FIRST_DELAY_MS;
-    if (this.child === undefined) this.spawn();
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    this.child?.kill(signal);
-  }
-
-  /** Resolves when the process has exited. */
-  async stop(): Promise<void> {
-    // A second SIGTERM would end the process without a clean stop.
-    if (this.isWanted) this.signal('SIGTERM');
-    this.isWanted = false;
-    this.timer?.cancel();
-    const limit = this.options.clock.setTimer(KILL_AFTER_MS, () => this.signal('SIGKILL'));
-    await this.exited;
-    limit.cancel();
-  }
-
-  private spawn(): void {
-    const { command, log, clock } = this.options;
+/** Supervises a process of a server, and copies its output to its log. */
+export function superviseProcess({ name, command, log, clock, logger }: ServerProcessOptions): SupervisedProcess {
+  let reason = '';
+  const start = (): ChildProcess => {
     const { argv, env, hasChannel } = command();
-    const startedAt = clock.monotonic();
     // In its own process group, so that Ctrl-C reaches only the supervisor, which stops the processes in order.
     const child = spawn(argv[0], argv.slice(1), {
       env,
@@ -82,8 +35,7 @@ export class SupervisedProcess {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', ...(hasChannel ? (['ipc'] as const) : [])],
     });
-    this.child = child;
-    let reason = '';
+    reason = '';
     for (const input of [child.stdout, child.stderr]) {
       if (!input) continue;
       createInterface({ input }).on('line', (line) => {
@@ -92,26 +44,15 @@ export class SupervisedProcess {
         if (/^[a-z]|\[FTL\]/.test(line)) reason = `: ${line.slice(0, MAX_REASON_LENGTH)}`;
       });
     }
-    this.exited = new Promise<string>((resolve) => {
-      child.on('error', (error) => child.pid === undefined && resolve(error.message));
-      child.once('exit', (code, signal) => {
-        // Its last lines may arrive after the exit. Its own children may keep the pipes open for good.
-        const report = (): void => resolve(`${signal ?? `exit code ${code}`}${reason}`);
-        const limit = setTimeout(report, OUTPUT_MS);
-        child.once('close', () => (clearTimeout(limit), report()));
-      });
-    }).then((how) => this.ended(how, clock.monotonic() - startedAt));
-  }
-
-  private ended(how: string, ranMs: number): void {
-    const { name, clock, logger } = this.options;
-    this.child = undefined;
-    if (!this.isWanted) return;
-    this.restarts++;
-    this.lastExit = how;
-    if (ranMs > STABLE_MS) this.delayMs = FIRST_DELAY_MS;
-    logger.warn(`${name} exited (${how}); restarting it in ${this.delayMs / 1000} s`);
-    this.timer = clock.setTimer(this.delayMs, () => this.spawn());
-    this.delayMs = Math.min(MAX_DELAY_MS, 2 * this.delayMs);
-  }
+    return child;
+  };
+  return new SupervisedProcess({
+    spawn: start,
+    explainExit: () => reason,
+    onExit: (how, delayMs) => logger.warn(`${name} exited (${how}); restarting it in ${delayMs / 1000} s`),
+    backOff: { firstMs: 500, maxMs: 15_000 },
+    // Longer than the default `SHUTDOWN_TIMEOUT`, after which a component ends itself.
+    stopMs: 35_000,
+    clock,
+  });
 }

@@ -1,7 +1,8 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemClock } from '#machinery';
+import { SupervisedProcess } from '#process/host';
 import { UserError } from '#terminal';
 
 /** A store member on this machine. */
@@ -27,25 +28,27 @@ export interface StoreMembersOptions {
   readonly say: (line: string) => void;
 }
 
-/** Delay before a member is restarted. It doubles up to the maximum, and resets when a member has run for `LASTING_MS`. */
-const RESTART_MS = 1_000;
-const LONGEST_RESTART_MS = 30_000;
-const LASTING_MS = 60_000;
-/** Time limit for a clean stop, before SIGKILL. */
-const STOP_MS = 20_000;
-
 /** Runs the members of a store as child processes, and restarts them when they exit. They exit with this process. */
 export class StoreMembers {
-  private readonly processes: readonly MemberProcess[];
+  private readonly processes: readonly SupervisedProcess[];
 
   /** @throws UserError if this build has no store */
   constructor(private readonly options: StoreMembersOptions) {
     const program = join(__dirname, '../../../../apps/store/main.js');
     if (!existsSync(program)) throw new UserError('this build does not include the store');
-    this.processes = options.members.map(
-      (member) =>
-        new MemberProcess(member.name, program, this.environment(member), options.output ?? 'inherit', options.say),
-    );
+    const { members, output = 'inherit', say } = options;
+    this.processes = members.map((member) => {
+      const env = { ...process.env, ...this.environment(member) };
+      return new SupervisedProcess({
+        // A member exits when its IPC channel closes, so it never outlives this process.
+        spawn: () => spawn(process.execPath, [program], { env, stdio: ['ignore', output, output, 'ipc'] }),
+        onExit: (how, delayMs) =>
+          say(`store member ${member.name} exited (${how}); restarting it in ${delayMs / 1_000} s`),
+        backOff: { firstMs: 1_000, maxMs: 30_000 },
+        stopMs: 20_000,
+        clock: systemClock,
+      });
+    });
   }
 
   /** Client URL of each member. */
@@ -88,54 +91,5 @@ export class StoreMembers {
           }),
       ...environment,
     };
-  }
-}
-
-/** Runs a store member, and restarts it with exponential backoff. */
-class MemberProcess {
-  private child: ChildProcess | undefined;
-  private startedAt = 0;
-  private pauseMs = RESTART_MS;
-  private restart: NodeJS.Timeout | undefined;
-  private isStopping = false;
-
-  constructor(
-    private readonly name: string,
-    private readonly program: string,
-    private readonly environment: Record<string, string>,
-    private readonly output: number | 'inherit',
-    private readonly say: (line: string) => void,
-  ) {}
-
-  start(): void {
-    this.startedAt = Date.now();
-    const { output } = this;
-    this.child = spawn(process.execPath, [this.program], {
-      env: { ...process.env, ...this.environment },
-      // A member exits when its IPC channel closes, so it never outlives this process.
-      stdio: ['ignore', output, output, 'ipc'],
-    });
-    this.child.once('error', (error) => this.say(`${this.name}: ${error.message}`));
-    this.child.once('exit', (code, signal) => this.ended(signal ?? `exit code ${code}`));
-  }
-
-  async stop(): Promise<void> {
-    this.isStopping = true;
-    clearTimeout(this.restart);
-    const { child } = this;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const exit = once(child, 'exit');
-    const limit = setTimeout(() => child.kill('SIGKILL'), STOP_MS);
-    child.kill('SIGTERM');
-    await exit;
-    clearTimeout(limit);
-  }
-
-  private ended(how: string): void {
-    if (this.isStopping) return;
-    if (Date.now() - this.startedAt > LASTING_MS) this.pauseMs = RESTART_MS;
-    this.say(`store member ${this.name} exited (${how}); restarting it in ${this.pauseMs / 1_000} s`);
-    this.restart = setTimeout(() => this.start(), this.pauseMs);
-    this.pauseMs = Math.min(LONGEST_RESTART_MS, this.pauseMs * 2);
   }
 }

@@ -1,8 +1,8 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { once } from 'node:events';
 import { type Socket } from 'node:net';
 import { type Readable } from 'node:stream';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock } from '#machinery';
+import { SupervisedProcess } from '#process/host';
 import { type KeyValueStore } from '#store';
 import { serveStore } from '#store/channel';
 import { type Logger } from '#telemetry';
@@ -34,8 +34,7 @@ export class Worker implements Taker {
   isReady = false;
   /** Open connections. */
   load = 0;
-  private isStopping = false;
-  private restart: Timer | undefined;
+  private readonly supervised: SupervisedProcess;
   private unread = 0;
   private readAt = 0;
   /** Connections on their way to the process, by rising ID. Node.js would leave them open forever if the process ended. */
@@ -43,10 +42,27 @@ export class Worker implements Taker {
   private lastId = 0;
   private readonly waiting: ((metrics: readonly PlainMetrics[]) => void)[] = [];
 
-  constructor(private readonly options: WorkerOptions) {}
+  constructor(private readonly options: WorkerOptions) {
+    this.supervised = new SupervisedProcess({
+      spawn: () => this.spawn(),
+      onExit: (how) => options.logger.error({ how }, 'a worker of the gateway has ended; starting another'),
+      backOff: { firstMs: restartMs, maxMs: restartMs },
+      stopMs,
+      clock: options.clock,
+    });
+  }
 
   start(): void {
+    this.supervised.start();
+  }
+
+  stop(): Promise<void> {
+    return this.supervised.stop();
+  }
+
+  private spawn(): ChildProcess {
     const { program, config, store, logger } = this.options;
+    const start = { type: 'start', config: config(), logLevel: logger.level } as const;
     const child = fork(program, {
       serialization: 'advanced',
       stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
@@ -63,25 +79,19 @@ export class Worker implements Taker {
       }),
     );
     child.on('message', (message: FromWorker) => this.receive(message));
-    let isOver = false;
-    const ended = (details: object): void => {
-      if (isOver) return;
-      isOver = true;
+    const ended = (): void => {
       this.isReady = false;
       release();
       this.closeInTransit(Infinity);
       this.resolveMetrics([]);
-      if (this.isStopping) return;
-      logger.error(details, 'a worker of the gateway has ended; starting another');
-      this.restart = this.options.clock.setTimer(restartMs, () => this.start());
     };
-    child.on('error', (error) => {
+    child.once('exit', ended).on('error', (error) => {
       // A process that could not be created does not exit.
-      if (child.pid === undefined) ended({ err: error });
+      if (child.pid === undefined) ended();
       else logger.warn({ err: error }, 'cannot send to a worker of the gateway');
     });
-    child.once('exit', (code, signal) => ended({ code, signal }));
-    this.send({ type: 'start', config: config(), logLevel: logger.level });
+    this.send(start);
+    return child;
   }
 
   /** @returns false if the worker does not serve yet */
@@ -133,19 +143,6 @@ export class Worker implements Taker {
       });
       if (this.waiting.length === 1) this.send({ type: 'metrics' });
     });
-  }
-
-  async stop(): Promise<void> {
-    this.isStopping = true;
-    this.restart?.cancel();
-    const { child } = this;
-    if (child?.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    // Unlike `exit`, `close` comes after the last output.
-    const closed = once(child, 'close');
-    const limit = setTimeout(() => child.kill('SIGKILL'), stopMs);
-    child.kill('SIGTERM');
-    await closed;
-    clearTimeout(limit);
   }
 
   private receive(message: FromWorker): void {
