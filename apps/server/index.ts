@@ -37,7 +37,7 @@ export {
   serveUntilStopped,
   startServer,
 } from './src/run-server';
-export { type ServerStatus } from './src/status/server-status';
+export { type ServerStatus } from './src/processes/server-status';
 export { rollingUpgrade, type UpgradedCluster } from './src/upgrade/rolling-upgrade';
 export { checkNewVirtualAddress, checkVirtualAddress } from './src/virtual-address/address-checks';
 export { agentEnvironment, agentProgram, identityDirectory, runAgent } from './src/worker/node-process';

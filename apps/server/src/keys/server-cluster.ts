@@ -13,7 +13,7 @@ import { delay, errorMessage, ignoring, systemClock } from '#machinery';
 import { beginRotation, bundleDigest, bundleOf, caAnnotations, type CaRotation, frontProxyCa } from '#pki';
 import { UserError } from '#terminal';
 import { askServer } from '../machine/supervisor-client';
-import { type ServerStatus } from '../status/server-status';
+import { type ServerStatus } from '../processes/server-status';
 import { caNames } from './deployment-pki';
 import { type RotatedCluster } from './rotation';
 import { type RotationState } from './rotation-state';

@@ -5,9 +5,9 @@ import { KeysService } from '../keys/keys.service';
 import { LocalServer } from '../machine/local-server';
 import { OwnMembership } from '../membership/own-membership';
 import { OptionalServices } from '../processes/optional-services';
+import { serverStatus, type ServerStatus } from '../processes/server-status';
 import { Supervisor } from '../processes/supervisor';
 import { VirtualAddress } from '../virtual-address/virtual-address';
-import { serverStatus, type ServerStatus } from './server-status';
 
 @Controller('supervisor')
 export class StatusController {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type ServerAddress, version } from '#cluster';
 import { errorMessage, systemClock, unlessAborted } from '#machinery';
 import { type LocalServer, type StatusSection } from '../machine/local-server';
-import { type ProcessStatus } from '../processes/process-group';
+import { type ProcessStatus } from './process-group';
 
 /** The response to `supervisor/status`. */
 export interface ServerStatus extends ServerAddress {
