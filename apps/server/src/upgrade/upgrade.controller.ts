@@ -1,9 +1,8 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { Controller } from '@nestjs/common';
 import { resources, strictLeaseAnnotation } from '#api';
 import { asAdministrator, nestorProgram } from '#cluster';
 import { errorMessage, ignoring } from '#machinery';
+import { tryProgram } from '#process/host';
 import { UserError } from '#terminal';
 import { CallerSignal, Operation } from '../api/operation';
 import { Lifetime } from '../machine/lifetime';
@@ -24,12 +23,11 @@ export class UpgradeController {
   @Operation('installed')
   async installed(@CallerSignal() signal: AbortSignal): Promise<string> {
     const argv = [nestorProgram, 'server', 'installed', '--data-dir', this.local.directory.root];
-    try {
-      return (await promisify(execFile)(process.execPath, argv, { signal })).stdout.trim();
-    } catch (error) {
-      const reason = (error as { stderr?: string }).stderr?.trim().slice(0, 1000) || errorMessage(error);
-      throw new UserError(`the installed version cannot start: ${reason}`, { cause: error });
-    }
+    const fail = (reason: unknown): never => {
+      throw new UserError(`the installed version cannot start: ${errorMessage(reason)}`);
+    };
+    const { code, stdout, stderr } = await tryProgram(process.execPath, argv, { signal }).catch(fail);
+    return code === 0 ? stdout.trim() : fail(stderr.trim().slice(0, 1000) || `exit code ${code}`);
   }
 
   @Operation('restart')
