@@ -1,11 +1,11 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
-import { isLong } from '../tools/run-settings';
+import { onlyInLongRun } from '../tools/run-settings';
 
 describe('a cluster whose writes are refused by what users have stored', () => {
   const cluster = new NestorCluster({ runtime: 'fake' });
@@ -43,9 +43,10 @@ describe('a cluster whose writes are refused by what users have stored', () => {
   });
 });
 
-for (const ha of isLong ? [false, true] : [false])
+function describeFullDisk(ha: boolean): void {
   describeWith(['root'], `a cluster${ha ? ' with --ha' : ''} on a full disk`, () => {
-    const disk = mkdtempSync(join(tmpdir(), 'nestor-e2e-'));
+    const disk = join(tmpdir(), `nestor-disk-${process.pid}-${ha}`);
+    beforeAll(() => mkdirSync(disk));
     const cluster = new NestorCluster({ runtime: 'fake', ha, home: join(disk, 'data'), env: { HOME: `${disk}-user` } });
     const fill = (): unknown =>
       spawnSync('dd', ['if=/dev/zero', `of=${disk}/filler`, 'bs=4k', 'oflag=append', 'conv=notrunc']);
@@ -75,3 +76,7 @@ for (const ha of isLong ? [false, true] : [false])
       expect(existsSync(cluster.home)).toBe(false);
     });
   });
+}
+
+describeFullDisk(false);
+onlyInLongRun(() => describeFullDisk(true));

@@ -24,8 +24,7 @@ const machines: readonly { id: string; name: string; needs: readonly Requirement
     },
   ];
 
-// Other suites run their pods on crun or runc.
-describe.each(machines.filter(({ id }) => isLong || id === 'own'))('with $name', ({ id, needs, missing, made }) => {
+function describeMachine({ id, needs, missing, made }: (typeof machines)[number]): void {
   describeWith(['root', 'ip', 'nft', ...needs], 'a Deployment from apply to purge, on the native runtime', () => {
     const programs = join(tmpdir(), `nestor-programs-${process.pid}-${id}`);
     const cluster = new NestorCluster({ runtime: 'native', env: { PATH: programs } }, 'v36');
@@ -50,4 +49,9 @@ describe.each(machines.filter(({ id }) => isLong || id === 'own'))('with $name',
     }
     afterAll(() => rmSync(programs, { recursive: true }));
   });
+}
+
+// Other suites run their pods on crun or runc.
+describe.each(machines)('with $name', (machine) => {
+  onlyInLongRun(() => describeMachine(machine), machine.id !== 'own');
 });

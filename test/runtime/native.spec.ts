@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { systemClock } from '#machinery';
+import { withHostMutex } from '#process';
 import {
   type CniDirectories,
   type ContainerConfig,
@@ -13,11 +15,9 @@ import {
   purgeNative,
   type WantedPrograms,
 } from '#runtime';
-import { systemClock } from '#machinery';
-import { withHostMutex } from '#process';
 import { silentLogger } from '#telemetry';
 import { describeWith, type Requirement } from '../tools/requirements';
-import { isLong } from '../tools/run-settings';
+import { onlyInLongRun } from '../tools/run-settings';
 import { describeCni } from './cni.contract';
 import { Collector, containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
 import { describeImageSettings } from './image-settings.contract';
@@ -99,10 +99,7 @@ describeWith(['root', 'ip', 'nft', 'cni'], 'pods connected by CNI plugins', () =
   });
 });
 
-// Servers use crun, and machines without an OCI runtime use the launcher.
-const selected = ociRuntimes.filter(({ name }) => isLong || name !== 'runc');
-
-describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
+function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes)[number]): void {
   describeWith([...needs, 'root', 'ip', 'nft'], 'the native runtime implements the contract', () => {
     describeContainerRuntime(
       async () => {
@@ -390,4 +387,9 @@ describe.each(selected)('with $name', ({ name, needs, subnet, wanted }) => {
       expect(groups.flatMap((place) => readdirSync(place))).not.toContain(`nestor-${other.cluster}`);
     });
   });
+}
+
+// Servers use crun, and machines without an OCI runtime use the launcher.
+describe.each(ociRuntimes)('with $name', (runtime) => {
+  onlyInLongRun(() => describeOciRuntime(runtime), runtime.name === 'runc');
 });

@@ -13,7 +13,11 @@ export const podRuntime = process.env['NESTOR_TEST_RUNTIME'] === 'docker' ? 'doc
 export const podRuntimeNeeds: readonly Requirement[] =
   podRuntime === 'docker' ? ['docker', 'root', 'ip', 'nft'] : ['root', 'ip', 'nft'];
 
-/** Declares tests that only `npm run test:long` runs. Other runs count them as skipped, and recognise them by this name. */
-export function onlyInLongRun(declare: () => void): void {
-  (isLong ? describe : describe.skip)('(long)', declare);
+/**
+ * Declares tests that only `npm run test:long` runs. Other runs count them as skipped, and recognise them by this name.
+ * @param applies false for the variants of a list that every run has
+ */
+export function onlyInLongRun(declare: () => void, applies = true): void {
+  if (applies) (isLong ? describe : describe.skip)('(long)', declare);
+  else declare();
 }
