@@ -5,7 +5,6 @@ import {
   type ClusterIdentity,
   freePlanIndex,
   readIdentity,
-  readServerIdentity,
   serverDirectory,
   type ServerDirectory,
   type ServerIdentity,
@@ -50,13 +49,10 @@ export async function initServer(options: InitOptions): Promise<void> {
 }
 
 async function resume(directory: ServerDirectory, options: InitOptions, signal: AbortSignal): Promise<void> {
-  const { name, address } = readServerIdentity(directory);
-  if ((options.address ?? address) !== address || (options.nodeName ?? name) !== name)
-    throw new UserError(`${directory.root} has the server ${name} at ${address}; neither can be changed`);
   const [stored, wanted] = [await resolveConfig(directory, {}, {}), await resolveConfig(directory, options, {})];
   if (wanted.changes.join() !== stored.changes.join())
     throw new UserError(`this machine is a server already; to change it, edit ${directory.configFile} and restart it`);
-  await resumeServer(directory, options.foreground, signal);
+  await resumeServer(directory, options, signal);
 }
 
 async function planServer(directory: ServerDirectory, options: InitOptions): Promise<Setup> {

@@ -58,7 +58,7 @@ export async function joinServer(text: string, options: ServerJoinOptions): Prom
     const self = readServerIdentity(directory);
     if (!readKnownServers(directory, self).some(({ address }) => token.addresses.includes(address)))
       throw new UserError(`this machine is the server ${self.name} of another cluster; run nestor server leave first`);
-    await resumeServer(directory, options.foreground, signal);
+    await resumeServer(directory, options, signal);
   });
 }
 

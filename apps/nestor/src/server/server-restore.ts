@@ -72,7 +72,7 @@ export async function restoreServer(backup: string, options: RestoreOptions): Pr
       throw new UserError(
         'this machine is a server; a restore needs an empty one. nestor server leave --force --delete-volumes empties it',
       );
-    await resumeServer(directory, options.foreground, signal, () => finish(directory, record));
+    await resumeServer(directory, options, signal, () => finish(directory, record));
   });
 }
 

@@ -31,6 +31,13 @@ export interface Setup {
   finish(): Promise<void>;
 }
 
+interface MachineFlags {
+  readonly address?: string;
+  readonly nodeName?: string;
+  readonly runtime?: string;
+  readonly foreground: boolean;
+}
+
 /** For each step of the start, so that a slow machine gets there too. */
 const READY_MS = 180_000;
 const POLL_MS = 250;
@@ -97,13 +104,18 @@ async function launch(
  */
 export async function resumeServer(
   directory: ServerDirectory,
-  isForeground: boolean,
+  flags: MachineFlags,
   signal: AbortSignal,
   finish = async (): Promise<void> =>
     console.log('It is ready. nestor server token prints the command for another server.'),
 ): Promise<void> {
-  console.log(`This machine is the server ${readServerIdentity(directory).name} already.`);
-  if (!isForeground) {
+  const { name, address, runtime } = readServerIdentity(directory);
+  if ((flags.address ?? address) !== address || (flags.nodeName ?? name) !== name)
+    throw new UserError(`${directory.root} has the server ${name} at ${address}; neither can be changed`);
+  if (![undefined, 'auto', runtime].includes(flags.runtime))
+    throw new UserError(`${directory.root} has a server with the runtime ${runtime}, which cannot be changed`);
+  console.log(`This machine is the server ${name} already.`);
+  if (!flags.foreground) {
     if ((await holderOf(directory)) === undefined) await installUnit(directory);
     return waitUntilReady(directory, false, signal).then(finish);
   }
