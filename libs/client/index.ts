@@ -18,7 +18,13 @@ export { type ClosableObjectClient, createTransportClient } from './src/transpor
 export { identityHeaders, openPool, type ServerAccess, streamOptionsOf } from './src/server-access';
 export { isLoopback, proxyFor } from './src/proxy-variables';
 export { certificatesIn, systemCas } from './src/system-cas';
-export { type ClusterAccess, kubeconfigPaths, loadKubeconfig, readContext } from './src/load-kubeconfig';
+export {
+  type ClusterAccess,
+  type ContextSummary,
+  kubeconfigPaths,
+  loadKubeconfig,
+  readContext,
+} from './src/load-kubeconfig';
 export {
   dataIn,
   findEntry,

@@ -1,4 +1,10 @@
-export { type AdministratorOptions, asAdministrator, readCredentials, withCluster } from './src/administrator';
+export {
+  type AdministratorOptions,
+  asAdministrator,
+  isLocalCluster,
+  readCredentials,
+  withCluster,
+} from './src/administrator';
 export {
   type ClusterIdentity,
   ensureIdentity,

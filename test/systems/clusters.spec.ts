@@ -44,7 +44,22 @@ it('runs clusters side by side, each with a context and a port that it keeps', a
   expect(await kubectl(['get', 'nodes', '-o', 'name', '--context', 'nestor'])).toMatch(/^(node\/.*\n){1}$/);
   expect(await kubectl(['get', 'nodes', '-o', 'name', '--context', 'nestor-dev'])).toMatch(/^(node\/.*\n){2}$/);
 
-  await nestor('down', '--name', 'dev');
+  await kubectl(['config', 'use-context', 'nestor-dev']);
+  const notesOf = async (...args: string[]) =>
+    (await run(process.execPath, [join(root, 'bin/nestor'), ...args], { env })).stderr;
+  expect(await notesOf('status')).toContain(`the cluster in ${home}/.nestor. kubectl's current context is nestor-dev`);
+  expect(await notesOf('status', '--context', 'nestor')).toBe('');
+  await nestor('user', 'add', 'ann', '--role', 'view', '--context', 'nestor-dev');
+  expect(await nestor('user', 'list')).not.toContain('ann');
+  // The same address with another CA is not known to be the local cluster.
+  await kubectl(['config', 'set-cluster', 'far', '--server', dev.server, '--insecure-skip-tls-verify']);
+  await kubectl(['config', 'set-context', 'far', '--cluster', 'far', '--user', 'nestor-dev']);
+  await expect(nestor('down', '--purge', '--context', 'far')).rejects.toThrow('not for a cluster on this machine');
+  await expect(nestor('down', '--context', 'nestor', '--name', 'dev')).rejects.toThrow('give only one');
+  expect(await nestor('user', 'list', '--context', 'far')).toContain('ann');
+  await kubectl(['config', 'delete-context', 'far']);
+
+  await nestor('down', '--context', 'nestor-dev');
   expect(JSON.parse(await nestor('list', '-o', 'json'))).toMatchObject([
     { name: 'default', status: 'ready', context: 'nestor' },
     { name: 'dev', status: 'stopped' },

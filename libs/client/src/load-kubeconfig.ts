@@ -71,10 +71,19 @@ export async function loadKubeconfig(choice: KubeconfigChoice = {}): Promise<Clu
   };
 }
 
-/** The server and the namespace of a context. Reads no credentials, and runs no plugin. @throws KubeconfigError */
-export async function readContext(choice: KubeconfigChoice = {}): Promise<{ server?: string; namespace?: string }> {
-  const { chosen, cluster } = await chooseContext(choice);
-  return { server: textIn(cluster, 'server'), namespace: textIn(chosen, 'namespace') };
+export interface ContextSummary {
+  readonly name: string;
+  readonly server?: string;
+  /** The CA in base64, unless it is in another file. */
+  readonly caData?: string;
+  readonly namespace?: string;
+}
+
+/** Reads no credentials, and runs no plugin. @throws KubeconfigError */
+export async function readContext(choice: KubeconfigChoice = {}): Promise<ContextSummary> {
+  const { name, chosen, cluster } = await chooseContext(choice);
+  const caData = textIn(cluster, 'certificate-authority-data');
+  return { name, server: textIn(cluster, 'server'), caData, namespace: textIn(chosen, 'namespace') };
 }
 
 async function chooseContext({ kubeconfig, content, context, env = process.env }: KubeconfigChoice) {

@@ -10,20 +10,32 @@ import { hasReason } from '#machinery';
 import { UserError } from '#terminal';
 import { dataDirectory } from './data-directory/data-directory';
 
-/** Selects the cluster: that of `kubeconfig`, or by default the one in the data directory. */
+/** Selects the cluster: the one that `kubeconfig` and `context` name as for kubectl, or by default the one in the data directory. */
 export interface AdministratorOptions {
   readonly dataDir: string;
   readonly kubeconfig?: string;
+  readonly context?: string;
+  /** Set if `context` is not for the cluster in `dataDir`. */
+  readonly isRemote?: boolean;
 }
 
-/** The server and the credentials of a kubeconfig's current context. */
+/** Whether the files in `dataDir` belong to the selected cluster. */
+export function isLocalCluster({ kubeconfig, isRemote }: AdministratorOptions): boolean {
+  return kubeconfig === undefined && !isRemote;
+}
+
+/** The server and the credentials of the selected cluster. */
 export async function readCredentials(options: AdministratorOptions): Promise<ClusterAccess> {
-  const { dataDir, kubeconfig = dataDirectory(dataDir).kubeconfig } = options;
-  if (statSync(kubeconfig, { throwIfNoEntry: false }) === undefined)
+  const {
+    dataDir,
+    context,
+    kubeconfig = context === undefined ? dataDirectory(dataDir).kubeconfig : undefined,
+  } = options;
+  if (kubeconfig !== undefined && statSync(kubeconfig, { throwIfNoEntry: false }) === undefined)
     throw new UserError(
       `there is no kubeconfig at ${kubeconfig}; start a cluster, or select one with --name or --kubeconfig`,
     );
-  return loadKubeconfig({ kubeconfig, isLocal: options.kubeconfig === undefined }).catch((error: unknown) => {
+  return loadKubeconfig({ kubeconfig, context, isLocal: isLocalCluster(options) }).catch((error: unknown) => {
     throw error instanceof KubeconfigError ? new UserError(error.message, { cause: error }) : error;
   });
 }

@@ -44,7 +44,8 @@ export async function startInNamespace(directory: DataDirectory, config: Cluster
  */
 export async function purgeNamespace(directory: DataDirectory): Promise<void> {
   // Root can delete all files without entering the namespace.
-  if (isUnprivileged() && (await runInNamespace(directory, process.argv.slice(1))) !== 0) {
+  const argv = [...process.argv.slice(1, 2), 'down', '--purge', '--data-dir', directory.root];
+  if (isUnprivileged() && (await runInNamespace(directory, argv)) !== 0) {
     throw new UserError('the purge in the user namespace failed; see the errors above');
   }
   await endNamespace(directory);

@@ -17,6 +17,7 @@ import { addStoreCommands } from '../store/store-commands';
 import { addSupportCommands } from '../support/support-commands';
 import { addTokenCommands } from '../token/token-commands';
 import { addUserCommands } from '../user/user-commands';
+import { addClusterNote, addContextOption } from './context-option';
 import { addGeneralCommands } from './general-commands';
 import { addNameOption } from './name-option';
 import { dropUnsearchableFromPath } from './search-path';
@@ -70,6 +71,8 @@ export function program(): Command {
   );
   addGeneralCommands(root);
   addNameOption(root);
+  addContextOption(root);
   addServerDirectory(root);
+  addClusterNote(root);
   return root;
 }

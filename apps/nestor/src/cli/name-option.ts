@@ -25,7 +25,9 @@ export function addNameOption(root: Command): void {
     const { name } = command.opts<{ name?: string }>();
     if (!named.has(command)) return;
     if (name === undefined)
-      return command.getOptionValueSource('dataDir') === 'default' ? noteNamedClusters(command) : undefined;
+      return command.getOptionValueSource('dataDir') === 'default' && !command.getOptionValue('context')
+        ? noteNamedClusters(command)
+        : undefined;
     if (command.getOptionValueSource('dataDir') !== 'cli') command.setOptionValue('dataDir', directoryOfName(name));
     else if (command.getOptionValueSource('name') === 'cli')
       command.error('error: --name and --data-dir both select a cluster; give only one of them');
@@ -51,7 +53,7 @@ export function commandsOf(command: Command): Command[] {
 }
 
 /** A `--data-dir` without a default is the directory of a node agent or a store member. */
-function selectsCluster({ options }: Command): boolean {
+export function selectsCluster({ options }: Command): boolean {
   return options.some(({ long, defaultValue }) => long === '--data-dir' && defaultValue !== undefined);
 }
 

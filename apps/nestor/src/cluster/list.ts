@@ -17,7 +17,7 @@ export async function listClusters({ output }: { readonly output?: 'json' | 'nam
 }
 
 /** A cluster of `--data-dir` is found by its context. */
-async function findClusters(): Promise<DataDirectory[]> {
+export async function findClusters(): Promise<DataDirectory[]> {
   // A broken kubeconfig must not hide the named clusters.
   const kubeconfigs = await Promise.allSettled(kubeconfigPaths(process.env).map(readKubeconfigDocument));
   const merged = kubeconfigs.flatMap((read) => (read.status === 'fulfilled' ? read.value.dataDirs() : []));

@@ -25,7 +25,7 @@ const tokenPatienceMs = 30_000;
 export async function joinFederation(name: string, options: JoinOptions): Promise<void> {
   if (!isDns1123Label(name)) throw new UserError('the name may have lower case letters, digits and hyphens');
   const labels = parseLabels(options.label);
-  const member = await readCredentials({ ...options, kubeconfig: options.clusterKubeconfig });
+  const member = await readCredentials({ dataDir: options.dataDir, kubeconfig: options.clusterKubeconfig });
   const { server, ca: caPem, servername, proxyUrl } = member;
   if (caPem === undefined)
     throw new UserError(

@@ -4,17 +4,22 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { type ClusterAccess } from '#client';
-import { ask, commandFor, dataDirectory, type DataDirectory, readCredentials } from '#cluster';
+import {
+  type AdministratorOptions,
+  ask,
+  commandFor,
+  dataDirectory,
+  type DataDirectory,
+  readCredentials,
+} from '#cluster';
 import { kubeconfig as kubeconfigText } from '#pki';
 import { UserError } from '#terminal';
 
-export interface DashboardOptions {
-  readonly dataDir: string;
+export interface DashboardOptions extends AdministratorOptions {
   /** Print the link instead of opening it. */
   readonly url: boolean;
   /** URL of a dashboard that runs as a service. */
   readonly server?: string;
-  readonly kubeconfig?: string;
 }
 
 const POLL_MS = 50;
@@ -30,6 +35,10 @@ const browserOpeners: Readonly<Record<string, readonly [string, ...string[]]>> =
 /** Opens the dashboard in the browser through a link that signs in once. Starts the dashboard of the local cluster if necessary. */
 export async function openDashboard(options: DashboardOptions): Promise<void> {
   const directory = dataDirectory(options.dataDir);
+  if (options.isRemote && options.server === undefined)
+    throw new UserError(
+      `the context ${options.context} is not for a cluster on this machine; name its dashboard with --server`,
+    );
   const server = options.server ?? (await startLocal(directory));
   const access = await readCredentials(options);
   const link = new URL(`/login#code=${await requestCode(server, access)}`, server).href;

@@ -40,7 +40,7 @@ export function selectionOf(words: readonly string[], { workload, pod }: Names):
 /** The namespace of the current context, if that context is for the cluster that the command uses. */
 export async function defaultNamespace(options: AdministratorOptions, server: string): Promise<string> {
   try {
-    const context = await readContext({ kubeconfig: options.kubeconfig });
+    const context = await readContext({ kubeconfig: options.kubeconfig, context: options.context });
     return (context.server === server ? context.namespace : undefined) ?? 'default';
   } catch (error) {
     // The cluster of a data directory needs no configuration of kubectl.

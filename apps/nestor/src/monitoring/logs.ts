@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterAccess, KubeconfigConnection, KubeconfigError, type ObjectClient } from '#client';
-import { type AdministratorOptions, ask, dataDirectory, readCredentials, withCluster } from '#cluster';
+import { type AdministratorOptions, ask, dataDirectory, isLocalCluster, readCredentials, withCluster } from '#cluster';
 import { ApiError, errorMessage, hasReason, systemClock } from '#machinery';
 import { terminalText, UserError } from '#terminal';
 import { defaultNamespace, type LogSelection, selectionOf, unmatchedName } from './log-selection';
@@ -55,7 +55,7 @@ export async function searchLogs(
     access,
     namespace: flags.namespace ?? (await defaultNamespace(flags, access.server)),
   };
-  if (options.kubeconfig === undefined) await startLocal(options);
+  if (isLocalCluster(options)) await startLocal(options);
   const version = await printStored(query, options);
   if (options.follow) await printNew(query, options, version);
 }

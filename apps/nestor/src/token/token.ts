@@ -1,6 +1,6 @@
 import { type ConfigMap, resources, type Secret } from '#api';
 import { type ObjectClient } from '#client';
-import { type AdministratorOptions, asAdministrator, isServerDirectory } from '#cluster';
+import { type AdministratorOptions, asAdministrator, isLocalCluster, isServerDirectory } from '#cluster';
 import { type DeepReadonly, formatTime, hasReason } from '#machinery';
 import {
   type BootstrapToken,
@@ -24,7 +24,7 @@ export async function createToken(
 ): Promise<void> {
   const token = given === undefined ? createBootstrapToken() : parseBootstrapToken(given);
   if (token === undefined) throw new UserError('a token has the form abcdef.0123456789abcdef');
-  const isOnServer = options.kubeconfig === undefined && isServerDirectory(options.dataDir);
+  const isOnServer = isLocalCluster(options) && isServerDirectory(options.dataDir);
   await asAdministrator(options, async (client) => {
     const { server, caPem } = await clusterInfoOf(client);
     const flags = isOnServer

@@ -1,5 +1,5 @@
 import { type ClusterAccess } from '#client';
-import { type AdministratorOptions, isServerDirectory, readCredentials, withCluster } from '#cluster';
+import { type AdministratorOptions, isLocalCluster, isServerDirectory, readCredentials, withCluster } from '#cluster';
 import { ApiError } from '#machinery';
 import { kubeconfig } from '#pki';
 import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
@@ -54,8 +54,8 @@ function withUsers<T>(access: ClusterAccess, use: (users: Users) => Promise<T>):
 }
 
 /** The API at the virtual address, if this machine is a server of a cluster that has one. */
-async function virtualServer({ dataDir, kubeconfig: given }: AdministratorOptions): Promise<string | undefined> {
-  if (given !== undefined || !isServerDirectory(dataDir)) return undefined;
-  const { virtualAddress, port } = (await readLocalServer(dataDir)).config.options;
+async function virtualServer(options: AdministratorOptions): Promise<string | undefined> {
+  if (!isLocalCluster(options) || !isServerDirectory(options.dataDir)) return undefined;
+  const { virtualAddress, port } = (await readLocalServer(options.dataDir)).config.options;
   return virtualAddress && `https://${virtualAddress}:${port}`;
 }
