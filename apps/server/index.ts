@@ -16,7 +16,7 @@ export { takeBackup } from './src/backup/take-backup';
 export { writeToParent } from './src/backup/volume-command';
 export { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from './src/backup/volume-source';
 export { packFlaws, workerSource } from './src/backup/worker-source';
-export { ensureDeploymentPki } from './src/keys/deployment-pki';
+export { caNames, ensureDeploymentPki } from './src/keys/deployment-pki';
 export { readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';
 export { ServerCluster } from './src/keys/server-cluster';
@@ -29,6 +29,7 @@ export { JoinClient } from './src/membership/join-client';
 export { type JoinToken, parseJoinToken } from './src/membership/join-token';
 export { Members, type ServerMember } from './src/membership/members';
 export { restoredServerAnnotation } from './src/membership/protocol';
+export { type ServerStatus } from './src/processes/server-status';
 export {
   RESTART_CODE,
   restartVariable,
@@ -37,7 +38,6 @@ export {
   serveUntilStopped,
   startServer,
 } from './src/run-server';
-export { type ServerStatus } from './src/processes/server-status';
 export { rollingUpgrade, type UpgradedCluster } from './src/upgrade/rolling-upgrade';
 export { checkNewVirtualAddress, checkVirtualAddress } from './src/virtual-address/address-checks';
 export { agentEnvironment, agentProgram, identityDirectory, runAgent } from './src/worker/node-process';

@@ -17,7 +17,15 @@ export {
   packVolumeRecord,
   volumeRecord,
 } from './src/local-volumes';
-export { draftFile, removeAbandonedDrafts } from './src/snapshot-files';
+export {
+  draftFile,
+  existingSnapshotFile,
+  isSnapshotName,
+  removeAbandonedDrafts,
+  snapshotFile,
+  snapshotNames,
+  snapshotsDirectory,
+} from './src/snapshot-files';
 export { revisionsPerMs, stageRestore, unpack } from './src/stage-restore';
 export { readFromMembers } from './src/store-reader';
 export { discardRestore, stagingOf, swapRestore } from './src/swap-restore';

@@ -20,20 +20,32 @@ import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { withHostMutex } from '#process';
 import { ignoreCodes } from '#process/host';
-import { ArchiveError, type ExportRequest, type Manifest, peekManifest, readArchive } from '#snapshot';
+import {
+  ArchiveError,
+  draftFile,
+  existingSnapshotFile,
+  type ExportRequest,
+  isSnapshotName,
+  type Manifest,
+  peekManifest,
+  readArchive,
+  removeAbandonedDrafts,
+  snapshotFile,
+  snapshotNames,
+  snapshotsDirectory,
+} from '#snapshot';
 import { alignColumns, bytes, type OutputOptions, printJson, UserError } from '#terminal';
 import { planConfig, readSavedConfig } from '../../../composition';
 import { completeRestore, type PendingRestore, runOnClusterFiles } from '../../../local';
 import { stopCluster } from '../cluster/down';
 import { checkSocketPath } from '../cluster/up';
-import * as files from '../../../../libs/snapshot/src/snapshot-files';
 
 type SaveOptions = Pick<ExportRequest, 'images' | 'pause'> & { readonly dataDir: string; readonly force: boolean };
 
 /** Saves a running or stopped cluster. The file appears only when it is complete and verified. */
 export async function saveSnapshot(snapshot: string, { dataDir, force, images, pause }: SaveOptions): Promise<void> {
   const directory = dataDirectory(dataDir);
-  const file = files.snapshotFile(snapshot);
+  const file = snapshotFile(snapshot);
   if (existsSync(directory.pendingRestoreFile))
     throw new UserError(`a restore was interrupted; complete it first with: ${commandFor(directory, 'up')}`);
   if (!existsSync(directory.clusterFile) || !existsSync(directory.kubeconfig))
@@ -48,9 +60,9 @@ export async function saveSnapshot(snapshot: string, { dataDir, force, images, p
   const manifest = await exclusively(directory, async (signal) => {
     let draft: string | undefined;
     try {
-      if (files.isSnapshotName(snapshot)) await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-      await files.removeAbandonedDrafts(dirname(file));
-      draft = files.draftFile(file);
+      if (isSnapshotName(snapshot)) await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+      await removeAbandonedDrafts(dirname(file));
+      draft = draftFile(file);
       const stdout = createWriteStream(draft, { mode: 0o600, flags: 'wx', flush: true, highWaterMark: 2 ** 20 });
       await once(stdout, 'open');
       const stdin = Readable.from([JSON.stringify(request)]);
@@ -79,7 +91,7 @@ export async function restoreSnapshot(
 ): Promise<void> {
   const directory = dataDirectory(dataDir);
   checkSocketPath(directory);
-  const file = await files.existingSnapshotFile(snapshot);
+  const file = await existingSnapshotFile(snapshot);
   const hadCluster = existsSync(directory.kubeconfig);
   const manifest = await exclusively(directory, async (signal) => {
     const isNew = !existsSync(directory.root);
@@ -144,13 +156,13 @@ async function prepareRestore(
 
 export async function listSnapshots({ output }: OutputOptions): Promise<void> {
   const snapshots = [];
-  for (const name of await files.snapshotNames()) {
-    const file = files.snapshotFile(name);
+  for (const name of await snapshotNames()) {
+    const file = snapshotFile(name);
     const { createdAt, runtime, volumes, images } = (await peekManifest(read(file))) ?? {};
     snapshots.push({ name, createdAt, bytes: statSync(file).size, runtime, volumes, images, file });
   }
   if (output === 'json') return printJson(snapshots);
-  if (snapshots.length === 0) return console.log(`There are no snapshots in ${files.snapshotsDirectory()}.`);
+  if (snapshots.length === 0) return console.log(`There are no snapshots in ${snapshotsDirectory()}.`);
   const rows = snapshots.map(({ name, createdAt = '<unreadable>', bytes: size, runtime, volumes, images }) =>
     [name, createdAt.replace(/\.\d+Z$/, 'Z'), bytes(size), runtime, volumes, images].map((cell) => `${cell ?? ''}`),
   );
@@ -159,13 +171,13 @@ export async function listSnapshots({ output }: OutputOptions): Promise<void> {
 
 /** Deletes snapshots by name. If one does not exist, none is deleted. */
 export async function deleteSnapshots(names: readonly string[]): Promise<void> {
-  const path = names.find((name) => !files.isSnapshotName(name));
+  const path = names.find((name) => !isSnapshotName(name));
   if (path !== undefined) throw new UserError(`${path} is not the name of a snapshot; nestor snapshot list shows them`);
-  for (const file of new Set(await Promise.all(names.map(files.existingSnapshotFile)))) {
+  for (const file of new Set(await Promise.all(names.map(existingSnapshotFile)))) {
     await rm(file);
     console.log(`Deleted ${file}.`);
   }
-  await files.removeAbandonedDrafts(files.snapshotsDirectory());
+  await removeAbandonedDrafts(snapshotsDirectory());
 }
 
 /** Waits for other saves and restores of the cluster. Ctrl-C aborts the signal, so that `work` can clean up; a second one ends the process. */

@@ -12,11 +12,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { down } from '../../../../apps/nestor/src/cluster/down';
-import { dataDirectory, ensureDataDirectory } from './data-directory';
-import { inspectDirectory } from './directory-contents';
-import { purge } from './purge';
-import { removeData, type VolumeSelection } from './remove-data';
+import {
+  dataDirectory,
+  ensureDataDirectory,
+  inspectDirectory,
+  purge,
+  removeData,
+  type VolumeSelection,
+} from '#cluster';
+import { down } from './down';
 import fs from 'node:fs/promises';
 
 const cluster = { 'cluster.json': '{"name":"0123abcd","plan":0}\n' };

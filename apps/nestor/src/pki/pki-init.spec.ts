@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { beginRotation, isIssuedByAny, readCertificates, writeRotation } from '#pki';
-import { initPki } from '../../../nestor/src/pki/pki-init';
-import { caNames } from './deployment-pki';
+import { caNames } from '../../../server';
+import { initPki } from './pki-init';
 
 let directory: string;
 const read = (file: string): string => readFileSync(join(directory, file), 'utf8');
