@@ -12,6 +12,7 @@ import { build, transform } from 'esbuild';
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const dist = join(root, 'dist');
 const output = join(dist, 'bundle');
+const { Bundle, scriptName } = createRequire(import.meta.url)(join(dist, 'libs/process/bundle/index.js'));
 
 const apps = readdirSync(join(dist, 'apps')).filter((name) => existsSync(join(dist, 'apps', name, 'main.js')));
 const host = 'apps/test-kit/src/host.js';
@@ -24,7 +25,10 @@ const preloaded = [
   'apps/composition/src/config/resolve-config.js',
 ];
 /** Packages that are loaded on first use, from `node_modules`. */
-const unbundled = ['dockerode', 'pg', 'typeorm'];
+const unbundled = ['pg', 'typeorm'];
+/** dockerode's clients for SSH and BuildKit, which Nestor never calls. They would double its memory, and need native code. */
+const omitted = /[\\/](docker-modem[\\/]lib[\\/]ssh|dockerode[\\/]lib[\\/](session|buildkit))\.js$/;
+const omittedCode = "module.exports = () => { throw new Error('the bundle omits this part of dockerode'); };";
 
 /** Changes to the code of packages. */
 const patches = [
@@ -68,7 +72,10 @@ async function findModules(entries) {
     stdin: { contents: entries.map((path) => `require('./${path}');`).join(''), resolveDir: dist, sourcefile: 'all' },
     bundle: true,
     metafile: true,
-    plugins: [{ name: 'packages', setup: ({ onResolve }) => onResolve({ filter: /^[^.#/]/ }, resolvePackage) }],
+    plugins: [
+      { name: 'packages', setup: ({ onResolve }) => onResolve({ filter: /^[^.#/]/ }, resolvePackage) },
+      { name: 'omitted', setup: ({ onLoad }) => onLoad({ filter: omitted }, () => ({ contents: omittedCode })) },
+    ],
   });
   delete metafile.inputs['dist/all'];
   return metafile.inputs;
@@ -76,6 +83,7 @@ async function findModules(entries) {
 
 /** @returns the code of a file as CommonJS */
 async function readModule(path, { format, imports }) {
+  if (omitted.test(path)) return omittedCode;
   const text = readFileSync(join(root, path), 'utf8').replace(/^#!.*/, '');
   const loader = path.endsWith('.json') ? 'json' : 'js';
   if (loader === 'js' && format !== 'esm' && imports.every(({ kind }) => kind !== 'dynamic-import')) return text;
@@ -107,16 +115,6 @@ function adapt(path, code) {
   return `"use strict";const __dirname=require("node:path").join(__dist,${folder});${code}`;
 }
 
-/** @returns each module as a function without comments. One call for many, because each takes esbuild some milliseconds. */
-async function toFunctions(codes) {
-  const joined = codes.map((code) => `__nestorModule = function (exports, require, module, __dist) {${code}\n};`);
-  // Short lines, so that positions in stack traces are useful.
-  const { code } = await transform(joined.join(''), { ...common, minifyWhitespace: true, lineLimit: 120 });
-  const [helpers, ...functions] = code.split(/__nestorModule\s*=\s*/);
-  if (helpers !== '') throw new Error(`a module needs more than Node 20 offers: ${helpers}`);
-  return functions.map((text) => text.replace(/;\s*$/, ''));
-}
-
 /** A package is one part. In our own code each folder is one, down to those in `src`. */
 function partOf(path) {
   // Each command needs the flags of all groups, but not their actions.
@@ -125,17 +123,41 @@ function partOf(path) {
   return inPackage ?? posix.dirname(path).split('/').slice(0, 5).join('/');
 }
 
-/** @returns the source of a part: an array with the definitions of its modules */
-async function sourceOf(paths, modules, numbers) {
-  const codes = await Promise.all(paths.map(async (path) => adapt(path, await readModule(path, modules[path]))));
-  const functions = await toFunctions(codes);
-  const definitions = paths.map((path, index) => {
+/** @returns a comment that gives esbuild the source maps of the modules, for their definitions in a row */
+function inputMapComment(paths, definitions) {
+  // Sources are relative to the folder of the part's map. Only its depth matters, so the hash need not be known yet.
+  const folder = posix.dirname(partOf(paths[0]).replace('dist', 'dist/parts/hash'));
+  let line = 1;
+  const sections = paths.map((path, index) => {
+    const { mappings, names } = JSON.parse(readFileSync(join(root, `${path}.map`), 'utf8'));
+    const source = posix.relative(folder, path.replace(/^dist\/(.*)\.js$/, '$1.ts'));
+    const offset = { line, column: 0 };
+    line += definitions[index].split('\n').length - 1;
+    return { offset, map: { version: 3, sources: [source], mappings, names } };
+  });
+  const map = Buffer.from(JSON.stringify({ version: 3, sections }));
+  return `//# sourceMappingURL=data:application/json;base64,${map.toString('base64')}`;
+}
+
+/** @returns the code of a part, which is an array with the definitions of its modules, and for our own code its source map */
+async function buildPart(paths, modules, numbers) {
+  const define = async (path) => {
     const bundled = modules[path].imports.filter(({ external }) => !external);
     const names = JSON.stringify(bundled.map(({ original }) => original));
     const imported = JSON.stringify(bundled.map((one) => numbers.get(one.path)));
-    return `// ${path}\n[${names},${imported},${functions[index]}],\n`;
-  });
-  return `[\n${definitions.join('')}];\n`;
+    const code = adapt(path, await readModule(path, modules[path]));
+    // esbuild keeps comments that start with `!`.
+    return `[${names},${imported},function(exports,require,module,__dist){//! ${path}\n${code}\n}],\n`;
+  };
+  const definitions = await Promise.all(paths.map(define));
+  const isOwn = paths[0].startsWith('dist/');
+  const input = `[${definitions.join('')}];\n${isOwn ? inputMapComment(paths, definitions) : ''}`;
+  // Short lines, so that a crash does not print the whole part.
+  const options = { ...common, minifyWhitespace: true, lineLimit: 120, sourcemap: isOwn, sourcesContent: false };
+  const { code, map } = await transform(input, options);
+  if (!code.startsWith('['))
+    throw new Error(`${partOf(paths[0])} needs more than Node 20 offers: ${code.slice(0, 200)}`);
+  return isOwn ? { code: `${code}//# sourceMappingURL=${posix.basename(partOf(paths[0]))}.js.map\n`, map } : { code };
 }
 
 async function writeBundle() {
@@ -146,32 +168,30 @@ async function writeBundle() {
   const groups = [...byPart.values()];
   const paths = groups.flat();
   const numbers = new Map(paths.map((path, number) => [path, number]));
-  const texts = await Promise.all(groups.map((group) => sourceOf(group, modules, numbers)));
+  const built = await Promise.all(groups.map((group) => buildPart(group, modules, numbers)));
+  mkdirSync(output);
+  const sourceFile = writeByHash(built.map(({ code }) => code).join(''), 'js');
 
   const parts = [];
   let start = 0;
-  let line = 0;
-  for (const [index, text] of texts.entries()) {
-    const length = Buffer.byteLength(text);
+  for (const [index, { code, map }] of built.entries()) {
+    const length = Buffer.byteLength(code);
     const [path] = groups[index];
-    parts.push({
-      name: partOf(path),
-      first: numbers.get(path),
-      count: groups[index].length,
-      source: [start, length],
-      line,
-    });
+    const part = { name: partOf(path), first: numbers.get(path), count: groups[index].length, source: [start, length] };
+    parts.push(part);
     start += length;
-    line += text.split('\n').length - 1;
+    if (map === undefined) continue;
+    const mapFile = `${scriptName(sourceFile, part)}.map`;
+    mkdirSync(dirname(mapFile), { recursive: true });
+    writeFileSync(mapFile, map);
   }
-  mkdirSync(output);
   writeContents({
-    sourceFile: writeByHash(texts.join(''), 'js'),
+    sourceFile,
     entries: Object.fromEntries(entries.map((path) => [path, numbers.get(`dist/${path}`)])),
     parts,
   });
-  // For the licence notices of `@nestor/testing`, which contains the bundle.
-  writeFileSync(join(dist, 'bundle.inputs'), paths.flatMap((path) => /node_modules\/.*/.exec(path) ?? []).join('\n'));
+  // For the licence notices.
+  writeFileSync(join(dist, 'bundle.inputs'), paths.join('\n'));
 }
 
 /** @returns the name of the file */
@@ -220,7 +240,6 @@ function loadLibraries(bundle) {
 }
 
 async function writeCache() {
-  const { Bundle } = createRequire(import.meta.url)(join(dist, 'libs/process/bundle/index.js'));
   const scripts = new Map();
   const bundle = new Bundle((part, script) => scripts.set(part, script));
   const cluster = await warmUp(bundle);

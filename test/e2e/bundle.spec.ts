@@ -39,14 +39,20 @@ describe('dist/bundle', () => {
     expect(Number(evaluate(code))).toBeLessThan(0.1);
   });
 
-  it('has the lines that stack traces name', () => {
+  it('names sources in stack traces with --enable-source-maps', () => {
     const code = `
-      new Bundle().loadEntry(host).startHost({ get timeoutMs() { throw new Error('marker'); } }).catch(({ stack }) => {
-        const [, file, line] = /startHost \\((.*):(\\d+):\\d+\\)/.exec(stack);
-        const lines = fs.readFileSync(file, 'utf8').split('\\n').slice(0, Number(line));
-        console.log(lines.findLast((text) => text.startsWith('// dist/')), lines.at(-1).includes('timeoutMs'));
+      require('./dist/' + host).startHost({ get timeoutMs() { throw new Error('marker'); } }).catch(({ stack }) => {
+        const [, file, line, column] = /startHost \\((.*\\.ts):(\\d+):(\\d+)\\)/.exec(stack);
+        console.log(fs.readFileSync(file, 'utf8').split('\\n')[line - 1].slice(column - 1));
       });`;
-    expect(evaluate(code)).toBe('// dist/apps/test-kit/src/host.js true\n');
+    expect(evaluate(code, { flags: ['--enable-source-maps'] })).toMatch(/^timeoutMs = /);
+  });
+
+  it('runs all of our modules in strict mode', () => {
+    const code = `
+      const source = fs.readFileSync('dist/bundle/' + new Bundle().contents.sourceFile, 'utf8');
+      console.log(...new Set(source.split('//! dist/').slice(1).map((text) => text.split('\\n')[1].slice(0, 12))));`;
+    expect(evaluate(code)).toBe('"use strict"\n');
   });
 
   it('loads more parts after an upgrade has deleted its files', () => {

@@ -1,6 +1,6 @@
-import { openSync, readFileSync, readSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { existsSync, openSync, readFileSync, readSync } from 'node:fs';
+import { createRequire, SourceMap, type SourceMapPayload } from 'node:module';
+import { basename, join } from 'node:path';
 import { Script } from 'node:vm';
 
 /** The position and length of bytes in a file. */
@@ -15,8 +15,6 @@ export interface Part {
   readonly count: number;
   /** In the source file. */
   readonly source: Range;
-  /** The lines before it in the source file. */
-  readonly line: number;
   /** Its compiled code in the cache file. V8 ignores it if it was written by another version, or with other V8 flags. */
   readonly code?: Range;
 }
@@ -68,9 +66,11 @@ export class Bundle {
     return this.require(number);
   }
 
-  compile({ source, line, code }: Part): Script {
+  compile(part: Part): Script {
+    const { source, code } = part;
+    const filename = scriptName(this.contents.sourceFile, part);
     const cachedData = code && this.code !== undefined ? read(this.code, code) : undefined;
-    return new Script(read(this.source, source).toString(), { filename: this.file, lineOffset: line, cachedData });
+    return new Script(read(this.source, source).toString(), { filename, cachedData });
   }
 
   require(number: number): unknown {
@@ -114,7 +114,42 @@ let bundle: Bundle | undefined;
 
 /** Loads a program or module by its path in `dist`. A process has one bundle, so each module runs only once. */
 export function loadEntry(path: string): unknown {
+  if (bundle === undefined && process.sourceMapsEnabled) mapStackTraces();
   return (bundle ??= new Bundle()).loadEntry(path);
+}
+
+/** The name of a part in stack traces and debuggers. No file has this name, but the part's source map has it, with `.map`. */
+export function scriptName(sourceFile: string, { name }: Part): string {
+  return join(dist, 'parts', basename(sourceFile, '.js'), `${name.replace(/^dist\//, '')}.js`);
+}
+
+/** Does for the bundle what `--enable-source-maps` does for files: Node.js ignores the source map of a `vm.Script`. */
+function mapStackTraces(): void {
+  const format = Error.prepareStackTrace?.bind(Error);
+  if (format === undefined) return;
+  const maps = new Map<string, SourceMap | undefined>();
+  const mapFrame = (stack: string, frame: NodeJS.CallSite): string => {
+    const script = frame.getFileName() ?? '';
+    // Compiled code may have the path of the machine that built it.
+    const [part] = /parts[\\/][\da-f]{12}[\\/].*/.exec(script) ?? [];
+    if (part === undefined) return stack;
+    const file = join(dist, `${part}.map`);
+    if (!maps.has(file)) maps.set(file, readSourceMap(file));
+    const [line, column] = [frame.getLineNumber() ?? 0, frame.getColumnNumber() ?? 0];
+    const origin = maps.get(file)?.findOrigin(line, column);
+    if (origin === undefined || !('fileName' in origin)) return stack;
+    const position = `${join(file, '..', origin.fileName)}:${origin.lineNumber}:${origin.columnNumber}`;
+    return stack.replace(`${script}:${line}:${column}`, () => position);
+  };
+  Error.prepareStackTrace = (error, frames): unknown => {
+    const stack: unknown = format(error, frames);
+    return typeof stack === 'string' ? frames.reduce(mapFrame, stack) : stack;
+  };
+}
+
+/** Packages have no maps, and an upgrade deletes the maps of a running process. */
+function readSourceMap(file: string): SourceMap | undefined {
+  return existsSync(file) ? new SourceMap(JSON.parse(readFileSync(file, 'utf8')) as SourceMapPayload) : undefined;
 }
 
 function openCache({ cacheFile }: Contents): number | undefined {

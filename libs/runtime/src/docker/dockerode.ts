@@ -1,5 +1,4 @@
 import http from 'node:http';
-import { createRequire, Module } from 'node:module';
 import { text } from 'node:stream/consumers';
 import { type Duplex, type Readable } from 'node:stream';
 import { inspect } from 'node:util';
@@ -27,7 +26,7 @@ export interface Client {
   close(): void;
 }
 
-/** Loads dockerode on the first call, which takes a tenth of a second. Call it only when an engine responds. */
+/** Loads dockerode on the first call. Call it only when an engine responds. */
 export async function connectDockerode(address: EngineAddress, apiVersion: string): Promise<Client> {
   const agent = new EngineAgent(address);
   // The agent dials, so the path is only a name.
@@ -67,8 +66,6 @@ class EngineAgent extends http.Agent {
 }
 
 async function createClient(options: Options): Promise<Dockerode> {
-  loadOnFirstCall('dockerode', './session');
-  loadOnFirstCall('docker-modem', './ssh');
   const { default: Docker } = await import('dockerode');
   const { env } = process;
   // The constructor evaluates DOCKER_HOST and DOCKER_CERT_PATH, and fails on invalid ones, even if it is given a socket.
@@ -78,40 +75,6 @@ async function createClient(options: Options): Promise<Dockerode> {
   } finally {
     process.env = env;
   }
-}
-
-type AnyFunction = (...args: unknown[]) => unknown;
-
-/**
- * Replaces a module whose only export is a function by one that loads it when the function is called. `session` brings gRPC for
- * BuildKit, and `ssh` a client for remote engines: together they take half of dockerode's memory and loading time, and are not
- * used here.
- */
-function loadOnFirstCall(packageName: string, moduleName: string): void {
-  const load = createRequire(resolveFromDockerode(packageName));
-  const file = resolveIfPresent(load, moduleName);
-  if (file === undefined || require.cache[file] !== undefined) return;
-  const standIn = new Module(file);
-  standIn.exports = (...args: unknown[]): unknown => {
-    delete require.cache[file];
-    return (load(file) as AnyFunction)(...args);
-  };
-  require.cache[file] = standIn;
-}
-
-/** Undefined in a version that has moved the module: it is then loaded with the rest. */
-function resolveIfPresent(load: NodeJS.Require, moduleName: string): string | undefined {
-  try {
-    return load.resolve(moduleName);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'MODULE_NOT_FOUND') return undefined;
-    throw error;
-  }
-}
-
-function resolveFromDockerode(packageName: string): string {
-  const dockerode = require.resolve('dockerode');
-  return packageName === 'dockerode' ? dockerode : createRequire(dockerode).resolve(packageName);
 }
 
 /**
