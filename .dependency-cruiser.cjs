@@ -105,13 +105,13 @@ module.exports = {
     },
     {
       name: 'no-dev-deps-in-source',
-      comment: "The dashboard's page is bundled with its libraries. For @fastify/static see scripts/install.mjs.",
+      comment: "The dashboard's page is bundled with its libraries. For the named packages see scripts/install.mjs.",
       severity: 'error',
       from: { path: '^(apps|libs)/', pathNot: '[.]spec[.]ts$|^libs/testing/|^apps/dashboard/ui/' },
       to: {
         dependencyTypes: ['npm-dev'],
         dependencyTypesNot: ['type-only', 'npm'],
-        pathNot: '@types/|@fastify/static/',
+        pathNot: '@types/|@fastify/static/|@grpc/grpc-js/|/dockerode/',
       },
     },
   ],

@@ -47,6 +47,8 @@ for (const { path, contents } of builds.flatMap(({ outputFiles }) => outputFiles
   if (contents.length > 1024) writeFileSync(`${path}.gz`, gzipSync(contents, { level: 9 }));
 }
 const outputs = Object.entries(Object.assign({}, ...builds.map(({ metafile }) => metafile.outputs)));
+// For the licence notices.
+writeFileSync(join(root, 'dist/page.inputs'), outputs.flatMap(([, { inputs }]) => Object.keys(inputs)).join('\n'));
 
 /** The asset made from an entry point, and the chunks that it needs at once. */
 function asset(name) {

@@ -22,6 +22,8 @@ const BUILD_DEPENDENCIES = [
   ...['@swc/core', 'esbuild'],
   // Only in the bundle, because npm would warn users of Node 20 about one of its dependencies.
   '@fastify/static',
+  // Only in the bundle, because their dependencies have install scripts, which pnpm refuses.
+  ...['@grpc/grpc-js', 'dockerode'],
   // For the generated sources.
   ...['@bufbuild', '@kubernetes/client-node', 'ts-proto'],
   // For the dashboard's page.
@@ -44,9 +46,19 @@ export async function install({ isLight }) {
   if (isLight && (isEmpty || wasLight)) return once('install-light', key, [], () => installAnew({ isLight }));
   return once('install', key, [jest], () => {
     if (isEmpty) return installAnew({ isLight: false });
+    if (existsSync(jest) && hasLockedVersions()) return undefined;
     process.stderr.write('nestor: installing dependencies from npm …\n');
     return npmInstall(root);
   });
+}
+
+/** Whether npm has installed them already, as after `npm install` or a change of Nestor's own version. */
+function hasLockedVersions() {
+  const record = join(modules, '.package-lock.json');
+  const installed = existsSync(record) ? readJson(record).packages : {};
+  return Object.entries(readJson(lockFile).packages).every(([path, { version, optional }]) =>
+    path in installed ? installed[path].version === version : path === '' || optional,
+  );
 }
 
 /** Replaces node_modules with that of a draft project, whose package.json and lock file may differ from the checkout's. */

@@ -1,26 +1,21 @@
 // Builds what other projects import: the packages in `dist/packages`, each ready for `npm pack`, and the type declarations of
 // `nestor/testing` (docs/adr/0044-operator-package.md). Runs after scripts/bundle.mjs.
-import {
-  copyFileSync,
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { transformFile } from '@swc/core';
 import { build } from 'esbuild';
 import { Declarations } from './declarations.mjs';
 import { files, root } from './steps.mjs';
+import { describeThirdParty, readInputs } from './third-party.mjs';
 
-/** Each becomes `@nestor/<name>`. All that its entry point imports is bundled, except the peers of its manifest. */
+/**
+ * Each becomes `@nestor/<name>`. All that its entry point imports is bundled, except the peers of its manifest. The manifests are
+ * here, because a package.json beside the sources would hide the `#` imports of the root's from them.
+ */
 const packages = {
   operator: {
     entry: 'libs/operator/index.ts',
+    manual: 'docs/operators.md',
     manifest: {
       description: 'Kubernetes operators in TypeScript, with NestJS.',
       peerDependencies: {
@@ -35,7 +30,8 @@ const packages = {
   },
   testing: {
     entry: 'apps/test-kit/index.ts',
-    manifest: { description: 'A Kubernetes cluster inside a test.' },
+    manual: 'docs/testing.md',
+    manifest: { description: 'A Kubernetes cluster inside a test.', preferUnplugged: true },
     addFiles: addCluster,
   },
 };
@@ -92,29 +88,24 @@ async function addCluster(directory) {
   writeFileSync(join(directory, 'host.js'), host);
   const thread = 'apps/gateway/src/core/codec/yaml-thread';
   const ofThread = await bundle(`${thread}.ts`, join(directory, `${thread}.js`), []);
-  return [...ofThread, ...readFileSync(join(dist, 'bundle.inputs'), 'utf8').split('\n')];
+  return [...ofThread, ...readInputs('bundle')];
 }
 
-/** The licences of the packages whose code is bundled. */
-function notices(bundled) {
-  const folders = new Set(bundled.flatMap((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
-  const noticeOf = (folder) => {
-    const { name, version, license } = readJson(join(folder, 'package.json'));
-    const file = readdirSync(join(root, folder)).find((each) => /^licen[cs]e/i.test(each));
-    return `${name} ${version} (${license})\n\n${file === undefined ? '' : readFileSync(join(root, folder, file))}`;
-  };
-  return [...folders].sort().map(noticeOf).join('\n\n');
-}
-
-async function buildPackage(name, { entry, manifest, addFiles }, declarations, draft) {
+async function buildPackage(name, { entry, manual, manifest, addFiles }, declarations, draft) {
   const directory = join(draft, 'packages', name);
   const write = (file, text) => writeFileSync(join(directory, file), `${text}\n`);
   const peers = Object.keys(manifest.peerDependencies ?? {});
   mkdirSync(directory, { recursive: true });
   // `./host` is the cluster, which the test kit loads itself.
   const bundled = await bundle(entry, join(directory, 'index.js'), [...peers, './host']);
-  write('THIRD-PARTY-NOTICES', notices([...bundled, ...((await addFiles?.(directory)) ?? [])]));
+  describeThirdParty(directory, `@nestor/${name}`, [...bundled, ...((await addFiles?.(directory)) ?? [])]);
   copyFileSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
+  // Links to other pages become text, since the package does not have those.
+  const readme = readFileSync(join(root, manual), 'utf8').replace(
+    /\[([^[\]]+)\]\((?:\.\.\/|[\w/-]+\.md)[^)]*\)/g,
+    '$1',
+  );
+  write('README.md', readme.trimEnd());
 
   // ES modules get the CommonJS module, so that a process has each class once.
   const values = declarations.valuesOf(join(root, entry)).join(', ');

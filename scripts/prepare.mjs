@@ -5,10 +5,12 @@
 //   node scripts/prepare.mjs --generate-only   stop after the generated sources
 //   node scripts/prepare.mjs --with-packages   also write dist/packages, and the types of nestor/testing
 //   node scripts/prepare.mjs --package         the same for npm, which has installed the dependencies
-import { rmSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { install } from './install.mjs';
 import { digest, files, once, reportFailure, root, run } from './steps.mjs';
+import { describeThirdParty, readInputs } from './third-party.mjs';
 
 const has = (flag) => process.argv.includes(flag);
 const at = (path) => join(root, path);
@@ -41,20 +43,33 @@ function bundlePage() {
 }
 
 function buildPackages(sources) {
-  const builders = ['scripts/packages.mjs', 'scripts/declarations.mjs', 'package.json'].map(at);
+  const builders = ['scripts/packages.mjs', 'scripts/declarations.mjs', 'scripts/third-party.mjs', 'package.json'].map(
+    at,
+  );
   const outputs = ['dist/apps/test-kit/index.d.ts', 'dist/packages'].map(at);
   return once('packages', digest([...sources, ...builders], true), outputs, () =>
     runScript('building packages', 'scripts/packages.mjs'),
   );
 }
 
+/** For `nestor version`. Sources without `.git` may be inside another repository, whose commit is not theirs. */
+function recordCommit() {
+  if (!existsSync(at('.git'))) return;
+  const { status, stdout } = spawnSync('git', ['describe', '--always', '--dirty', '--abbrev=8', '--exclude=*'], {
+    cwd: root,
+  });
+  if (status === 0) writeFileSync(at('dist/commit'), stdout);
+}
+
 async function build() {
+  // Only `nest build` and `nest start` leave this file. They replace the programs with ones that do not use the bundle.
+  if (existsSync(at('dist/apps/nestor/main.js.map'))) rmSync(at('dist'), { recursive: true });
   const sources = [...files(at('apps'), at('libs'))].filter(
     (path) => !path.startsWith(page + sep) && /(?<![.]spec)[.]ts$|[.]pl$/.test(path),
   );
   const builders = ['.swcrc', 'scripts/compile.mjs', 'scripts/bundle.mjs'].map(at);
   // The compiled code in `dist` is only valid for one version of Node.
-  const key = `${process.version} ${digest([...sources, ...builders], false)}`;
+  const key = `${process.version} ${digest([...sources, ...builders], false)} ${digest([lock], true)}`;
   const code = once('build', key, [at('dist')], async () => {
     // `once` calls this synchronously, so the steps below find their old outputs removed.
     rmSync(at('dist'), { recursive: true, force: true });
@@ -63,6 +78,8 @@ async function build() {
   });
   const needsPackages = has('--package') || has('--with-packages');
   await Promise.all([code.then(() => needsPackages && buildPackages(sources)), bundlePage()]);
+  describeThirdParty(at('dist'), 'nestor', readInputs('bundle', 'page'));
+  recordCommit();
 }
 
 try {

@@ -3,6 +3,7 @@ import { access, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writ
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
+import { version } from '#cluster';
 import { components } from '../../apps/components';
 import { kubectlPath } from '../tools/kubernetes-clients';
 import { has } from '../tools/requirements';
@@ -73,8 +74,6 @@ beforeAll(async () => {
     npm_config_registry: (await run('npm', ['config', 'get', 'registry'])).stdout.trim(),
     npm_config_audit: 'false',
     NODE_EXTRA_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'],
-    // Otherwise npm would compile parts of ssh2 for minutes, which nothing uses.
-    NODE_GYP_FORCE_PYTHON: 'none',
   };
   created = await follow('Create a project', npm);
   project = join(workspace, 'shop-operator');
@@ -101,19 +100,49 @@ afterAll(async () => {
   user?.remove();
 });
 
-test('the package contains no tests, sources or source maps', async () => {
+test('the package contains no tests or sources, and only the source maps of the bundle', async () => {
   const files = await readdir(join(project, 'node_modules/nestor'), { recursive: true });
   expect(files).toEqual(expect.arrayContaining(['bin/nestor', 'dist/apps/nestor/main.js', 'LICENSE']));
   expect(files).toContain('dist/apps/test-kit/index.d.ts');
   expect(
     files.filter(
       (file) =>
-        !/^(node_modules|examples)\//.test(file) &&
+        !/^(node_modules|examples|dist\/parts)\//.test(file) &&
         /\.(spec|contract|fixture)\.|\.map$|\.ts$/.test(file) &&
         !file.endsWith('.d.ts'),
     ),
   ).toEqual([]);
   for (const { name } of components) expect(files).toContain(`dist/apps/${name}/main.js`);
+});
+
+test('the package has the bundle once, and gives it to the test kit of a new project', async () => {
+  const files = await readdir(join(project, 'node_modules/nestor'), { recursive: true });
+  expect(files.filter((file) => file.endsWith('bundle/contents.json'))).toEqual(['dist/bundle/contents.json']);
+  await inProject(installedProgram('nestor'), ['operator', 'new', '../second']);
+  const packed = await inProject('tar', ['-tzf', `../second/vendor/nestor-testing-${version}.tgz`]);
+  expect(packed).toContain('package/bundle/contents.json');
+});
+
+test.each(['uplot', '@codemirror/view', 'wbuf', '@bufbuild/protobuf'])(
+  'the notices and the SBOM have %s',
+  async (name) => {
+    const read = (file: string): Promise<string> => readFile(join(project, 'node_modules/nestor/dist', file), 'utf8');
+    const notices = (await read('THIRD-PARTY-NOTICES')).split(/^-{80}\n\n/m);
+    expect(notices.find((notice) => notice.startsWith(`${name} `))).toContain('Copyright');
+    expect(await read('sbom.cdx.json')).toContain(`"name": "${name}"`);
+  },
+);
+
+test('no dependency has an install script, which pnpm would refuse', async () => {
+  const { packages } = JSON.parse(await readFile(join(root, 'package-lock.json'), 'utf8')) as {
+    packages: Record<string, { dev?: boolean; hasInstallScript?: boolean }>;
+  };
+  expect(Object.entries(packages).filter(([, { dev, hasInstallScript }]) => hasInstallScript && !dev)).toEqual([]);
+});
+
+test('nestor version prints the version and the commit', async () => {
+  const output = await inProject(installedProgram('nestor'), ['version']);
+  expect(output).toMatch(new RegExp(`^nestor ${version} .*, commit [0-9a-f]{8}`));
 });
 
 test('the package contains the examples, and the docs that its README links', async () => {

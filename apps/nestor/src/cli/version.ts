@@ -1,10 +1,18 @@
-import { version } from '#cluster';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { packageRoot, version } from '#cluster';
 import { kubernetesVersion } from '#machinery';
 import { type OutputOptions, printJson } from '#terminal';
 
 /** Prints what a bug report needs. */
 export function printVersion({ output }: OutputOptions): void {
   const { version: node, platform, arch } = process;
-  if (output === 'json') printJson({ version, kubernetes: kubernetesVersion, node, platform, arch });
-  else console.log(`nestor ${version} (Kubernetes ${kubernetesVersion}, Node ${node}, ${platform}/${arch})`);
+  // scripts/prepare.mjs writes it, if the sources are a git checkout.
+  const file = join(packageRoot, 'dist/commit');
+  const commit = existsSync(file) ? readFileSync(file, 'utf8').trim() : 'unknown';
+  if (output === 'json') printJson({ version, commit, kubernetes: kubernetesVersion, node, platform, arch });
+  else
+    console.log(
+      `nestor ${version} (Kubernetes ${kubernetesVersion}, Node ${node}, ${platform}/${arch}, commit ${commit})`,
+    );
 }

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { packageRoot, version } from '#cluster';
 import { errorMessage, isDns1035Label } from '#machinery';
 import { UserError } from '#terminal';
-import { packDirectory } from './pack';
+import { packFolders } from './pack';
 
 const template = join(packageRoot, 'examples/operator');
 const templateName = 'site-operator';
@@ -74,7 +74,9 @@ async function addPackages(project: string): Promise<void> {
   for (const folder of vendored) {
     const name = `@nestor/${folder}`;
     const archive = `vendor/nestor-${folder}-${version}.tgz`;
-    await packDirectory(join(packageRoot, 'dist/packages', folder), join(project, archive));
+    // The package `nestor` has the bundle only once, outside the test kit's folder.
+    const bundle = folder === 'testing' && { bundle: join(packageRoot, 'dist/bundle') };
+    await packFolders({ '.': join(packageRoot, 'dist/packages', folder), ...bundle }, join(project, archive));
     const dependencies = name in manifest.dependencies ? manifest.dependencies : manifest.devDependencies;
     dependencies[name] = `file:${archive}`;
   }

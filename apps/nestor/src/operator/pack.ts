@@ -5,15 +5,20 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
 
-/** Writes a built package as an archive that npm can install. */
-export async function packDirectory(directory: string, archive: string): Promise<void> {
+/**
+ * Writes a built package as an archive that npm can install.
+ * @param folders directories by their paths in the package; if two have the same file, the later directory wins
+ */
+export async function packFolders(folders: Readonly<Record<string, string>>, archive: string): Promise<void> {
+  const sources = new Map<string, string>();
+  for (const [folder, directory] of Object.entries(folders)) {
+    for (const path of await readdir(directory, { recursive: true }))
+      sources.set(join('package', folder, path).replaceAll(sep, '/'), join(directory, path));
+  }
   const tar = pack();
   const addFiles = async (): Promise<void> => {
-    for (const path of await readdir(directory, { recursive: true })) {
-      const source = join(directory, path);
-      if ((await stat(source)).isFile())
-        tar.entry({ name: `package/${path.replaceAll(sep, '/')}` }, await readFile(source));
-    }
+    for (const [name, source] of sources)
+      if ((await stat(source)).isFile()) tar.entry({ name }, await readFile(source));
     tar.finalize();
   };
   await Promise.all([pipeline(tar, createGzip(), createWriteStream(archive)), addFiles()]);
