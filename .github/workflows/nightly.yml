@@ -1,0 +1,17 @@
+name: Long tests
+on:
+  schedule:
+    - cron: '17 1 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  long:
+    strategy:
+      fail-fast: false
+      matrix:
+        # PARTS of scripts/test.mjs
+        part: [unit, fuzz, docker, store, processes, servers, failover, endurance, explore, install, e2e]
+    uses: ./.github/workflows/debian.yml
+    with:
+      part: ${{ matrix.part }}
