@@ -60,7 +60,7 @@ describeWith(['nats'], 'the commands for contributors', () => {
     const hosts = ['gateway', 'store', 'nats'].map((name) => `--${name}-host=127.0.0.1`);
     await run([join(root, 'bin/nestor'), 'pki', 'init', '--directory=pki', ...hosts]);
     start([join(root, 'dist/apps/store/main.js')], { LISTEN_ADDRESS: store, STORE_DATA_DIR: join(copy, 'store') });
-    start([nest, 'start', 'gateway', '--watch', '--debug', '127.0.0.1:0'], {
+    start([nest, 'start', 'gateway', '--watch', '--no-shell', '--debug', '127.0.0.1:0'], {
       LISTEN_ADDRESS: api,
       STORE_ENDPOINTS: `http://${store}`,
       NATS_URL: nats.url,
