@@ -49,7 +49,7 @@ export class Gauges {
         const growth = growthOf(readings, use);
         if (growth === undefined) return [];
         const line = `${name} ${use}: ${growth.from} -> ${growth.to} in ${growth.minutes} min`;
-        const isTrend = !isLevel(use, growth);
+        const isTrend = !isLevel(use, growth, name);
         const amounts = readings.map(({ uses }) => uses[use] ?? '-').join(' ');
         return [{ line: isTrend ? `${line}; each minute: ${amounts}` : line, isLevel: !isTrend }];
       }),

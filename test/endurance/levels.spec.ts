@@ -26,6 +26,13 @@ describe('the growth of a process', () => {
     ).toBeUndefined();
   });
 
+  it("allows for one snapshot's log in the heap of a store member", () => {
+    const growth = { from: 32_056_747, to: 35_166_419, minutes: 24 };
+    expect(isLevel('heap', growth, 'store-1')).toBe(true);
+    expect(isLevel('heap', growth, 'gateway-1')).toBe(false);
+    expect(isLevel('heap', { ...growth, to: 38 * MB }, 'store-1')).toBe(false);
+  });
+
   it('is a trend if it exceeds the tolerance', () => {
     expect(isLevel('heap', { from: 40 * MB, to: 42 * MB, minutes: 30 })).toBe(true);
     expect(isLevel('heap', { from: 40 * MB, to: 44 * MB, minutes: 30 })).toBe(false);

@@ -46,8 +46,13 @@ export function growthOf(readings: readonly Reading[], use: string, warmUpMs = W
   };
 }
 
+/** Bytes of log between two snapshots of a store member. Small, so that the log is truncated many times. */
+export const SNAPSHOT_BYTES = 4 << 20;
+
 /** Whether the growth is within the tolerance of that use. */
-export function isLevel(use: string, { from, to }: Growth): boolean {
+export function isLevel(use: string, { from, to }: Growth, process = ''): boolean {
   const { share, amount } = tolerated[use] ?? { share: 0, amount: 0 };
-  return to <= from * (1 + share) + amount;
+  // A member frees compacted values at its next snapshot. So its lowest heap depends on whether a snapshot fell into a time of little data.
+  const cycle = use === 'heap' && process.startsWith('store') ? SNAPSHOT_BYTES : 0;
+  return to <= from * (1 + share) + Math.max(amount, cycle);
 }

@@ -11,6 +11,7 @@ import { isWhole } from '../cluster/wholeness';
 import { gatewaysAgree, membersAgree } from './agreement';
 import { Gauges } from './gauges';
 import { Ledger } from './ledger';
+import { SNAPSHOT_BYTES } from './levels';
 import { Operator, pause } from './operator';
 import { type Ask } from './team';
 import { finishJobs, runTeams, strays } from './teams';
@@ -125,8 +126,7 @@ function keepLogs(cluster: ProcessCluster, say: (line: string) => void): void {
 
 function startCluster(probes: string): Promise<ProcessCluster> {
   const probe = { NODE_OPTIONS: `--require=${join(__dirname, 'probe.cjs')}`, ENDURANCE_PROBES: probes };
-  // Small snapshots, so that the log is truncated many times.
-  const store = { STORE_SNAPSHOT_BYTES: String(4 << 20) };
+  const store = { STORE_SNAPSHOT_BYTES: String(SNAPSHOT_BYTES) };
   // Otherwise events would accumulate for the first hour.
   const gateway = { EVENT_TTL: '5m' };
   const settings: Record<string, object> = { store, gateway };
