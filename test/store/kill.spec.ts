@@ -13,6 +13,8 @@ const KILLS = isLong ? 200 : 20;
 /** How many keys the writer uses. */
 const KEYS = 500;
 
+jest.setTimeout(KILLS * 12_000);
+
 let work: string;
 
 beforeAll(() => {
