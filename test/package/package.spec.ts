@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { access, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -7,7 +7,7 @@ import { version } from '#cluster';
 import { components } from '../../apps/components';
 import { kubectlPath } from '../tools/kubernetes-clients';
 import { has } from '../tools/requirements';
-import { isLong } from '../tools/run-settings';
+import { isLong, onlyInLongRun } from '../tools/run-settings';
 import { UnprivilegedUser } from '../tools/unprivileged-user';
 
 const run = promisify(execFile);
@@ -142,7 +142,9 @@ test('no dependency has an install script, which pnpm would refuse', async () =>
 
 test('nestor version prints the version and the commit', async () => {
   const output = await inProject(installedProgram('nestor'), ['version']);
-  expect(output).toMatch(new RegExp(`^nestor ${version} .*, commit [0-9a-f]{8}`));
+  // Sources from an archive have no commit.
+  const isCheckout = spawnSync('git', ['rev-parse', '--show-cdup'], { cwd: root, encoding: 'utf8' }).stdout === '\n';
+  expect(output).toMatch(new RegExp(`^nestor ${version} .*, commit ${isCheckout ? '[0-9a-f]{8}' : 'unknown'}`));
 });
 
 test('the package contains the examples, and the docs that its README links', async () => {
@@ -197,9 +199,8 @@ const resolutions = [
   ['types.mts', 'esnext', 'bundler'],
 ] as const;
 
-test.each(resolutions.slice(0, isLong ? undefined : 2))(
-  'types: %s, module %s, moduleResolution %s',
-  async (file, module, resolution) => {
+function testTypes(variants: readonly (readonly [string, string, string])[]): void {
+  test.each(variants)('types: %s, module %s, moduleResolution %s', async (file, module, resolution) => {
     const compilerOptions = {
       noEmit: true,
       strict: true,
@@ -213,8 +214,11 @@ test.each(resolutions.slice(0, isLong ? undefined : 2))(
     const content = { compilerOptions: { ...compilerOptions, moduleResolution: resolution }, files: [file] };
     await writeFile(config, JSON.stringify(content));
     await inProject(join(root, 'node_modules/typescript/bin/tsc'), ['--project', config]);
-  },
-);
+  });
+}
+
+testTypes(resolutions.slice(0, 2));
+onlyInLongRun(() => testTypes(resolutions.slice(2)));
 
 describe('operators', () => {
   test('a new project passes its tests', () => {
