@@ -6,4 +6,4 @@ export { SpecialFiles } from '../src/layers/special-files';
 export { TarError } from '../src/tar/header';
 export { packTree } from '../src/layers/pack-tree';
 export { readTar, type TarEntry, type TarHeader } from '../src/tar/tar-reader';
-export { endOfArchive, packDirectory, packFile } from '../src/tar/tar-writer';
+export { encodeHeader, endOfArchive, packDirectory, packFile, paddingAfter } from '../src/tar/tar-writer';
