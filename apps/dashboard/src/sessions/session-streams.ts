@@ -1,6 +1,6 @@
 import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { type Timer, tooManyRequests } from '#machinery';
+import { PeriodicTask, tooManyRequests } from '#machinery';
 import { Gauge } from '#telemetry';
 import { SessionStore } from './session-store';
 
@@ -12,12 +12,13 @@ const CHECK_MS = 60_000;
 export class SessionStreams implements OnApplicationBootstrap, BeforeApplicationShutdown {
   /** Functions that end a stream, by session ID. */
   private readonly streams = new Map<string, Set<() => void>>();
-  private timer: Timer | undefined;
+  private readonly checks: PeriodicTask;
 
   constructor(
     private readonly store: SessionStore,
     @InjectDependencies() private readonly dependencies: ControllerDependencies,
   ) {
+    this.checks = new PeriodicTask(dependencies.clock, CHECK_MS, () => this.check());
     const gauge: Gauge = new Gauge({
       name: 'nestor_dashboard_streams',
       help: 'Open requests and WebSockets of browsers to the API server.',
@@ -27,13 +28,11 @@ export class SessionStreams implements OnApplicationBootstrap, BeforeApplication
   }
 
   onApplicationBootstrap(): void {
-    this.timer = this.dependencies.clock.setTimer(CHECK_MS, () => void this.check());
+    this.checks.start();
   }
 
   beforeApplicationShutdown(): void {
-    this.timer?.cancel();
-    // A check that is still running must not schedule the next one.
-    this.timer = undefined;
+    void this.checks.stop();
     for (const id of [...this.streams.keys()]) this.close(id);
   }
 
@@ -67,6 +66,5 @@ export class SessionStreams implements OnApplicationBootstrap, BeforeApplication
     } catch (error) {
       this.dependencies.logger.warn({ err: error }, 'cannot check the sessions of open streams');
     }
-    if (this.timer !== undefined) this.onApplicationBootstrap();
   }
 }

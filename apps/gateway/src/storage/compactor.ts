@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, PeriodicTask } from '#machinery';
 import { type KeyValueStore, StoreError } from '#store';
 import { type Logger } from '#telemetry';
 import { compactionKey } from '../core/cache/cache-feed';
@@ -17,8 +17,7 @@ const key = compactionKey;
  */
 @Injectable()
 export class Compactor implements OnApplicationBootstrap, OnApplicationShutdown {
-  private timer: Timer | undefined;
-  private stopped = false;
+  private readonly task: PeriodicTask;
   /** The key's version as last seen by this gateway. */
   private version = 0;
   /** The store's revisions in the last rounds, the oldest first. */
@@ -26,27 +25,20 @@ export class Compactor implements OnApplicationBootstrap, OnApplicationShutdown 
 
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
-    @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(LOGGER) private readonly logger: Logger,
-  ) {}
+    @Inject(CLOCK) clock: Clock,
+    @Inject(LOGGER) logger: Logger,
+  ) {
+    this.task = new PeriodicTask(clock, everyMs, () =>
+      this.round().catch((error: unknown) => logger.warn({ err: error }, 'cannot compact the store')),
+    );
+  }
 
   onApplicationBootstrap(): void {
-    this.schedule();
+    this.task.start();
   }
 
   onApplicationShutdown(): void {
-    this.stopped = true;
-    this.timer?.cancel();
-  }
-
-  private schedule(): void {
-    this.timer = this.clock.setTimer(everyMs, () => {
-      this.round()
-        .catch((error: unknown) => this.logger.warn({ err: error }, 'cannot compact the store'))
-        .finally(() => {
-          if (!this.stopped) this.schedule();
-        });
-    });
+    void this.task.stop();
   }
 
   private async round(): Promise<void> {

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, PeriodicTask } from '#machinery';
 import { type Logger } from '#telemetry';
 
 /** Upstream's interval. */
@@ -16,8 +16,7 @@ export interface WatchedFile<T> {
 
 /** Loads a configuration file, and loads it again when it changes. */
 export class ConfigurationWatcher<T> {
-  private timer: Timer | undefined;
-  private isStopped = false;
+  private task: PeriodicTask | undefined;
   /** Of the content that was loaded last, valid or not. The content itself may have keys. */
   private hash = '';
 
@@ -36,18 +35,13 @@ export class ConfigurationWatcher<T> {
 
   /** An invalid file changes nothing. */
   start(onChange: (content: T) => void): void {
-    this.timer = this.clock.setTimer(POLL_MS, () => {
-      this.poll(onChange)
-        .catch((error: unknown) => this.logger.error({ err: error }, `cannot load ${this.file.title} again`))
-        .finally(() => {
-          if (!this.isStopped) this.start(onChange);
-        });
-    });
+    const report = (error: unknown): void => this.logger.error({ err: error }, `cannot load ${this.file.title} again`);
+    this.task = new PeriodicTask(this.clock, POLL_MS, () => this.poll(onChange).catch(report));
+    this.task.start();
   }
 
   stop(): void {
-    this.isStopped = true;
-    this.timer?.cancel();
+    void this.task?.stop();
   }
 
   private async poll(onChange: (content: T) => void): Promise<void> {

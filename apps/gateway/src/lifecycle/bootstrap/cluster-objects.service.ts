@@ -1,6 +1,6 @@
 import { type BeforeApplicationShutdown, Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type ObjectClient } from '#client';
-import { type Clock } from '#machinery';
+import { type Clock, type PeriodicTask } from '#machinery';
 import { nthAddress } from '#network';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
@@ -16,7 +16,7 @@ import { ensureExtensionAuthentication } from './extension-authentication';
 import { ensureKubernetesService, isReachable } from './kubernetes-service';
 import { ensureLegacyTokenTracking } from './legacy-token-tracking';
 import { LiveGateways } from './live-gateways';
-import { PeriodicTask } from './periodic-task';
+import { restoringTask } from './periodic-task';
 import { repairServiceAddresses } from './service-addresses';
 import { writeAtStart } from './write-at-start';
 
@@ -45,7 +45,7 @@ export class ClusterObjectsService implements OnApplicationBootstrap, BeforeAppl
     @Inject(RANDOM) private readonly random: () => number,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
-    this.task = new PeriodicTask(() => this.ensure(), clock, logger);
+    this.task = restoringTask(() => this.ensure(), clock, logger);
   }
 
   async onApplicationBootstrap(): Promise<void> {

@@ -6,7 +6,7 @@ import {
   type OnModuleInit,
 } from '@nestjs/common';
 import { resources } from '#api';
-import { type Clock } from '#machinery';
+import { type Clock, type PeriodicTask } from '#machinery';
 import { type KeyValueStore } from '#store';
 import { type Logger } from '#telemetry';
 import { type GatewayConfig } from '../../config';
@@ -15,7 +15,7 @@ import { CLOCK, CONFIG, LOGGER, RANDOM, STORE } from '../../core/tokens';
 import { moveOldKeys } from '../../storage/move-old-keys';
 import { Bootstrap } from './bootstrap';
 import { ensureLocalApiServices, keepLocalApiServices } from './local-api-services';
-import { PeriodicTask } from './periodic-task';
+import { restoringTask } from './periodic-task';
 import { retryWhileStoreUnavailable } from './retry-while-store-unavailable';
 import { writeAtStart } from './write-at-start';
 
@@ -48,7 +48,7 @@ export class DefaultObjectsService implements OnModuleInit, OnApplicationBootstr
     // A new cluster is of no use without them.
     if (table.require(resources.namespaces).cache.size === 0) return retryWhileStoreUnavailable(write, dependencies);
     if (await writeAtStart(write, dependencies)) return;
-    this.retries = new PeriodicTask(write, clock, logger);
+    this.retries = restoringTask(write, clock, logger);
     this.retries.start();
   }
 

@@ -1,13 +1,13 @@
 import { silentLogger } from '#telemetry';
 import { FakeClock } from '#testing';
-import { PeriodicTask } from './periodic-task';
+import { restoringTask } from './periodic-task';
 
-describe('PeriodicTask', () => {
+describe('restoringTask', () => {
   it('continues after a failure, and finishes the current round on stop', async () => {
     const clock = new FakeClock();
     let rounds = 0;
     let finish: () => void = () => undefined;
-    const task = new PeriodicTask(
+    const task = restoringTask(
       () => {
         rounds++;
         if (rounds === 1) return Promise.reject(new Error('the store is down'));
