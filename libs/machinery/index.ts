@@ -25,6 +25,7 @@ export {
   systemClock,
   unlessAborted,
   waitAtMost,
+  withTimeout,
 } from './src/clock';
 export { type CronSchedule, CronScheduleError, parseCronSchedule } from './src/cron-schedule';
 export { nearestName } from './src/nearest-name';

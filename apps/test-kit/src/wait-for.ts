@@ -2,7 +2,16 @@ import { type CoreEvent, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { causesOf, diagnose, formatCauses, refOf } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
-import { type Clock, type DeepReadonly, formatKey, hasReason, type KubernetesObject, type ObjectKey } from '#machinery';
+import {
+  type Clock,
+  type DeepReadonly,
+  formatKey,
+  hasReason,
+  type KubernetesObject,
+  type ObjectKey,
+  systemClock,
+  waitAtMost,
+} from '#machinery';
 import { type Changes } from './changes';
 import { conditionLines, hasCondition, parseCondition } from './conditions';
 import { type Discovery } from './discovery';
@@ -64,15 +73,7 @@ function describe(condition: Wait['condition']): string {
 
 /** The result of a predicate, or false if it is still pending at the deadline. */
 async function falseAfter(deadline: number, result: boolean | Promise<boolean>): Promise<boolean> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<boolean>(
-    (resolve) => (timer = setTimeout(resolve, timerMs(deadline - performance.now()), false)),
-  );
-  try {
-    return await Promise.race([result, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+  return (await waitAtMost(systemClock, timerMs(deadline - performance.now()), Promise.resolve(result))) ?? false;
 }
 
 function judge(

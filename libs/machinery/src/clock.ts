@@ -58,6 +58,13 @@ export function waitAtMost<T>(clock: Clock, ms: number, work: Promise<T>): Promi
   return Promise.race([work, limit]).finally(() => timer.cancel());
 }
 
+/** Settles like `work`, or rejects with `late()` after `ms`. The work goes on. */
+export function withTimeout<T>(clock: Clock, ms: number, work: Promise<T>, late: () => Error): Promise<T> {
+  let timer: Timer;
+  const limit = new Promise<never>((_, reject) => (timer = clock.setTimer(ms, () => reject(late()))));
+  return Promise.race([work, limit]).finally(() => timer.cancel());
+}
+
 /** Settles like `work`, but rejects with the reason of `signal` as soon as that is aborted. Does not start `work` if it already is. */
 export async function unlessAborted<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   signal.throwIfAborted();

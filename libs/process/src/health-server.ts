@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import {
@@ -42,12 +43,7 @@ export async function startHealthServer(options: HealthServerOptions): Promise<R
     });
   });
   const { host, port } = options.address;
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen(port, host, () => {
-      server.off('error', reject);
-      resolve();
-    });
-  });
+  await once(server.listen(port, host), 'listening');
   const address = { host, port: (server.address() as AddressInfo).port };
   options.logger.info({ health: `http://${host}:${address.port}` }, 'health server listens');
   return {

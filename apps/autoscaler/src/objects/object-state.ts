@@ -2,7 +2,7 @@ import { Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { setImmediate } from 'node:timers/promises';
 import { type Resource } from '#api';
 import { type ControllerDependencies, InjectDependencies, type InformerFactory } from '#controller';
-import { type DeepReadonly, type KubernetesObject, serviceUnavailable, type Timer } from '#machinery';
+import { type DeepReadonly, type KubernetesObject, serviceUnavailable, type Timer, withTimeout } from '#machinery';
 import { type KindText } from './kind-text';
 
 /** Longer than the intervals at which Prometheus is usually configured to scrape. */
@@ -50,7 +50,9 @@ export class ObjectState implements OnModuleDestroy {
     const isNew = this.informers === undefined;
     const informers = (this.informers ??= this.dependencies.informers.temporary());
     try {
-      await this.inTime(Promise.all(kinds.map(({ resource }) => informers.informer(resource).waitFor(0))));
+      const synced = Promise.all(kinds.map(({ resource }) => informers.informer(resource).waitFor(0)));
+      const late = (): Error => serviceUnavailable('the objects of the cluster are not loaded yet');
+      await withTimeout(clock, syncMs, synced, late);
       if (isNew) this.reads.success++;
     } catch (error) {
       this.reads.error++;
@@ -70,14 +72,6 @@ export class ObjectState implements OnModuleDestroy {
     this.informers = undefined;
     this.texts = undefined;
     await informers?.stop();
-  }
-
-  private inTime(synced: Promise<unknown>): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const late = (): void => reject(serviceUnavailable('the objects of the cluster are not loaded yet'));
-      const timer = this.dependencies.clock.setTimer(syncMs, late);
-      synced.then(() => resolve(), reject).finally(() => timer.cancel());
-    });
   }
 }
 

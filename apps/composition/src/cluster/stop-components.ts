@@ -1,4 +1,4 @@
-import { type Clock } from '#machinery';
+import { type Clock, waitAtMost } from '#machinery';
 import { type Logger, type RunningComponent } from '#telemetry';
 
 const componentLimitMs = 6000;
@@ -20,18 +20,11 @@ export async function stopComponents(components: RunningComponent[], clock: Cloc
     const leftMs = Math.max(hurriedLimitMs, Math.min(componentLimitMs, deadline - clock.monotonic()));
     const limitMs = stopMs + (neverHurried.has(name) ? unhurriedLimitMs : leftMs);
     deadline += stopMs;
-    await new Promise<void>((resolve) => {
-      const timer = clock.setTimer(limitMs, () => {
-        logger.warn({ component: name, limitMs }, 'a component did not stop in time');
-        resolve();
-      });
-      void Promise.resolve()
-        .then(() => component.stop())
-        .catch((error: unknown) => logger.error({ err: error, component: name }, 'a component did not stop cleanly'))
-        .finally(() => {
-          timer.cancel();
-          resolve();
-        });
-    });
+    const stopped = Promise.resolve()
+      .then(() => component.stop())
+      .catch((error: unknown) => logger.error({ err: error, component: name }, 'a component did not stop cleanly'))
+      .then(() => true);
+    if (!(await waitAtMost(clock, limitMs, stopped)))
+      logger.warn({ component: name, limitMs }, 'a component did not stop in time');
   }
 }

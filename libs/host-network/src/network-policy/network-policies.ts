@@ -1,5 +1,5 @@
 import { type Pod, resources } from '#api';
-import { type DeepReadonly, type Timer } from '#machinery';
+import { type DeepReadonly, type Timer, withTimeout } from '#machinery';
 import { type RunningComponent } from '#telemetry';
 import { type PolicyEnforcer } from './policy-enforcer';
 import {
@@ -83,19 +83,11 @@ export async function createNetworkPolicies(
     stop: () => (stopped ??= stop()),
     async beforeSandbox(pod, ip, ipv6) {
       if (host === undefined || (policies.hasSynced() && policies.lister.list().length === 0)) return;
-      let limit: Timer | undefined;
-      const isLate = new Promise<never>((_, reject) => {
-        limit = clock.setTimer(LIMIT_MS, () => reject(new Error('the network policies of the pod cannot be applied')));
-      });
       const apply = async (): Promise<void> => {
         await policies.waitFor(0);
         await (await enforcer)?.beforeSandbox(pod, ip, ipv6);
       };
-      try {
-        await Promise.race([apply(), isLate]);
-      } finally {
-        limit?.cancel();
-      }
+      await withTimeout(clock, LIMIT_MS, apply(), () => new Error('the network policies of the pod cannot be applied'));
     },
   };
 }

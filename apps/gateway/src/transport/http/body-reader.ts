@@ -1,4 +1,4 @@
-import { badRequest, type Clock, requestEntityTooLarge, requestTimeout } from '#machinery';
+import { badRequest, type Clock, requestEntityTooLarge, requestTimeout, withTimeout } from '#machinery';
 import { largeBytes, nextStep } from '../../core/pacing';
 import { type RequestBody } from '../../core/request/api-request';
 import { maximumRequestMs } from '../../core/request/request-timeout';
@@ -41,16 +41,8 @@ export class HttpBody implements RequestBody {
     if (request.destroyed) throw clientClosed();
     // Small bodies arrive with the headers.
     if (isReceived && request.readableLength <= largeBytes) return (request.read() as Buffer | null) ?? undefined;
-    let onTimeout: (error: Error) => void = () => undefined;
-    const late = new Promise<never>((_resolve, reject) => (onTimeout = reject));
-    const timer = this.clock.setTimer(maximumRequestMs, () => {
-      onTimeout(requestTimeout('request did not complete within the allotted timeout'));
-    });
-    try {
-      return await Promise.race([this.readAndWait(), late]);
-    } finally {
-      timer.cancel();
-    }
+    const late = (): Error => requestTimeout('request did not complete within the allotted timeout');
+    return withTimeout(this.clock, maximumRequestMs, this.readAndWait(), late);
   }
 
   private async readAndWait(): Promise<Buffer | undefined> {
