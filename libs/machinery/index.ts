@@ -167,3 +167,4 @@ export { KeyedMutex, Semaphore } from './src/semaphore';
 export { backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';
 export { PeriodicTask } from './src/periodic-task';
+export { inBatches } from './src/batches';

@@ -1,4 +1,4 @@
-import { decodeJson, type KubernetesObject } from '#machinery';
+import { decodeJson, inBatches, type KubernetesObject } from '#machinery';
 import { type KeyValue, type KeyValueStore, type RequestOp } from '#store';
 
 /** The keys and values that a snapshot covers. */
@@ -83,17 +83,7 @@ function deletionOf(key: string): RequestOp {
   return { type: 'delete', request: { key } };
 }
 
-function* inTransactions(operations: readonly RequestOp[]): Generator<RequestOp[]> {
-  let batch: RequestOp[] = [];
-  let bytes = 0;
-  for (const operation of operations) {
-    const size = operation.type === 'put' ? operation.request.value.length : 0;
-    if (batch.length === MAX_OPERATIONS || (batch.length > 0 && bytes + size > MAX_BYTES)) {
-      yield batch;
-      [batch, bytes] = [[], 0];
-    }
-    batch.push(operation);
-    bytes += size;
-  }
-  if (batch.length > 0) yield batch;
+function inTransactions(operations: readonly RequestOp[]): Generator<RequestOp[]> {
+  const sizeOf = (operation: RequestOp): number => (operation.type === 'put' ? operation.request.value.length : 0);
+  return inBatches(operations, sizeOf, MAX_BYTES, MAX_OPERATIONS);
 }

@@ -1,4 +1,4 @@
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, inBatches } from '#machinery';
 import { type KeyValue, type KeyValueStore, type RequestOp, StoreError } from './key-value-store';
 
 /** etcd's default limits for a transaction are 128 operations and 1.5 MiB. */
@@ -52,7 +52,8 @@ export async function migrateStore(options: MigrateOptions): Promise<Migration> 
   let keys = 0;
   let leased = 0;
   for await (const page of pages(from, fromRevision)) {
-    for (const batch of batches(page)) await repeat(options.clock, () => write(to, batch));
+    for (const batch of inBatches(page, ({ key, value }) => key.length + value.length, MAX_BYTES, MAX_OPERATIONS))
+      await repeat(options.clock, () => write(to, batch));
     keys += page.length;
     leased += page.filter(({ lease }) => lease !== 0n).length;
   }
@@ -109,22 +110,6 @@ async function* pages(store: KeyValueStore, revision: number): AsyncGenerator<re
     if (!more) return;
     key = `${kvs.at(-1)!.key}\0`;
   }
-}
-
-function* batches(page: readonly KeyValue[]): Generator<readonly KeyValue[]> {
-  let batch: KeyValue[] = [];
-  let bytes = 0;
-  for (const kv of page) {
-    const size = kv.key.length + kv.value.length;
-    if (batch.length > 0 && (batch.length === MAX_OPERATIONS || bytes + size > MAX_BYTES)) {
-      yield batch;
-      batch = [];
-      bytes = 0;
-    }
-    batch.push(kv);
-    bytes += size;
-  }
-  if (batch.length > 0) yield batch;
 }
 
 async function write(to: KeyValueStore, batch: readonly KeyValue[]): Promise<void> {

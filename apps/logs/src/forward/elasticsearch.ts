@@ -1,4 +1,4 @@
-import { type Clock, delay } from '#machinery';
+import { type Clock, delay, inBatches } from '#machinery';
 import { type Connection } from './connection';
 import { type Destination, type ForwardedLine, Unavailable } from './destination';
 
@@ -26,19 +26,9 @@ export class Elasticsearch implements Destination {
 
   async send(lines: readonly ForwardedLine[], signal: AbortSignal): Promise<readonly string[]> {
     const refused: string[] = [];
-    let part: string[] = [];
-    let characters = 0;
-    for (const line of lines) {
-      const operation = this.operationOf(line);
-      if (part.length > 0 && characters + operation.length > maximumCharacters) {
-        refused.push(...(await this.sendAll(part, signal)));
-        part = [];
-        characters = 0;
-      }
-      part.push(operation);
-      characters += operation.length;
-    }
-    if (part.length > 0) refused.push(...(await this.sendAll(part, signal)));
+    const operations = lines.map((line) => this.operationOf(line));
+    for (const part of inBatches(operations, ({ length }) => length, maximumCharacters))
+      refused.push(...(await this.sendAll(part, signal)));
     return refused;
   }
 

@@ -1,3 +1,4 @@
+import { inBatches } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type LogEntry } from '../search/entry';
 import { type Connection } from './connection';
@@ -22,19 +23,8 @@ export class Loki implements Destination {
 
   async send(lines: readonly ForwardedLine[], signal: AbortSignal): Promise<readonly string[]> {
     const refused: string[] = [];
-    let part: ForwardedLine[] = [];
-    let characters = 0;
-    for (const line of lines) {
-      const { length } = line.entry.message;
-      if (part.length > 0 && characters + length > maximumCharacters) {
-        refused.push(...(await this.push(part, signal)));
-        part = [];
-        characters = 0;
-      }
-      part.push(line);
-      characters += length;
-    }
-    if (part.length > 0) refused.push(...(await this.push(part, signal)));
+    for (const part of inBatches(lines, ({ entry }) => entry.message.length, maximumCharacters))
+      refused.push(...(await this.push(part, signal)));
     return refused;
   }
 

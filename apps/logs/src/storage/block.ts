@@ -1,5 +1,6 @@
 import { constants, deflateRaw, inflateRaw } from 'node:zlib';
 import { promisify } from 'node:util';
+import { inBatches } from '#machinery';
 import { type Level, levelOf, levels } from '../lines/level';
 import { type LogLine, type Stream } from '../lines/log-line';
 import { addWords } from '../query/words';
@@ -47,18 +48,8 @@ export const incompleteIndex = '*';
 /** Divides lines into blocks, in their order. */
 export async function toBlocks(lines: readonly SourceLine[]): Promise<Block[]> {
   const blocks: Block[] = [];
-  let part: SourceLine[] = [];
-  let characters = 0;
-  for (const line of lines) {
-    if (part.length >= maximumLines || (part.length > 0 && characters + line.text.length > maximumCharacters)) {
-      blocks.push(await encode(part));
-      part = [];
-      characters = 0;
-    }
-    part.push(line);
-    characters += line.text.length;
-  }
-  if (part.length > 0) blocks.push(await encode(part));
+  for (const part of inBatches(lines, ({ text }) => text.length, maximumCharacters, maximumLines))
+    blocks.push(await encode(part));
   return blocks;
 }
 
