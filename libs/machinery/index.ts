@@ -168,3 +168,4 @@ export { backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';
 export { PeriodicTask } from './src/periodic-task';
 export { inBatches } from './src/batches';
+export { LengthPrefixedReader } from './src/length-prefixed-reader';
