@@ -6,7 +6,7 @@ import {
   type Clock,
   type DeepReadonly,
   formatKey,
-  hasReason,
+  ignoring,
   type KubernetesObject,
   type ObjectKey,
   systemClock,
@@ -91,12 +91,7 @@ async function getOrNothing(
   resource: Resource<KubernetesObject>,
   key: ObjectKey,
 ): Promise<DeepReadonly<KubernetesObject> | undefined> {
-  try {
-    return await client.get(resource, key);
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) return undefined;
-    throw error;
-  }
+  return ignoring(client.get(resource, key), 'NotFound');
 }
 
 async function explain(

@@ -2,7 +2,7 @@ import { dockerArchive, type LocalImage, pauseImage, planNodeImage, thisArchitec
 import { errorMessage } from '#machinery';
 import { type DockerApi } from './docker/docker-api';
 import { type Engine } from './docker/engine';
-import { statusOf } from './docker/errors';
+import { ignoreNotFound } from './docker/errors';
 import { checkProgress } from './docker/progress';
 
 /** Called when the creation of an image begins; not called for existing images. */
@@ -72,13 +72,7 @@ async function ensureNode(docker: DockerApi, progress: LocalImageProgress): Prom
 }
 
 export async function exists(docker: DockerApi, name: string): Promise<boolean> {
-  try {
-    await docker.inspectImage(name);
-    return true;
-  } catch (error) {
-    if (statusOf(error) === 404) return false;
-    throw error;
-  }
+  return (await docker.inspectImage(name).catch(ignoreNotFound)) !== undefined;
 }
 
 async function tag(docker: DockerApi, source: string, name: string): Promise<void> {

@@ -1,6 +1,6 @@
 import { type APIResource } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, type GroupKind, type GroupResource, goQuote, hasReason } from '#machinery';
+import { type Clock, type GroupKind, type GroupResource, goQuote, hasReason, ignoring } from '#machinery';
 
 /** Where objects of a kind are served. */
 export interface ServedKind {
@@ -64,12 +64,8 @@ export class Discovery {
 
   /** The versions of a group, the preferred one first. Empty if the group is not served. */
   async versionsOf(group: string): Promise<readonly string[]> {
-    try {
-      return (await this.read<GroupDocument>(`/apis/${group}`)).versions.map(({ version }) => version);
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) return [];
-      throw error;
-    }
+    const document = await ignoring(this.read<GroupDocument>(`/apis/${group}`), 'NotFound');
+    return document?.versions.map(({ version }) => version) ?? [];
   }
 
   private read<T>(path: string): Promise<T> {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { resources } from '#api';
 import { freePorts } from '#cluster';
-import { hasReason } from '#machinery';
+import { ignoring } from '#machinery';
 import { type ComponentDependencies, users } from '#process';
 import { type Relay } from '#runtime';
 import { UserError } from '#terminal';
@@ -51,12 +51,8 @@ export class OptionalComponents {
   /** Starts the log service if it ran when an earlier process was killed. Otherwise it would have removed its API, which nothing serves now. */
   async resumeLogs(): Promise<void> {
     const key = { namespace: '', name: 'v1alpha1.logs.nestor.dev' };
-    try {
-      await this.dependencies.replicaClient(users.addons, 'nestor').get(resources.apiServices, key);
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) return;
-      throw error;
-    }
+    const service = this.dependencies.replicaClient(users.addons, 'nestor').get(resources.apiServices, key);
+    if ((await ignoring(service, 'NotFound')) === undefined) return;
     const { logger } = this.launcher.context;
     this.startLogs().catch((error: unknown) => logger.error({ err: error }, 'the log service does not start'));
   }

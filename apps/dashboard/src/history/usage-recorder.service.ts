@@ -1,6 +1,6 @@
 import { type BeforeApplicationShutdown, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { hasReason, parseQuantity } from '#machinery';
+import { ignoring, parseQuantity } from '#machinery';
 import { DatabaseService } from '../database/database.service';
 import { insertRows } from './insert-rows';
 import { RepeatedTask } from './repeated-task';
@@ -68,13 +68,9 @@ export class UsageRecorder implements OnApplicationBootstrap, BeforeApplicationS
   /** Nothing while the cluster has no metrics, for example just after its start. */
   private async read(plural: string): Promise<readonly ObjectMetrics[]> {
     const path = `/apis/metrics.k8s.io/v1beta1/${plural}`;
-    try {
-      const response = await this.dependencies.client.raw({ method: 'GET', path });
-      return (response as unknown as { readonly items?: readonly ObjectMetrics[] }).items ?? [];
-    } catch (error) {
-      if (hasReason(error, 'NotFound', 'ServiceUnavailable')) return [];
-      throw error;
-    }
+    const request = this.dependencies.client.raw({ method: 'GET', path });
+    const response: unknown = await ignoring(request, 'NotFound', 'ServiceUnavailable');
+    return (response as { readonly items?: readonly ObjectMetrics[] } | undefined)?.items ?? [];
   }
 }
 

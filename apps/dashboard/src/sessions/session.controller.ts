@@ -1,7 +1,7 @@
 import { Controller, Delete, Get, HttpCode, Post, Req, Res } from '@nestjs/common';
 import { type FastifyReply, type FastifyRequest } from 'fastify';
 import { InjectConfig } from '#controller';
-import { hasReason } from '#machinery';
+import { ignoring } from '#machinery';
 import { ApiServers } from '../cluster/api-servers';
 import { type SessionUser } from '../cluster/credentials';
 import { type DashboardConfig } from '../config';
@@ -37,12 +37,9 @@ export class SessionController {
   @Public()
   async read(@Req() { raw }: FastifyRequest, @Res({ passthrough: true }) reply: FastifyReply): Promise<object> {
     const session = await this.finder.find(raw);
-    try {
-      if (session !== undefined) return await this.describe(session);
-    } catch (error) {
-      // The token of the session has expired.
-      if (!hasReason(error, 'Unauthorized')) throw error;
-    }
+    // Unauthorized: the token of the session has expired.
+    const described = session && (await ignoring(this.describe(session), 'Unauthorized'));
+    if (described !== undefined) return described;
     void reply.code(401);
     return { oidc: this.config.oidc !== undefined };
   }

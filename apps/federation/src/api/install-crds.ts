@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, customResources, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, delay, hasReason } from '#machinery';
+import { type Clock, delay, ignoring } from '#machinery';
 
 const pollMs = 50;
 const patienceMs = 60_000;
@@ -24,12 +24,7 @@ export async function installCrds(
 async function install(client: ObjectClient, crd: CustomResourceDefinition): Promise<boolean> {
   const key = { namespace: '', name: crd.metadata?.name ?? '' };
   const options = { fieldManager: 'nestor-federation', force: true };
-  try {
-    return (
-      customResources(await client.patch(resources.customResourceDefinitions, key, 'apply', crd, options)).length > 0
-    );
-  } catch (error) {
-    if (hasReason(error, 'ServiceUnavailable', 'Timeout')) return false;
-    throw error;
-  }
+  const request = client.patch(resources.customResourceDefinitions, key, 'apply', crd, options);
+  const applied = await ignoring(request, 'ServiceUnavailable', 'Timeout');
+  return applied !== undefined && customResources(applied).length > 0;
 }

@@ -13,7 +13,7 @@ import {
   traceUrl,
 } from '#diagnosis';
 import { gather, type Gathered, type Unread } from '#diagnosis/gather';
-import { controllerOf, type DeepReadonly, hasReason, type KubernetesObject } from '#machinery';
+import { controllerOf, type DeepReadonly, ignoring, type KubernetesObject } from '#machinery';
 import { UserError } from '#terminal';
 import { type Target, TargetResolver } from './targets';
 
@@ -118,11 +118,8 @@ export class Inquiry {
     const { apiVersion, kind, name } = ref;
     const namespace = this.scope.allNamespaces ? undefined : ref.namespace;
     if (!this.scope.allNamespaces) {
-      try {
-        return [await this.client.get(resource, { namespace: namespace ?? '', name })];
-      } catch (error) {
-        if (!hasReason(error, 'NotFound')) throw error;
-      }
+      const exact = await ignoring(this.client.get(resource, { namespace: namespace ?? '', name }), 'NotFound');
+      if (exact !== undefined) return [exact];
     }
     const { items } = await this.client.list(resource, { namespace });
     const found = items

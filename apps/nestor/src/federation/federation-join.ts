@@ -2,7 +2,7 @@ import { type Resource, resources } from '#api';
 import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator, readCredentials, withCluster } from '#cluster';
-import { type DeepReadonly, delay, hasReason, isDns1123Label, type KubernetesObject, systemClock } from '#machinery';
+import { type DeepReadonly, delay, ignoring, isDns1123Label, type KubernetesObject, systemClock } from '#machinery';
 import { UserError } from '#terminal';
 import { noFederation } from './no-federation';
 
@@ -36,12 +36,8 @@ export async function joinFederation(name: string, options: JoinOptions): Promis
       `Warning: the federation connects to ${server} without a proxy or tls-server-name; the member is not ready unless that works.`,
     );
   await asAdministrator(options, async (client) => {
-    try {
-      await client.list(clusters, { limit: 1 });
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) throw new UserError(noFederation);
-      throw error;
-    }
+    if ((await ignoring(client.list(clusters, { limit: 1 }), 'NotFound')) === undefined)
+      throw new UserError(noFederation);
     const token = await withCluster(member, (remote) => createAccount(remote, memberAccount(name)));
     await storeCredentials(client, name, { token, caBundle: caPem });
     await apply(client, clusters, {

@@ -1,7 +1,7 @@
 import { type Cluster, clusters } from '#api/federation';
 import { type ObjectClient, type ObjectList } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, hasReason, ignoring } from '#machinery';
 import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
 import { noFederation } from './no-federation';
 
@@ -40,10 +40,7 @@ export async function unjoinFederation(name: string, options: AdministratorOptio
 }
 
 async function list(client: ObjectClient): Promise<ObjectList<DeepReadonly<Cluster>>> {
-  try {
-    return await client.list(clusters);
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) throw new UserError(noFederation);
-    throw error;
-  }
+  const members = await ignoring(client.list(clusters), 'NotFound');
+  if (members === undefined) throw new UserError(noFederation);
+  return members;
 }

@@ -1,7 +1,7 @@
 import { type ConfigMap, resources, type Secret } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator, isLocalCluster, isServerDirectory } from '#cluster';
-import { type DeepReadonly, formatTime, hasReason } from '#machinery';
+import { type DeepReadonly, formatTime, hasReason, ignoring } from '#machinery';
 import {
   type BootstrapToken,
   bootstrapTokens,
@@ -31,12 +31,8 @@ export async function createToken(
       ? await (await import('../../../server/index.js')).workerFlags(options.dataDir, server)
       : [];
     const secret = tokenSecret(token, options.ttl, options.description, Date.now());
-    try {
-      await client.create(resources.secrets, secret);
-    } catch (error) {
-      if (hasReason(error, 'AlreadyExists')) throw new UserError(`there is a token ${token.id} already`);
-      throw error;
-    }
+    const created = await ignoring(client.create(resources.secrets, secret), 'AlreadyExists');
+    if (created === undefined) throw new UserError(`there is a token ${token.id} already`);
     // Like `kubeadm token create --print-join-command`.
     const command = `nestor node join --server ${server} --token ${formatBootstrapToken(token)} --ca-hash ${publicKeyPin(caPem)}`;
     console.log([command, ...flags].join(' '));

@@ -1,6 +1,6 @@
 import { type ClusterRoleBinding, type Resource, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, hasReason, ignoring, isDns1123Subdomain } from '#machinery';
+import { type DeepReadonly, ignoring, isDns1123Subdomain } from '#machinery';
 import { UserError } from '#terminal';
 
 /** A role, and where it applies. */
@@ -94,12 +94,9 @@ export class Users {
     const home = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: HOME } } as const;
     await ignoring(client.create(resources.namespaces, home), 'AlreadyExists');
     const metadata = { namespace: HOME, name, labels: { [LABEL]: name } };
-    try {
-      await client.create(resources.serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
-    } catch (error) {
-      if (!hasReason(error, 'AlreadyExists')) throw error;
+    const request = client.create(resources.serviceAccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata });
+    if ((await ignoring(request, 'AlreadyExists')) === undefined)
       throw new UserError(`the name ${name} is taken; choose another, or run nestor user remove ${name} first`);
-    }
   }
 
   private async bindingFor(name: string, role: string, namespace: string | undefined): Promise<Binding> {

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
-import { type DeepReadonly, hasReason } from '#machinery';
+import { type DeepReadonly, ignoring } from '#machinery';
 import { isClaimOf, localPath, volumeAnnotations } from '#volumes';
 import { containersOf, type PodObject } from '../pod-model/pod-containers';
 import { persistentCsiVolume } from './csi/volume-request';
@@ -50,13 +50,8 @@ async function findClaim(
 ): Promise<Claim> {
   const { namespace = '', name: podName = '' } = pod.metadata ?? {};
   const name = source?.claimName ?? `${podName}-${volumeName}`;
-  let claim: Claim;
-  try {
-    claim = await client.get(resources.persistentVolumeClaims, { namespace, name });
-  } catch (error) {
-    if (hasReason(error, 'NotFound')) throw new Error(`persistentvolumeclaim "${name}" not found`);
-    throw error;
-  }
+  const claim = await ignoring(client.get(resources.persistentVolumeClaims, { namespace, name }), 'NotFound');
+  if (claim === undefined) throw new Error(`persistentvolumeclaim "${name}" not found`);
   if (source !== undefined || isClaimOf(claim, pod)) return claim;
   throw new Error(`PVC ${namespace}/${name} was not created for pod ${namespace}/${podName} (pod is not owner)`);
 }

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, type ClusterReport } from '#cluster';
-import { errorMessage, hasReason, systemClock } from '#machinery';
+import { errorMessage, ignoring, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type ClusterConfig, DatabaseOnDemand } from '../../../composition';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
@@ -91,13 +91,8 @@ export class OptionalServices {
   /** Another server may run it. A second one with its own database would have only some of the lines. */
   private hasLogService(): Promise<boolean> {
     return asAdministrator({ dataDir: this.local.directory.root }, async (client) => {
-      try {
-        await client.get(resources.apiServices, { namespace: '', name: 'v1alpha1.logs.nestor.dev' });
-        return true;
-      } catch (error) {
-        if (hasReason(error, 'NotFound')) return false;
-        throw error;
-      }
+      const key = { namespace: '', name: 'v1alpha1.logs.nestor.dev' };
+      return (await ignoring(client.get(resources.apiServices, key), 'NotFound')) !== undefined;
     });
   }
 }

@@ -6,7 +6,7 @@ import { forPodman } from './create-options';
 import { type DockerApi } from './docker-api';
 import { type Engine } from './engine';
 import { engineName } from './engine-version';
-import { statusOf } from './errors';
+import { ignoreNotFound } from './errors';
 import { keys } from './labels';
 import { framesOf } from './multiplexed';
 import { ignoreConflicts } from './purge-cluster';
@@ -195,8 +195,3 @@ const dockerPrivileges: HostConfig = {
   MaskedPaths: [],
   ReadonlyPaths: [],
 };
-
-function ignoreNotFound(error: unknown): undefined {
-  if (statusOf(error) !== 404) throw error;
-  return undefined;
-}

@@ -109,3 +109,8 @@ export function toPullError(image: string, error: unknown): Error {
 function matches(rule: Rule, status: number | undefined, message: string): boolean {
   return (rule.status === undefined || rule.status === status) && (rule.message?.test(message) ?? true);
 }
+
+export function ignoreNotFound(error: unknown): undefined {
+  if (statusOf(error) !== 404) throw error;
+  return undefined;
+}

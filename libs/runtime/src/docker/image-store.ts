@@ -3,7 +3,7 @@ import { type ImageCredentials, type ImageStatus, normalizeImage } from '#images
 import { type Clock, type Timer } from '#machinery';
 import { RuntimeError } from '../container-runtime';
 import { type Engine } from './engine';
-import { statusOf, toPullError } from './errors';
+import { ignoreNotFound, toPullError } from './errors';
 import { checkProgress } from './progress';
 
 /** A pull without progress for this long is cancelled, as in the dockershim. */
@@ -62,11 +62,7 @@ export class ImageStore {
   async remove(image: string): Promise<void> {
     if (normalizeImage(image) === undefined) return;
     await this.engine.call(async (docker) => {
-      try {
-        await docker.removeImage(image, { force: true });
-      } catch (error) {
-        if (statusOf(error) !== 404) throw error;
-      }
+      await docker.removeImage(image, { force: true }).catch(ignoreNotFound);
     }, 'invalid-argument');
   }
 

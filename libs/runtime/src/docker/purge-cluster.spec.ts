@@ -19,6 +19,7 @@ function engineWith(endpoints: Map<string, string>, running: readonly string[]) 
     }),
     inspectContainer: async (id: string) => {
       if (!running.includes(id)) throw refusal(404, `No such container: ${id}`);
+      return { Id: id };
     },
     disconnectFromNetwork: async (_network: string, name: string) => {
       for (const [id, Name] of endpoints) if (Name === name) endpoints.delete(id);

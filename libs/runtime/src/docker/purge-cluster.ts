@@ -5,7 +5,7 @@ import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
 import { isLocalImage } from '../local-image';
 import { type DockerApi } from './docker-api';
-import { messageOf, statusOf } from './errors';
+import { ignoreNotFound, messageOf, statusOf } from './errors';
 import { keys } from './labels';
 
 /** Something that the engine refuses to remove. */
@@ -101,13 +101,7 @@ async function disconnectStaleEndpoints(
 }
 
 async function containerExists(docker: DockerApi, id: string): Promise<boolean> {
-  try {
-    await docker.inspectContainer(id);
-    return true;
-  } catch (error) {
-    if (statusOf(error) === 404) return false;
-    throw error;
-  }
+  return (await docker.inspectContainer(id).catch(ignoreNotFound)) !== undefined;
 }
 
 /** The engine removes the control groups of containers, but not the parents that it created for them. systemd removes its own. */

@@ -1,7 +1,7 @@
 import { type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
-import { hasReason, type KubernetesObject } from '#machinery';
+import { hasReason, ignoring, type KubernetesObject } from '#machinery';
 
 const attempts = 6;
 
@@ -26,12 +26,7 @@ export async function ensureObject<T extends KubernetesObject>(
     } catch (error) {
       if (attempt >= attempts || !hasReason(error, 'NotFound', 'Conflict', 'AlreadyExists')) throw error;
       if (hasReason(error, 'NotFound')) {
-        try {
-          await client.create(resource, wanted as never);
-          return;
-        } catch (failure) {
-          if (!hasReason(failure, 'AlreadyExists')) throw failure;
-        }
+        if ((await ignoring(client.create(resource, wanted as never), 'AlreadyExists')) !== undefined) return;
       }
     }
   }

@@ -1,7 +1,7 @@
 import { ensureObject, publishService, sliceOf } from '#serving/announcer';
 import { type APIService, resources, type Service } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, hasReason } from '#machinery';
+import { type Clock, ignoring } from '#machinery';
 import { type ServedApi } from './api-registry';
 import { type ServerConfig } from './server-config';
 
@@ -85,13 +85,7 @@ export class ApiRegistration {
   }
 
   private async exists(name: string): Promise<boolean> {
-    try {
-      await this.client.get(resources.apiServices, { namespace: '', name });
-      return true;
-    } catch (error) {
-      if (hasReason(error, 'NotFound')) return false;
-      throw error;
-    }
+    return (await ignoring(this.client.get(resources.apiServices, { namespace: '', name }), 'NotFound')) !== undefined;
   }
 }
 
