@@ -1,4 +1,5 @@
 import { type RunCommand } from '#host-network';
+import { ignoreMissing } from '#process/host';
 import { type RunningComponent } from '#telemetry';
 import { type RunningNodeAgent } from './node-agent';
 import { type ShutdownPeriods } from './pods/worker/node-shutdown';
@@ -22,10 +23,6 @@ export function endPodsWithMachine(
 
 /** False without systemd. */
 async function isMachineStopping(run: RunCommand): Promise<boolean> {
-  try {
-    return (await run(['systemctl', 'is-system-running'])).stdout.trim() === 'stopping';
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
-    throw error;
-  }
+  const result = await run(['systemctl', 'is-system-running']).catch(ignoreMissing);
+  return result?.stdout.trim() === 'stopping';
 }

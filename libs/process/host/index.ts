@@ -1,6 +1,6 @@
 /** Files, programs and user IDs of the machine that this process runs on. */
 export { type DirectorySize, removeDirectory, measureDirectory } from './src/directory-trees';
-export { exists, ignoreMissing, ignoreCodes } from './src/files';
+export { exists, ignoreMissing, ignoreCodes, readOptional, inodeOf, readOptionalSync } from './src/files';
 export {
   type IdRange,
   type IdMaps,
@@ -19,6 +19,8 @@ export {
   hasProgram,
   findProgram,
   pathDirectories,
+  isProcessRunning,
 } from './src/run-program';
 export { RuntimeError, type RuntimeErrorCode } from './src/runtime-error';
 export { SupervisedProcess } from './src/supervised-process';
+export { unescapePath, mountsBelow, isWithin } from './src/mount-info';

@@ -1,6 +1,7 @@
 import { readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isProcessRunning } from '#process/host';
 
 const MAX_PAUSE_MS = 40;
 /** An older claim was left by a crash, and its process ID may have been reused. */
@@ -26,20 +27,10 @@ async function hasOtherClaim(prefix: string): Promise<boolean> {
   for (const name of await readdir(dirname(prefix))) {
     if (!name.startsWith(`${basename(prefix)}.`)) continue;
     const pid = Number(name.slice(basename(prefix).length + 1));
-    if (pid === process.pid || !isRunning(pid)) continue;
+    if (pid === process.pid || !isProcessRunning(pid)) continue;
     // The claim may have been withdrawn since.
     const claim = await stat(join(dirname(prefix), name)).catch(() => undefined);
     if (claim !== undefined && Date.now() - claim.mtimeMs < STALE_MS) return true;
   }
   return false;
-}
-
-/** Also true for a process of another user. */
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
 }

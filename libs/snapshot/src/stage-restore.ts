@@ -6,14 +6,13 @@ import {
   type ClusterIdentity,
   dataDirectory,
   type DataDirectory,
-  mountsBelow,
   rangesOfNamedClusters,
   readIdentity,
   restoreStoreMembers,
 } from '#cluster';
 import { canChown, LayerWriter, SpecialFiles } from '#images/tar';
 import { writeFileAtomically } from '#pki';
-import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { ignoreMissing, mountsBelow, removeDirectory, runProgram } from '#process/host';
 import { restoreSnapshot } from '#store';
 import { UserError } from '#terminal';
 import { type Manifest, readArchive } from './archive';

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readOptional } from '#process/host';
 
 /**
  * A URL for each server of the cluster. All servers use the same ports.
@@ -6,12 +6,7 @@ import { readFile } from 'node:fs/promises';
  * @param own the URL on this server, which comes first in the result
  */
 export async function readServerUrls(file: string, own: string): Promise<string[]> {
-  let servers: readonly { readonly address: string }[] = [];
-  try {
-    servers = JSON.parse(await readFile(file, 'utf8')) as typeof servers;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  }
+  const servers = JSON.parse((await readOptional(file)) ?? '[]') as readonly { readonly address: string }[];
   const { protocol, port } = new URL(own);
   return [...new Set([own, ...servers.map(({ address }) => `${protocol}//${address}${port && `:${port}`}`)])];
 }

@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dataDirectory, nameOf } from '#cluster';
 import { renameOver } from '#pki';
+import { ignoreMissing } from '#process/host';
 import { UserError } from '#terminal';
 import { KubeconfigDocument } from './kubeconfig-document';
 import fs from 'node:fs/promises';
@@ -67,10 +68,7 @@ async function readText(path: string): Promise<string> {
 }
 
 function statIfExists(path: string): Promise<Stats | undefined> {
-  return fs.stat(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-    return undefined;
-  });
+  return fs.stat(path).catch(ignoreMissing);
 }
 
 /** Unlike `realpath`, also for a link to a file that does not exist yet. Reading has failed before if the links form a loop. */

@@ -1,20 +1,16 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type KnownServers } from '#client';
 import { Semaphore } from '#machinery';
 import { writeFileAtomically } from '#pki';
+import { readOptional } from '#process/host';
 import { type Logger } from '#telemetry';
 
 const fileIn = (directory: string): string => join(directory, 'gateways');
 
 /** The URLs of the gateways that the cluster last reported to this node. The configured ones may have left the cluster since. */
 export async function readRememberedGateways(directory: string): Promise<string[]> {
-  try {
-    return (await readFile(fileIn(directory), 'utf8')).split('\n').filter((line) => URL.canParse(line));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+  const text = (await readOptional(fileIn(directory))) ?? '';
+  return text.split('\n').filter((line) => URL.canParse(line));
 }
 
 /** Saves the gateways now and after each change. */

@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Clock, type Timer } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { inodeOf } from '#process/host';
 import { type ContainerRuntime, type ContainerStatus, type PodIdentity } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -186,8 +186,4 @@ async function linkFile(source: string, file: string): Promise<void> {
   await fs.rm(temporary, { force: true });
   await fs.link(source, temporary);
   await fs.rename(temporary, file);
-}
-
-async function inodeOf(file: string): Promise<bigint | undefined> {
-  return (await fs.stat(file, { bigint: true }).catch(ignoreMissing))?.ino;
 }

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { ignoreMissing, mountsBelow as listedMountsBelow, removeDirectory, runProgram } from '#process/host';
 
 /** Runs mount(8). Requires root. */
 export async function mount(
@@ -22,13 +22,7 @@ export async function mountsBelow(directory: string): Promise<string[]> {
   const root = await withoutLinks(directory);
   // Not Linux, so nothing was mounted.
   const table = (await fs.readFile('/proc/self/mountinfo', 'utf8').catch(ignoreMissing)) ?? '';
-  const unescape = (text: string): string =>
-    text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
-  return table
-    .split('\n')
-    .map((line) => unescape(line.split(' ')[4] ?? ''))
-    .filter((point) => point === root || point.startsWith(`${root}/`))
-    .sort((a, b) => b.length - a.length);
+  return listedMountsBelow(table, root);
 }
 
 /** Detaches the topmost mount at `target`. Processes that use it keep it. */

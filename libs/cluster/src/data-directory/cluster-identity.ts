@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileAtomically } from '#pki';
 import { withHostMutex } from '#process';
+import { readOptional } from '#process/host';
 import {
   type AddressRanges,
   checkedPlan,
@@ -62,14 +62,9 @@ async function createIdentity(
 }
 
 export async function readIdentity(directory: DataDirectory): Promise<ClusterIdentity | undefined> {
-  try {
-    const text = await readFile(directory.clusterFile, 'utf8');
-    // Earlier versions left an empty file if the first start found the disk full.
-    return text === '' ? undefined : (JSON.parse(text) as ClusterIdentity);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
+  const text = (await readOptional(directory.clusterFile)) ?? '';
+  // Earlier versions left an empty file if the first start found the disk full.
+  return text === '' ? undefined : (JSON.parse(text) as ClusterIdentity);
 }
 
 export type RuntimeOption = 'auto' | 'docker' | 'native' | 'fake';

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { ignoreMissing } from '#process/host';
 import { type DataDirectory, defaultDataDirectory } from './data-directory';
 import { clustersFolder } from './directory-contents';
 
@@ -52,10 +53,7 @@ export function commandFor(directory: DataDirectory, command: string): string {
 /** The directories of the default cluster and of all named ones. They need not have a cluster. */
 export async function namedDirectories(env: NodeJS.ProcessEnv = process.env): Promise<string[]> {
   const home = defaultDataDirectory(env);
-  const names = await readdir(join(home, clustersFolder)).catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-    return [];
-  });
+  const names = (await readdir(join(home, clustersFolder)).catch(ignoreMissing)) ?? [];
   return [home, ...names.sort().map((name) => join(home, clustersFolder, name))];
 }
 

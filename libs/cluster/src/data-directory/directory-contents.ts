@@ -1,6 +1,7 @@
 import { type Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ignoreMissing } from '#process/host';
 
 /** The entries of a directory that the user has named, by who created them. */
 export interface DirectoryContents {
@@ -134,10 +135,5 @@ async function identityIn(directory: string): Promise<Identity> {
 }
 
 async function entriesOf(directory: string): Promise<Dirent[]> {
-  try {
-    return await readdir(directory, { withFileTypes: true });
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+  return (await readdir(directory, { withFileTypes: true }).catch(ignoreMissing)) ?? [];
 }

@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readOptional } from '#process/host';
 import { ask } from './control-socket';
 import { type DataDirectory } from './data-directory';
 import { isListening } from './local-socket';
@@ -10,7 +10,7 @@ const LISTEN_MS = 30_000;
 
 /** The running process that holds the lock on the data directory, if any. */
 export async function holderOf(directory: DataDirectory): Promise<ProcessIdentity | undefined> {
-  const content = await readLock(directory.lockFile);
+  const content = await readOptional(directory.lockFile);
   if (content === undefined || !(await isHeld(directory, content))) return undefined;
   return parse(content);
 }
@@ -34,15 +34,5 @@ function parse(content: string): ProcessIdentity | undefined {
   } catch {
     // The file is incomplete, so its writer never held the lock.
     return undefined;
-  }
-}
-
-/** The content of the lock file, or undefined if there is no file. */
-export async function readLock(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
   }
 }

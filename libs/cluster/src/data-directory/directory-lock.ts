@@ -2,8 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { renameOver } from '#pki';
 import { withHostMutex } from '#process';
+import { readOptional } from '#process/host';
 import { type DataDirectory } from './data-directory';
-import { isHeld, readLock } from './directory-holder';
+import { isHeld } from './directory-holder';
 import { identify } from './process-identity';
 
 /** This process holds the lock on the data directory until `release`. */
@@ -19,7 +20,7 @@ export interface DirectoryLock {
  */
 export function lockDirectory(directory: DataDirectory): Promise<DirectoryLock | undefined> {
   return withHostMutex(directory.root, async () => {
-    const theirs = await readLock(directory.lockFile);
+    const theirs = await readOptional(directory.lockFile);
     if (theirs !== undefined && (await isHeld(directory, theirs))) return undefined;
     const mine = `${JSON.stringify({ ...identify(process.pid), nonce: randomBytes(8).toString('hex') })}\n`;
     await replaceFile(directory.lockFile, mine);
@@ -30,7 +31,7 @@ export function lockDirectory(directory: DataDirectory): Promise<DirectoryLock |
 
 function release(directory: DataDirectory, mine: string): Promise<void> {
   return withHostMutex(directory.root, async () => {
-    if ((await readLock(directory.lockFile)) !== mine) return;
+    if ((await readOptional(directory.lockFile)) !== mine) return;
     await rm(directory.pidFile, { force: true });
     await rm(directory.lockFile, { force: true });
   });

@@ -1,16 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { runProgram } from '#process/host';
-
-/** Mount points at and below a directory, the deepest first, from the text of /proc/self/mountinfo (proc(5)). */
-export function mountsBelow(mountInfo: string, directory: string): string[] {
-  return mountInfo
-    .split('\n')
-    .map((line) => unescapePath(line.split(' ')[4] ?? ''))
-    .filter((path) => isWithin(path, directory))
-    .sort((a, b) => b.length - a.length);
-}
+import { isWithin, mountsBelow, runProgram, unescapePath } from '#process/host';
 
 /** Whether a mount shows one of the directories, or a part of one. Undefined if nothing is mounted on `mountPoint`. */
 export function isMountedFrom(
@@ -35,11 +26,6 @@ export function isMountedFrom(
   });
 }
 
-/** Also true for the directory itself. */
-export function isWithin(path: string, directory: string): boolean {
-  return directory === '/' || `${path}/`.startsWith(`${directory}/`);
-}
-
 /** Unmounts everything at and below a directory, such as memory-backed volumes and subPaths. @returns the mount points */
 export async function unmountTree(directory: string): Promise<string[]> {
   if (process.platform !== 'linux' || !existsSync(directory)) return [];
@@ -48,9 +34,4 @@ export async function unmountTree(directory: string): Promise<string[]> {
   const mounts = mountsBelow(await readFile('/proc/self/mountinfo', 'utf8'), root);
   for (const path of mounts) await runProgram('umount', ['-l', path]);
   return mounts;
-}
-
-/** Whitespace and backslashes in paths are escaped in octal. */
-export function unescapePath(path: string): string {
-  return path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
 }

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { isProcessRunning, readOptionalSync } from '#process/host';
 
 /** Identifies a process even if its pid is reused later. */
 export interface ProcessIdentity {
@@ -9,35 +9,16 @@ export interface ProcessIdentity {
 
 /** The identity of a running process. Undefined if no process has this pid. */
 export function identify(pid: number): ProcessIdentity | undefined {
-  if (process.platform !== 'linux') return isAlive(pid) ? { pid, startedAt: '' } : undefined;
-  const stat = readOptional(`/proc/${pid}/stat`);
+  if (process.platform !== 'linux') return isProcessRunning(pid) ? { pid, startedAt: '' } : undefined;
+  const stat = readOptionalSync(`/proc/${pid}/stat`);
   if (stat === undefined) return undefined;
   // proc(5): the command name, field 2, may contain spaces and parentheses; start time is field 22.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   if (fields[0] === 'Z' || fields[0] === 'X') return undefined;
-  const bootId = readOptional('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
+  const bootId = readOptionalSync('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
   return { pid, startedAt: `${bootId}/${fields[19]}` };
 }
 
 export function isSameProcess(identity: ProcessIdentity): boolean {
   return identify(identity.pid)?.startedAt === identity.startedAt;
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
-}
-
-function readOptional(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ESRCH') return undefined;
-    throw error;
-  }
 }

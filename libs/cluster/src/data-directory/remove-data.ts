@@ -3,9 +3,9 @@ import { existsSync, lstatSync, realpathSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { errorMessage } from '#machinery';
-import { removeDirectory } from '#process/host';
+import { isWithin, removeDirectory } from '#process/host';
 import { deletedPrefix } from './directory-contents';
-import { isWithin, unmountTree } from './mounts';
+import { unmountTree } from './mounts';
 import { describeVolumes, pathsIn, storedVolumes, volumeFolders } from './stored-volumes';
 
 /** The local volumes that may be deleted: all, or the ones with these names. */

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { blocksOverlap, isInCidr, nthAddress, requireIpv4Block } from '#network';
 import { hostAddresses, SettingsError } from '#process';
+import { readOptionalSync } from '#process/host';
 
 /** Address ranges and well-known addresses of a cluster on one machine. */
 export interface NetworkPlan {
@@ -166,14 +166,9 @@ function firstPodOctet(index: number, podPrefix: number): number {
  * `os.networkInterfaces` omits them.
  */
 function routedNetworks(): string[] {
-  let table: string;
-  try {
-    table = readFileSync('/proc/net/route', 'utf8');
-  } catch (error) {
-    // Not Linux.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
-    throw error;
-  }
+  const table = readOptionalSync('/proc/net/route');
+  // Not Linux.
+  if (table === undefined) return [];
   // The second column is the network, in hexadecimal, its last byte first.
   return [...table.matchAll(/^\S+\t([0-9A-F]{8})\t/gm)].map(([, hex = '']) =>
     [...Buffer.from(hex, 'hex')].reverse().join('.'),

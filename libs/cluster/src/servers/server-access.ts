@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type KeyPair } from '#pki';
+import { readOptionalSync } from '#process/host';
 import { type ServerAddress, type ServerDirectory } from './server-directory';
 import { storeUrl } from './server-ports';
 
@@ -26,13 +27,7 @@ export function storeAddressOf(
 
 /** The last known servers, this one first. */
 export function readKnownServers({ serversFile }: ServerDirectory, self: ServerAddress): ServerAddress[] {
-  let known: readonly ServerAddress[] = [];
-  try {
-    known = JSON.parse(readFileSync(serversFile, 'utf8')) as ServerAddress[];
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-  }
-  return withSelfFirst(known, self);
+  return withSelfFirst(JSON.parse(readOptionalSync(serversFile) ?? '[]') as ServerAddress[], self);
 }
 
 export function withSelfFirst(servers: readonly ServerAddress[], { name, address }: ServerAddress): ServerAddress[] {

@@ -1,4 +1,5 @@
-import { access, mkdir, open } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, delay } from '#machinery';
 import { type CertificateRequest, keepPki, readPrivateFile, writeFileAtomically } from '#pki';
@@ -43,7 +44,7 @@ export async function stateInStoreMembers(
   directory: DataDirectory,
   options: MemberStateOptions,
 ): Promise<ClusterState> {
-  if (!(await hasStoreMembers(directory)) && (await exists(directory.store))) {
+  if (!(await hasStoreMembers(directory)) && existsSync(directory.store)) {
     throw new UserError(
       `the cluster in ${directory.root} was created without --ha, which cannot be changed; create another one with --ha and --data-dir, or delete it with nestor down --purge`,
     );
@@ -168,11 +169,4 @@ type MemberPorts = Omit<LocalMember, 'directory' | 'reserveFile'>;
 async function choosePorts(): Promise<readonly MemberPorts[]> {
   const ports = await freePorts(2 * NAMES.length);
   return NAMES.map((name, index) => ({ name, clientPort: ports[2 * index]!, peerPort: ports[2 * index + 1]! }));
-}
-
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }

@@ -1,4 +1,5 @@
-import { access, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { systemClock } from '#machinery';
 import { connectOperator, type ConnectTls, StoreError, type StoreOperator } from '#store';
 import { UserError } from '#terminal';
@@ -44,7 +45,7 @@ export async function findMembers(options: StoreConnectionOptions): Promise<Stor
   }
   const members = await storeMemberAccess(directory);
   if (members !== undefined) return { endpoints: members.endpoints, ...(await readTls(members, members.endpoints)) };
-  return (await exists(directory.trio)) ? { endpoints: trioEndpoints } : undefined;
+  return existsSync(directory.trio) ? { endpoints: trioEndpoints } : undefined;
 }
 
 /** Reads the files of `--ca-file`, `--cert-file` and `--key-file`. @param prefix of the option names in errors */
@@ -135,13 +136,6 @@ async function read(file: string): Promise<string> {
   return readFile(file, 'utf8').catch((error: unknown) => {
     throw toUserError(error);
   });
-}
-
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** The members of `nestor store trio` have etcd's ports with a leading digit: 12379, 22379, 32379 for clients. */

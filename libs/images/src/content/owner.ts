@@ -1,17 +1,11 @@
-import { readFileSync } from 'node:fs';
+import { readOptionalSync } from '#process/host';
 
 /**
  * The start time of a process, which distinguishes it from a later one with the same ID (field 22 of /proc/pid/stat, proc(5)).
  */
 function startOf(pid: number | 'self'): string | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT' || code === 'ESRCH') return undefined;
-    throw error;
-  }
+  const stat = readOptionalSync(`/proc/${pid}/stat`);
+  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
 }
 
 /** The suffix of the names of files that belong to this process. */

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Semaphore } from '#machinery';
-import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { ignoreCodes, ignoreMissing, removeDirectory, runProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { isOwned, ownerSuffix } from '../content/owner';
 import { type ImageLimits } from '../options';
@@ -217,12 +217,8 @@ export class LayerStore {
     await fs.writeFile(path.join(home, 'layer.json'), JSON.stringify(record), { mode: 0o600 });
     // One syncfs(2) instead of thousands of fsync(2). Node has no API for it.
     if (this.options.isDurable) await runProgram('sync', ['--file-system', home]);
-    try {
-      await fs.rename(home, this.home(record.chainId));
-    } catch (error) {
-      // Another process has created the same layer.
-      if (!['ENOTEMPTY', 'EEXIST'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
-    }
+    // Another process may have created the same layer.
+    await fs.rename(home, this.home(record.chainId)).catch(ignoreCodes('ENOTEMPTY', 'EEXIST'));
   }
 
   private home(chainId: string): string {

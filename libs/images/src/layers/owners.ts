@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { hasId, type IdRange, parseIdMap } from '#process/host';
+import { hasId, type IdRange, parseIdMap, readOptionalSync } from '#process/host';
 
 const users = idsOf('uid_map');
 const groups = idsOf('gid_map');
@@ -10,11 +9,7 @@ export function canChown({ uid, gid }: { readonly uid: number; readonly gid: num
 }
 
 function idsOf(map: 'uid_map' | 'gid_map'): readonly IdRange[] {
-  try {
-    return parseIdMap(readFileSync(`/proc/self/${map}`, 'utf8'));
-  } catch (error) {
-    // Not Linux, so there are no user namespaces.
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [{ inside: 0, outside: 0, count: 2 ** 32 }];
-    throw error;
-  }
+  const text = readOptionalSync(`/proc/self/${map}`);
+  // Only Linux has the file, and user namespaces.
+  return text === undefined ? [{ inside: 0, outside: 0, count: 2 ** 32 }] : parseIdMap(text);
 }

@@ -113,3 +113,13 @@ function isExecutable(file: string): boolean {
     return false;
   }
 }
+
+/** Also true for a process of another user. */
+export function isProcessRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EPERM';
+  }
+}

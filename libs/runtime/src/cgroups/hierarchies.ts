@@ -1,5 +1,6 @@
 import { access, constants, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { unescapePath } from '#process/host';
 
 /** The mount points of the cgroup file systems: a single one with cgroup v2, one for each controller with v1. */
 export type CgroupHierarchies =
@@ -44,7 +45,7 @@ export function parseHierarchies(mountinfo: string): CgroupHierarchies {
   let unified: string | undefined;
   for (const line of mountinfo.split('\n')) {
     const [before = '', after = ''] = line.split(' - ');
-    const mountPoint = unescape(before.split(' ')[4] ?? '');
+    const mountPoint = unescapePath(before.split(' ')[4] ?? '');
     const [type, , options = ''] = after.split(' ');
     if (type === 'cgroup2') unified ??= mountPoint;
     if (type === 'cgroup') for (const controller of options.split(',')) mountPoints[controller] ??= mountPoint;
@@ -52,9 +53,4 @@ export function parseHierarchies(mountinfo: string): CgroupHierarchies {
   return unified !== undefined && Object.keys(mountPoints).length === 0
     ? { version: 2, mountPoint: unified }
     : { version: 1, mountPoints };
-}
-
-/** Decodes octal escapes, which mountinfo uses for white space and backslashes. */
-function unescape(text: string): string {
-  return text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
 }

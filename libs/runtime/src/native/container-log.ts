@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { open, stat, type FileHandle } from 'node:fs/promises';
+import { open, type FileHandle } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type Clock, delay } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing, inodeOf } from '#process/host';
 import { type LogOptions } from '../container-runtime';
 import { olderLogs } from './log-rotation';
 
@@ -154,10 +154,6 @@ async function filesAfter(file: string, known: bigint | undefined): Promise<LogF
     for (const one of here.slice(0, after)) await one.close();
     if (!isMoved) return here.slice(after);
   }
-}
-
-async function inodeOf(name: string): Promise<bigint | undefined> {
-  return (await stat(name, { bigint: true }).catch(ignoreMissing))?.ino;
 }
 
 /** Splits the content of consecutive files into lines without their newlines. */

@@ -1,5 +1,6 @@
 import { mkdir, symlink } from 'node:fs/promises';
 import path from 'node:path';
+import { ignoreCodes } from '#process/host';
 import { RuntimeError } from '../container-runtime';
 import { type Step } from './launcher/encode-steps';
 import { mountFlags } from './launcher/kernel-flags';
@@ -35,11 +36,7 @@ export async function mountRoot(
 
 /** Succeeds if the link exists, as after an interrupted start. */
 async function linkTo(target: string, link: string): Promise<void> {
-  try {
-    await symlink(target, link);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-  }
+  await symlink(target, link).catch(ignoreCodes('EEXIST'));
 }
 
 /** Mounts the tmpfs for a pod's /dev/shm, with Docker's default size. */

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing, inodeOf } from '#process/host';
 import { rotatedLogs } from '#runtime';
 
 /** A file of the log. Its name is the position at which it begins. */
@@ -131,15 +131,6 @@ export class LogFiles {
     // A file without content has the same position as its successor, which takes its place.
     if (last?.start === start) this.segments.pop();
     this.segments.push({ start, path: file, inode });
-  }
-}
-
-async function inodeOf(file: string): Promise<bigint | undefined> {
-  try {
-    return (await fs.stat(file, { bigint: true })).ino;
-  } catch (error) {
-    ignoreMissing(error as NodeJS.ErrnoException);
-    return undefined;
   }
 }
 

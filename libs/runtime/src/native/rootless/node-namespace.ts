@@ -1,15 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, open, readdir, readFile, readlink, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, readdir, readlink, rename, rm, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
 import {
   idMapArguments,
   type IdMaps,
-  ignoreMissing,
   ignoreCodes,
   ownIds,
+  readOptional,
   type User,
   withSubordinateIds,
 } from '#process/host';
@@ -191,8 +191,4 @@ function recordOf(directory: string, suffix = ''): string {
 async function readRecord(directory: string): Promise<Holder | undefined> {
   const text = await readOptional(recordOf(directory));
   return text === undefined ? undefined : (JSON.parse(text) as Holder);
-}
-
-async function readOptional(file: string): Promise<string | undefined> {
-  return readFile(file, 'utf8').catch(ignoreMissing);
 }
