@@ -63,7 +63,7 @@ export { chargeValidation, validationStopped, withValidationBudget } from './src
 export { aggregate, field, formatFieldError } from './src/field-errors';
 export { type FieldError } from './src/field-error';
 export { FieldPath } from './src/field-path';
-export { type FieldRequirement, fieldsMatch, parseFieldSelector } from './src/field-selector';
+export { type FieldRequirement, fieldsMatch, parseFieldSelector, tryFieldSelector } from './src/field-selector';
 export { compareText, goQuote, goValue } from './src/go-text';
 export { utf8HeaderValue } from './src/header-value';
 export { goJsonKind } from './src/go-types';
@@ -92,6 +92,8 @@ export {
   labelsMatcher,
   matchNothing,
   parseLabelSelector,
+  goSelector,
+  tryLabelSelector,
 } from './src/label-selector';
 export { validateLabelName, validateLabels, validateLabelSelector } from './src/label-validation';
 export { appendTo, getOrCreate, groupBy } from './src/maps';

@@ -42,3 +42,14 @@ function unescapeValue(value: string): string {
 export function fieldsMatch(requirements: readonly FieldRequirement[], valueOf: (field: string) => string): boolean {
   return requirements.every(({ field, negated, value }) => (valueOf(field) === value) !== negated);
 }
+
+/** Undefined if the selector is absent, empty or invalid. */
+export function tryFieldSelector(text: string | null): FieldRequirement[] | undefined {
+  if (text === null || text === '') return undefined;
+  try {
+    return parseFieldSelector(text);
+  } catch (error) {
+    if (error instanceof SelectorError) return undefined;
+    throw error;
+  }
+}

@@ -109,3 +109,26 @@ export function labelSelectorMatcher(selector: DeepReadonly<LabelSelector> | und
 export function labelsMatcher(labels: Labels): LabelMatcher {
   return matcher(Object.entries(labels).map(([key, value]) => ({ key, operator: '=', values: [value] })));
 }
+
+/** Returns undefined for an invalid selector. Without a selector the matcher matches nothing. */
+export function tryLabelSelector(selector: DeepReadonly<LabelSelector> | undefined): LabelMatcher | undefined {
+  try {
+    return labelSelectorMatcher(selector);
+  } catch (error) {
+    if (error instanceof SelectorError) return undefined;
+    throw error;
+  }
+}
+
+/** A selector as upstream's messages show it: `%+v` of Go's `*metav1.LabelSelector`. */
+export function goSelector(selector: DeepReadonly<LabelSelector> | undefined): string {
+  if (selector === undefined) return 'nil';
+  const labels = Object.entries(selector.matchLabels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+  const expressions = (selector.matchExpressions ?? []).map(
+    ({ key, operator, values = [] }) =>
+      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
+  );
+  const map = labels.map(([key, value]) => `${key}: ${value},`).join('');
+  const list = `[]LabelSelectorRequirement{${expressions.join('')}}`;
+  return `&LabelSelector{MatchLabels:map[string]string{${map}},MatchExpressions:${list},}`;
+}

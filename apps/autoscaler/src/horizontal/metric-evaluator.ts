@@ -10,6 +10,7 @@ import {
 } from '#api';
 import {
   type DeepReadonly,
+  goSelector,
   type LabelMatcher,
   errorMessage,
   formatQuantity,
@@ -17,7 +18,6 @@ import {
   parseQuantity,
   quantityOf,
 } from '#machinery';
-import { selectorText } from './selector-text';
 import { withPrefix } from './error-messages';
 import { type MetricsApi } from './metrics-api';
 import { type ResourceMetricSource } from './pod-metrics';
@@ -163,7 +163,7 @@ export class MetricEvaluator {
     { metric, target }: DeepReadonly<V2ExternalMetricSource>,
     state: TargetPods,
   ): Promise<Evaluation> {
-    const source = `${state.namespace}/${metric.name}/${selectorText(metric.selector)}`;
+    const source = `${state.namespace}/${metric.name}/${goSelector(metric.selector)}`;
     const usage = await withPrefix(`unable to get external metric ${source}: `, () =>
       this.api.externalValue(metric, state.namespace),
     );
@@ -190,7 +190,7 @@ function evaluateValue(
 }
 
 function externalName({ name, selector }: DeepReadonly<V2ExternalMetricSource['metric']>): string {
-  return `external metric ${name}(${selectorText(selector)})`;
+  return `external metric ${name}(${goSelector(selector)})`;
 }
 
 function milli(text = '0'): bigint {

@@ -1,6 +1,6 @@
 import { type CustomResourceDefinition, customResources, type Namespace, type Resource, resources } from '#api';
 import { type Informer, type InformerFactory, type Lister } from '#controller';
-import { type DeepReadonly, type KubernetesObject, labelSelectorMatcher, SelectorError } from '#machinery';
+import { type DeepReadonly, type KubernetesObject, tryLabelSelector } from '#machinery';
 import { gatewayController, type GatewayObjects } from '../rules/gateway/gateway-rules';
 import { ReferenceGrants } from '../rules/gateway/reference-grants';
 import {
@@ -129,12 +129,7 @@ export class GatewayApi {
 
 /** An invalid selector selects nothing. */
 function matches(selector: object, labels: Readonly<Record<string, string>>): boolean {
-  try {
-    return labelSelectorMatcher(selector).matches(labels);
-  } catch (error) {
-    if (error instanceof SelectorError) return false;
-    throw error;
-  }
+  return tryLabelSelector(selector)?.matches(labels) ?? false;
 }
 
 export function isOwnClass({ spec }: DeepReadonly<GatewayClass>): boolean {

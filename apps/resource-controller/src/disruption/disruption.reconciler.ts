@@ -1,4 +1,4 @@
-import { type LabelSelector, type Pod, type PodDisruptionBudget, resources } from '#api';
+import { type Pod, type PodDisruptionBudget, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type EventRecorder,
@@ -14,9 +14,9 @@ import {
 } from '#controller';
 import {
   type Clock,
+  goSelector,
   type Stored,
   controllerOf,
-  type DeepReadonly,
   errorMessage,
   hasReason,
   keyOf,
@@ -143,17 +143,4 @@ export class DisruptionReconciler implements Reconciler<PodDisruptionBudget> {
       .list(metadata.namespace ?? '')
       .filter(({ spec }) => labelSelectorMatcher(spec?.selector).matches(metadata.labels ?? {}));
   }
-}
-
-/** A selector as Go prints it. */
-function goSelector(selector: DeepReadonly<LabelSelector> | undefined): string {
-  if (selector === undefined) return 'nil';
-  const labels = Object.entries(selector.matchLabels ?? {})
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, value]) => `${key}: ${value},`);
-  const expressions = (selector.matchExpressions ?? []).map(
-    ({ key, operator, values = [] }) =>
-      `LabelSelectorRequirement{Key:${key},Operator:${operator},Values:[${values.join(' ')}],},`,
-  );
-  return `&LabelSelector{MatchLabels:map[string]string{${labels.join('')}},MatchExpressions:[]LabelSelectorRequirement{${expressions.join('')}},}`;
 }

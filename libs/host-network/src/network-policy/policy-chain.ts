@@ -4,10 +4,9 @@ import {
   type DeepReadonly,
   type LabelMatcher,
   type LabelSelector,
-  labelSelectorMatcher,
   matchEverything,
   matchNothing,
-  SelectorError,
+  tryLabelSelector,
 } from '#machinery';
 import { type IpFamily, nftIdentifier, type NftSet } from '#network';
 import { addressRanges } from './address-ranges';
@@ -61,13 +60,8 @@ export function acceptRules(
 }
 
 export function selectorOf(selector: DeepReadonly<LabelSelector> | undefined): LabelMatcher {
-  try {
-    return labelSelectorMatcher(selector);
-  } catch (error) {
-    // The API refuses such selectors.
-    if (error instanceof SelectorError) return matchNothing;
-    throw error;
-  }
+  // The API refuses invalid selectors.
+  return tryLabelSelector(selector) ?? matchNothing;
 }
 
 function peerMatches(

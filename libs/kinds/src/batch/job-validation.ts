@@ -6,6 +6,7 @@ import {
   FieldPath,
   isConditionTrue,
   isDns1123Label,
+  tryLabelSelector,
   validateLabelSelector,
 } from '#machinery';
 import { hostNameWarnings, warnAt } from '../common/warnings';
@@ -14,7 +15,7 @@ import { podTemplateWarnings } from '../pods/pod-warnings';
 import { domainPrefixedPath, immutable, nonNegative, oneOf, sameValue } from '../validation/checks';
 import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
-import { matcherOf, validateMatch } from '../workloads/template-validation';
+import { validateMatch } from '../workloads/template-validation';
 import { generatedLabels } from './generated-labels';
 import { validateFailurePolicy } from './job-failure-policy-validation';
 import { validateSuccessPolicy } from './job-success-policy-validation';
@@ -51,7 +52,7 @@ function validateJob({ spec: own }: DeepReadonly<Job>): FieldError[] {
   const selector = spec.child('selector');
   if (own.selector === undefined) errors.push(field.required(selector));
   else errors.push(...validateLabelSelector(own.selector, selector));
-  const matcher = matcherOf(own.selector);
+  const matcher = tryLabelSelector(own.selector);
   if (matcher !== undefined) {
     errors.push(...validateMatch(matcher, own.selector === undefined, own.template, template));
   }
@@ -74,7 +75,7 @@ function validateGeneratedSelector({ metadata, spec: own }: DeepReadonly<Job>, o
       const [path, text] = [template.child('metadata', 'labels').key(key), `must be '${value}'`];
       return Object.hasOwn(labels, key) ? field.invalid(path, labels, text) : field.required(path, text);
     });
-  if (matcherOf(own.selector)?.matches(generated) === false) {
+  if (tryLabelSelector(own.selector)?.matches(generated) === false) {
     errors.push(field.invalid(spec.child('selector'), own.selector, '`selector` not auto-generated'));
   }
   return errors;

@@ -1,5 +1,5 @@
 import { type PodTemplateSpec, type StatefulSet, type StatefulSetSpec, type Volume } from '#api';
-import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
+import { type DeepReadonly, field, type FieldError, FieldPath, tryLabelSelector } from '#machinery';
 import { fractionWarnings } from '../common/warnings';
 import { validateClaimSpec } from '../pods/claim-spec-validation';
 import { validateTemplateMetadata } from '../pods/pod-validation';
@@ -9,7 +9,6 @@ import { goStruct } from '../validation/go-struct';
 import { type Validation } from '../validation/validation';
 import { atMostAll, validateIntOrPercent } from './int-or-percent-validation';
 import {
-  matcherOf,
   newTemplateWarnings,
   type TemplateRules,
   validateLongRunning,
@@ -131,7 +130,7 @@ function podTemplateOf(own: Spec): DeepReadonly<PodTemplateSpec> | undefined {
 }
 
 function validateMatchOnly(own: Spec): FieldError[] {
-  const matcher = matcherOf(own?.selector);
+  const matcher = tryLabelSelector(own?.selector);
   if (matcher === undefined) return [field.invalid(spec.child('selector'), own?.selector, '')];
   return [
     ...validateMatch(matcher, own?.selector === undefined, own?.template, template),

@@ -6,8 +6,7 @@ import {
   type FieldPath,
   type LabelMatcher,
   type LabelSelector,
-  labelSelectorMatcher,
-  SelectorError,
+  tryLabelSelector,
   validateLabelSelector,
 } from '#machinery';
 import { validatePodTemplate } from '../pods/pod-validation';
@@ -45,7 +44,7 @@ export function validateSelectedTemplate(
   path: FieldPath,
   rules: TemplateRules,
 ): FieldError[] {
-  const matcher = matcherOf(selector);
+  const matcher = tryLabelSelector(selector);
   if (matcher === undefined) {
     // The selector's own errors are enough for a DaemonSet.
     if (rules.isSelectorOptional === true) return [];
@@ -71,16 +70,6 @@ export function validateLongRunning(template: Template, place: FieldPath, kind: 
     errors.push(field.forbidden(place.child('spec', 'activeDeadlineSeconds'), text));
   }
   return errors;
-}
-
-/** Returns undefined for an invalid selector. Without a selector the matcher matches nothing. */
-export function matcherOf(selector: Selector): LabelMatcher | undefined {
-  try {
-    return labelSelectorMatcher(selector);
-  } catch (error) {
-    if (error instanceof SelectorError) return undefined;
-    throw error;
-  }
 }
 
 export function validateMatch(

@@ -1,6 +1,6 @@
 import { type AuthorizationQuery, authorizerValue, resourceCheckValue } from '#cel';
 import { type UserInfo } from '#kinds';
-import { parseFieldSelector, SelectorError } from '#machinery';
+import { parseFieldSelector, tryFieldSelector } from '#machinery';
 import { type Authorizer } from '../../auth/authz/attributes';
 import { type AdmissionRequest } from '../admission';
 
@@ -32,11 +32,6 @@ function serviceAccountUser({ namespace, name }: { readonly namespace: string; r
 
 /** Selectors that cannot be parsed count as absent, as in requests. */
 function selectorOf(text: string): { readonly fieldSelector?: ReturnType<typeof parseFieldSelector> } {
-  if (text === '') return {};
-  try {
-    return { fieldSelector: parseFieldSelector(text) };
-  } catch (error) {
-    if (error instanceof SelectorError) return {};
-    throw error;
-  }
+  const fieldSelector = tryFieldSelector(text);
+  return fieldSelector === undefined ? {} : { fieldSelector };
 }

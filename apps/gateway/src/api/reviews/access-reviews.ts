@@ -5,11 +5,10 @@ import {
   type FieldRequirement,
   type KubernetesObject,
   type ObjectMeta,
-  SelectorError,
   badRequest,
   field,
   invalid,
-  parseFieldSelector,
+  tryFieldSelector,
 } from '#machinery';
 import { type Attributes, type Authorizer } from '../../auth/authz/attributes';
 import { nodeNameOf } from '../../auth/authz/node/node-name';
@@ -188,12 +187,7 @@ function attributesOf(
  * restricted.
  */
 function requirementsOf({ rawSelector = '', requirements = [] }: FieldSelectorAttributes): FieldRequirement[] {
-  try {
-    if (rawSelector !== '') return parseFieldSelector(rawSelector);
-  } catch (error) {
-    if (error instanceof SelectorError) return [];
-    throw error;
-  }
+  if (rawSelector !== '') return tryFieldSelector(rawSelector) ?? [];
   return requirements.flatMap(({ key, operator, values = [] }) =>
     values.length === 1 && (operator === 'In' || operator === 'NotIn')
       ? [{ field: key, negated: operator === 'NotIn', value: values[0] ?? '' }]

@@ -1,5 +1,5 @@
 import { type UserInfo } from '#kinds';
-import { type FieldRequirement, SelectorError, parseFieldSelector } from '#machinery';
+import { type FieldRequirement, tryFieldSelector } from '#machinery';
 import { type RequestInfo } from '../../core/request/request-info';
 
 /** The attributes of a request that authorization depends on. */
@@ -31,7 +31,8 @@ export interface Authorizer {
 const verbsOnMany = new Set(['list', 'watch', 'deletecollection']);
 
 export function attributesOf(user: UserInfo, info: RequestInfo, query: URLSearchParams): Attributes {
-  const fieldSelector = verbsOnMany.has(info.verb) ? selectorOf(query.get('fieldSelector')) : undefined;
+  // Selectors that cannot be parsed count as absent here. The handler rejects them.
+  const fieldSelector = verbsOnMany.has(info.verb) ? tryFieldSelector(query.get('fieldSelector')) : undefined;
   return {
     user,
     verb: info.verb,
@@ -44,17 +45,6 @@ export function attributesOf(user: UserInfo, info: RequestInfo, query: URLSearch
     path: info.path,
     ...(fieldSelector === undefined ? {} : { fieldSelector }),
   };
-}
-
-/** Selectors that cannot be parsed count as absent here. The handler rejects them. */
-function selectorOf(text: string | null): readonly FieldRequirement[] | undefined {
-  if (text === null || text === '') return undefined;
-  try {
-    return parseFieldSelector(text);
-  } catch (error) {
-    if (error instanceof SelectorError) return undefined;
-    throw error;
-  }
 }
 
 /** The `Authorizer` that decides about all requests. RBAC alone is `RbacAuthorizer`. */
