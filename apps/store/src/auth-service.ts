@@ -1,9 +1,7 @@
-import { authpb, type authService, type etcdserverpb } from '#protocols/etcd';
+import { authpb, type authService, type etcdserverpb, keyBytes, keyOf } from '#protocols/etcd';
 import { authErrors, type AuthRequest, type Permission, type StoreAdministration, StoreError } from '#store';
 import { type Call } from './call';
 import { type Member } from './member';
-import { keyOf } from './requests';
-import { keyBytes } from './responses';
 import { type UnaryMethods } from './served-method';
 
 export function authMethods(member: Member, administration: StoreAdministration): UnaryMethods<typeof authService> {

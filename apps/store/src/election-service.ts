@@ -1,10 +1,9 @@
-import { type electionService, type v3electionpb } from '#protocols/etcd';
+import { type electionService, keyBytes, keyOf, type v3electionpb } from '#protocols/etcd';
 import { type Key, type KeyValue, type KeyValueStore, type PutRequest } from '#store';
 import { withUnknownErrorCode, claim, concurrencyErrors, prefixRangeEnd, oldest, waitUntilOldest } from './concurrency';
 import { eventsOf } from './event-queue';
 import { type Member } from './member';
-import { keyOf } from './requests';
-import { keyBytes, toKeyValue } from './responses';
+import { toKeyValue } from './responses';
 import { type StreamingMethods, type UnaryMethods } from './served-method';
 
 export function electionMethods(member: Member): UnaryMethods<typeof electionService> {

@@ -1,8 +1,6 @@
-import { type lockService } from '#protocols/etcd';
+import { keyBytes, keyOf, type lockService } from '#protocols/etcd';
 import { withUnknownErrorCode, claim, concurrencyErrors, waitUntilOldest } from './concurrency';
 import { type Member } from './member';
-import { keyOf } from './requests';
-import { keyBytes } from './responses';
 import { type UnaryMethods } from './served-method';
 
 export function lockMethods(member: Member): UnaryMethods<typeof lockService> {

@@ -1,4 +1,4 @@
-import { etcdserverpb } from '#protocols/etcd';
+import { compareResults, compareTargets, etcdserverpb, keyOf, sortOrders, sortTargets } from '#protocols/etcd';
 import {
   type Compare,
   type DeleteRangeRequest,
@@ -11,10 +11,6 @@ import {
 } from '#store';
 
 /** Converts etcd's request messages to requests of the store. What etcd rejects is rejected. */
-
-export function keyOf(bytes: Uint8Array): Key {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
-}
 
 /** Clamps numbers beyond 2^53, which no revision reaches. */
 function toNumber(value: bigint): number {
@@ -30,21 +26,9 @@ function rangeEndOf({ rangeEnd }: { rangeEnd: Uint8Array }): { rangeEnd?: Key } 
   return rangeEnd.length === 0 ? {} : { rangeEnd: keyOf(rangeEnd) };
 }
 
-const { RangeRequest_SortOrder, RangeRequest_SortTarget, Compare_CompareResult, Compare_CompareTarget } = etcdserverpb;
+const sortTargetNames = namesByNumber(sortTargets);
 
-const sortTargets: Readonly<Partial<Record<number, NonNullable<RangeRequest['sort']>['target']>>> = {
-  [RangeRequest_SortTarget.KEY]: 'key',
-  [RangeRequest_SortTarget.VERSION]: 'version',
-  [RangeRequest_SortTarget.CREATE]: 'create',
-  [RangeRequest_SortTarget.MOD]: 'mod',
-  [RangeRequest_SortTarget.VALUE]: 'value',
-};
-
-const sortOrders: Readonly<Partial<Record<number, NonNullable<RangeRequest['sort']>['order']>>> = {
-  [RangeRequest_SortOrder.NONE]: 'none',
-  [RangeRequest_SortOrder.ASCEND]: 'ascend',
-  [RangeRequest_SortOrder.DESCEND]: 'descend',
-};
+const sortOrderNames = namesByNumber(sortOrders);
 
 export function fromRange(request: etcdserverpb.RangeRequest): RangeRequest {
   return {
@@ -64,8 +48,8 @@ export function fromRange(request: etcdserverpb.RangeRequest): RangeRequest {
 }
 
 function sortOf({ sortOrder, sortTarget }: etcdserverpb.RangeRequest): Pick<RangeRequest, 'sort'> {
-  const target = sortTargets[sortTarget];
-  const order = sortOrders[sortOrder];
+  const target = sortTargetNames[sortTarget];
+  const order = sortOrderNames[sortOrder];
   if (target === undefined || order === undefined) {
     throw new StoreError('invalid-argument', 'etcdserver: invalid sort option');
   }
@@ -106,24 +90,13 @@ function fromOperation({ request }: etcdserverpb.RequestOp): RequestOp {
   }
 }
 
-const compareResults: Readonly<Partial<Record<number, Compare['result']>>> = {
-  [Compare_CompareResult.EQUAL]: 'equal',
-  [Compare_CompareResult.GREATER]: 'greater',
-  [Compare_CompareResult.LESS]: 'less',
-  [Compare_CompareResult.NOT_EQUAL]: 'not-equal',
-};
+const compareResultNames = namesByNumber(compareResults);
 
-const compareTargets: Readonly<Partial<Record<number, Compare['target']>>> = {
-  [Compare_CompareTarget.VERSION]: 'version',
-  [Compare_CompareTarget.CREATE]: 'create',
-  [Compare_CompareTarget.MOD]: 'mod',
-  [Compare_CompareTarget.VALUE]: 'value',
-  [Compare_CompareTarget.LEASE]: 'lease',
-};
+const compareTargetNames = namesByNumber(compareTargets);
 
 function fromCompare(compare: etcdserverpb.Compare): Compare {
-  const target = compareTargets[compare.target];
-  const result = compareResults[compare.result];
+  const target = compareTargetNames[compare.target];
+  const result = compareResultNames[compare.result];
   if (target === undefined || result === undefined) throw new StoreError('invalid-argument', 'unknown comparison');
   return { key: keyOf(compare.key), ...rangeEndOf(compare), target, result, operand: operandOf(target, compare) };
 }
@@ -159,4 +132,8 @@ export function fromLeaseTtl(ttl: bigint): number {
 export function fromStartRevision(revision: bigint): number {
   // etcd treats a negative revision as a compacted one.
   return revision < 0n ? 1 : toNumber(revision);
+}
+
+function namesByNumber<Name extends string>(numbers: Readonly<Record<Name, number>>): Partial<Record<number, Name>> {
+  return Object.fromEntries(Object.entries<number>(numbers).map(([name, number]) => [number, name as Name]));
 }

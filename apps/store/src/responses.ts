@@ -1,7 +1,6 @@
-import { type etcdserverpb, mvccpb } from '#protocols/etcd';
+import { type etcdserverpb, keyBytes, mvccpb } from '#protocols/etcd';
 import {
   type DeleteRangeResponse,
-  type Key,
   type KeyValue,
   type PutResponse,
   type RangeResponse,
@@ -13,10 +12,6 @@ import {
 /** Converts the store's responses to etcd's messages. */
 
 type Header = etcdserverpb.ResponseHeader;
-
-export function keyBytes(key: Key): Uint8Array {
-  return Buffer.from(key, 'latin1');
-}
 
 export function toKeyValue(kv: KeyValue): mvccpb.KeyValue {
   return {

@@ -1,9 +1,9 @@
-import { type kvService, type leaseService } from '#protocols/etcd';
+import { keyBytes, type kvService, type leaseService } from '#protocols/etcd';
 import { type KeyValueStore } from '#store';
 import { type Member } from './member';
 import { fromCompaction, fromDeleteRange, fromLeaseTtl, fromPut, fromRange, fromTxn } from './requests';
 import { EncodableRange } from './range-response';
-import { keyBytes, toDeleteRange, toPut, toTxn } from './responses';
+import { toDeleteRange, toPut, toTxn } from './responses';
 import { type UnaryMethods } from './served-method';
 
 export function kvMethods(member: Member): UnaryMethods<typeof kvService> {

@@ -32,3 +32,4 @@ export const lockService = grpcService(LockDefinition);
 export const electionService = grpcService(ElectionDefinition);
 export const healthService = grpcService(HealthDefinition);
 export const maintenanceService = grpcService(MaintenanceDefinition);
+export { keyOf, keyBytes, sortTargets, sortOrders, compareResults, compareTargets } from './src/conversions';

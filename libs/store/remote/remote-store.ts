@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { type MethodDefinition } from '@grpc/grpc-js';
-import { type etcdserverpb, kvService, leaseService, maintenanceService } from '#protocols/etcd';
+import { type etcdserverpb, keyOf, kvService, leaseService, maintenanceService } from '#protocols/etcd';
 import { delay } from '#machinery';
 import { type ConnectStoreOptions } from '../src/connect-options';
 import { storeErrors } from '../src/errors';
@@ -28,7 +28,7 @@ import { Connections } from './connections';
 import { keepAlive } from './keep-alive';
 import { RemoteWatch } from './remote-watch';
 import { toDeleteRange, toPut, toRange, toTxn } from './requests';
-import { fromDeleteRange, fromPut, fromRange, fromTxn, keyOf } from './responses';
+import { fromDeleteRange, fromPut, fromRange, fromTxn } from './responses';
 import { type Failure, failureOf } from './status';
 
 const DEFAULT_REQUEST_TIMEOUT_MS = 5_000;

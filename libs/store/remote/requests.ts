@@ -1,8 +1,7 @@
-import { etcdserverpb } from '#protocols/etcd';
+import { compareResults, compareTargets, etcdserverpb, keyBytes, sortOrders, sortTargets } from '#protocols/etcd';
 import {
   type Compare,
   type DeleteRangeRequest,
-  type Key,
   type PutRequest,
   type RangeRequest,
   type RequestOp,
@@ -11,26 +10,6 @@ import {
 } from '../src/key-value-store';
 
 /** Converts validated requests to etcd's messages. */
-
-export function keyBytes(key: Key | undefined): Uint8Array {
-  return Buffer.from(key ?? '', 'latin1');
-}
-
-const { RangeRequest_SortOrder, RangeRequest_SortTarget, Compare_CompareResult, Compare_CompareTarget } = etcdserverpb;
-
-const sortTargets = {
-  key: RangeRequest_SortTarget.KEY,
-  version: RangeRequest_SortTarget.VERSION,
-  create: RangeRequest_SortTarget.CREATE,
-  mod: RangeRequest_SortTarget.MOD,
-  value: RangeRequest_SortTarget.VALUE,
-};
-
-const sortOrders = {
-  none: RangeRequest_SortOrder.NONE,
-  ascend: RangeRequest_SortOrder.ASCEND,
-  descend: RangeRequest_SortOrder.DESCEND,
-};
 
 export function toRange(request: RangeRequest): etcdserverpb.RangeRequest {
   const { sort } = request;
@@ -86,21 +65,6 @@ function toOperation(operation: RequestOp): etcdserverpb.RequestOp {
       return { request: { $case: 'requestTxn', requestTxn: toTxn(operation.request) } };
   }
 }
-
-const compareResults = {
-  equal: Compare_CompareResult.EQUAL,
-  greater: Compare_CompareResult.GREATER,
-  less: Compare_CompareResult.LESS,
-  'not-equal': Compare_CompareResult.NOT_EQUAL,
-};
-
-const compareTargets = {
-  version: Compare_CompareTarget.VERSION,
-  create: Compare_CompareTarget.CREATE,
-  mod: Compare_CompareTarget.MOD,
-  value: Compare_CompareTarget.VALUE,
-  lease: Compare_CompareTarget.LEASE,
-};
 
 function toCompare(compare: Compare): etcdserverpb.Compare {
   return {

@@ -1,8 +1,7 @@
-import { type etcdserverpb, mvccpb } from '#protocols/etcd';
+import { type etcdserverpb, keyOf, mvccpb } from '#protocols/etcd';
 import { detachValue } from '../src/detach-value';
 import {
   type DeleteRangeResponse,
-  type Key,
   type KeyValue,
   type PutResponse,
   type RangeResponse,
@@ -13,10 +12,6 @@ import {
 } from '../src/key-value-store';
 
 /** Converts etcd's messages to our responses. */
-
-export function keyOf(bytes: Uint8Array): Key {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
-}
 
 export function fromKeyValue(kv: mvccpb.KeyValue): KeyValue {
   return detachValue({

@@ -1,9 +1,9 @@
-import { etcdserverpb } from '#protocols/etcd';
+import { etcdserverpb, keyOf } from '#protocols/etcd';
 import { type Clock, type Timer } from '#machinery';
 import { type KeyRange, type KeyValueStore, StoreError, type WatchRequest } from '#store';
 import { type Member } from '../member';
 import { type StoreServerMetrics } from '../metrics';
-import { fromStartRevision, keyOf } from '../requests';
+import { fromStartRevision } from '../requests';
 import { codeName, statusOf } from '../status';
 import { Outbox } from './outbox';
 import { ServedWatch } from './served-watch';
