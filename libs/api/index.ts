@@ -14,6 +14,7 @@ export {
   allVerbs,
   formatGroupVersion,
   parseGroupVersion,
+  groupVersionPath,
 } from './src/resource';
 export { customResources, storedVersion } from './src/custom-resources';
 export { allResources, findKind, resources } from './src/resources';

@@ -35,3 +35,4 @@ export {
   textIn,
 } from './src/parse-kubeconfig';
 export { createKubeconfigClient, KubeconfigConnection } from './src/kubeconfig-connection';
+export { expandGenerateName } from './src/generate-name';

@@ -64,12 +64,21 @@ export { aggregate, field, formatFieldError } from './src/field-errors';
 export { type FieldError } from './src/field-error';
 export { FieldPath } from './src/field-path';
 export { type FieldRequirement, fieldsMatch, parseFieldSelector, tryFieldSelector } from './src/field-selector';
-export { compareText, goQuote, goValue } from './src/go-text';
+export { compareText, goQuote, goValue, goConnectErrors, shortEscapes } from './src/go-text';
 export { utf8HeaderValue } from './src/header-value';
 export { goJsonKind } from './src/go-types';
 export { type IntOrString, scaledValue } from './src/int-or-string';
 export { applyJsonPatch, type JsonPatchResult, jsonPatchSteps } from './src/json-patch';
-export { copyJson, isObject, isSameList, jsonEquals, type JsonObject, setOwn } from './src/json-tree';
+export {
+  copyJson,
+  isObject,
+  isSameList,
+  jsonEquals,
+  type JsonObject,
+  setOwn,
+  sortKeys,
+  isStringList,
+} from './src/json-tree';
 export { JsonSyntaxError } from './src/json-reader';
 export { decodeFrozenJson, decodeJson, encodeJson, type ParsedText } from './src/json-text';
 export { parseJson } from './src/parse-json';
@@ -149,6 +158,7 @@ export {
   subtractQuantities,
   wholeValue,
   zeroQuantity,
+  formatQuantities,
 } from './src/quantity';
 export { DecodeError } from './src/scalars';
 export {
@@ -159,6 +169,7 @@ export {
   type ScalarSchema,
   type Schema,
   type StructSchema,
+  struct,
 } from './src/schema';
 export { ApiError, type Status, type StatusReason, hasReason, ignoring } from './src/status';
 export { applyStrategicMergePatch } from './src/strategic-merge';

@@ -16,7 +16,7 @@ export {
   parseAddress,
   parseBlock,
 } from './src/address-block';
-export { nftIdentifier, type NftOptions, nftTableName } from './src/compile-nft';
+export { nftIdentifier, type NftOptions, nftTableName, digest } from './src/compile-nft';
 export { computeServiceRules, type ServiceRulesCache, type ServiceRulesOptions } from './src/compute-service-rules';
 export {
   addressOfFamily,
@@ -63,7 +63,13 @@ export {
   overlayMtu,
   type OverlayState,
 } from './src/overlay-changes';
-export { type Backend, type Decision, type RuleSet, type ServicePortRule } from './src/service-rules';
+export {
+  type Backend,
+  type Decision,
+  type RuleSet,
+  type ServicePortRule,
+  transportProtocols,
+} from './src/service-rules';
 export { ServiceTable } from './src/service-table';
 export { renderUdpFrontends, udpFrontends } from './src/udp-frontends';
 export { ingressService, isIngressSlice } from './src/ingress-ports';

@@ -1,4 +1,4 @@
-export { alignColumns, bytes } from './src/columns';
+export { alignColumns, bytes, countOf } from './src/columns';
 export { ChildExit, UserError, withInterruption } from './src/command-exit';
 export { type OutputOptions, printJson, reserveStandardOutput } from './src/output';
 export { ProgressLine } from './src/progress-line';

@@ -1,5 +1,5 @@
 import { type Node } from '#api';
-import { appendTo, type DeepReadonly } from '#machinery';
+import { appendTo, compareText, type DeepReadonly } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { type PodView, targetNode } from './daemon-pod';
 import { type Placement, type PlacementRule } from './placement';
@@ -39,12 +39,7 @@ function scheduledAndOldestFirst(a: PodView, b: PodView): number {
   const isScheduled = ({ spec }: PodView): number => (spec?.nodeName ? 1 : 0);
   return (
     isScheduled(b) - isScheduled(a) ||
-    compare(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp) ||
-    compare(a.metadata?.name, b.metadata?.name)
+    compareText(a.metadata?.creationTimestamp, b.metadata?.creationTimestamp) ||
+    compareText(a.metadata?.name, b.metadata?.name)
   );
-}
-
-function compare(a = '', b = ''): number {
-  if (a === b) return 0;
-  return a < b ? -1 : 1;
 }

@@ -25,13 +25,11 @@ export function chain(handlers: readonly Handler[]): (request: DnsRequest) => Pr
     (index: number) =>
     async (request: DnsRequest): Promise<DnsResponse> => {
       const handler = handlers[index];
-      return handler === undefined ? refused : handler(request, () => from(index + 1)(request));
+      return handler === undefined ? refusedBy('') : handler(request, () => from(index + 1)(request));
     };
   return from(0);
 }
 
-const refused: DnsResponse = {
-  by: '',
-  kind: 'records',
-  records: { rcode: 'REFUSED', isAuthoritative: false, answers: [] },
-};
+export function refusedBy(by: string): DnsResponse {
+  return { by, kind: 'records', records: { rcode: 'REFUSED', isAuthoritative: false, answers: [] } };
+}

@@ -1,4 +1,4 @@
-import { busSettings, type SettingsTable, wiring } from '#process';
+import { busSettings, extensionServerSettings, type SettingsTable, wiring } from '#process';
 
 /** Settings from the environment. */
 export const settings = {
@@ -25,11 +25,6 @@ export const settings = {
       absent: "listen address, or the machine's first address",
       help: 'address on which pods reach this server',
     },
-    REPLICA: {
-      kind: 'string',
-      optional: true,
-      absent: 'host name',
-      help: 'unique name of this replica, which must stay the same after a restart',
-    },
+    REPLICA: extensionServerSettings.REPLICA,
   }),
 } as const satisfies SettingsTable;

@@ -75,16 +75,15 @@ function compile(term: DeepReadonly<PodAffinityTerm>, pod: DeepReadonly<Pod>): A
     ...(term.namespaceSelector === undefined
       ? {}
       : { namespaceSelector: labelSelectorMatcher(term.namespaceSelector) }),
-    selector: labelSelectorMatcher(withMatchLabelKeys(term, pod)),
+    selector: labelSelectorMatcher(withMatchLabelKeys(term, pod.metadata?.labels)),
   };
 }
 
-/** Adds the incoming pod's values of `matchLabelKeys` and `mismatchLabelKeys` as requirements (KEP-3633). */
-function withMatchLabelKeys(
+/** Adds the incoming pod's values of `matchLabelKeys` and `mismatchLabelKeys` as requirements (KEP-3243, KEP-3633). */
+export function withMatchLabelKeys(
   term: DeepReadonly<PodAffinityTerm>,
-  pod: DeepReadonly<Pod>,
+  labels: Readonly<Record<string, string>> = {},
 ): DeepReadonly<PodAffinityTerm>['labelSelector'] {
-  const labels = pod.metadata?.labels ?? {};
   const requirement = (operator: string) => (key: string) =>
     labels[key] === undefined ? [] : [{ key, operator, values: [labels[key]] }];
   const extra = [

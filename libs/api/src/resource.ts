@@ -132,3 +132,8 @@ export function subresource(
 ): SubresourceDefinition {
   return group === undefined ? { name, kind, verbs } : { name, kind, group, version, verbs };
 }
+
+/** `/api/v1` or `/apis/<group>/<version>`. */
+export function groupVersionPath(group: string, version: string): string {
+  return group === '' ? `/api/${version}` : `/apis/${formatGroupVersion(group, version)}`;
+}

@@ -1,5 +1,5 @@
 import { type Bus } from '#bus';
-import { type Clock, jsonEquals, type Timer } from '#machinery';
+import { type Clock, isStringList, jsonEquals, type Timer } from '#machinery';
 import { type Logger } from '#telemetry';
 import { createBusClient } from './bus-client';
 
@@ -32,8 +32,8 @@ export class KnownServers {
   /** Takes the lists from a gateway's response. Their order is no change: each gateway names its own server first. */
   update(response: unknown): void {
     const { servers, gateways } = response as { servers?: unknown; gateways?: unknown };
-    if (!isTexts(servers) || servers.length === 0) return;
-    const reported = isTexts(gateways) ? gateways : [];
+    if (!isStringList(servers) || servers.length === 0) return;
+    const reported = isStringList(gateways) ? gateways : [];
     if (isSameSet(servers, this.brokers) && isSameSet(reported, this.gateways)) return;
     this.brokers = servers;
     this.gateways = reported;
@@ -66,8 +66,4 @@ export class KnownServers {
 
 function isSameSet(a: readonly string[], b: readonly string[]): boolean {
   return jsonEquals(a.toSorted(), b.toSorted());
-}
-
-function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((entry) => typeof entry === 'string');
 }

@@ -1,9 +1,9 @@
-import { type ResourceDefinition } from '#api';
+import { groupVersionPath, type ResourceDefinition } from '#api';
 import { type ObjectKey } from '#machinery';
 
 /** `/api/v1/namespaces/default/pods`, `/apis/apps/v1/deployments` (all namespaces). */
 export function collectionPath({ group, version, namespaced, plural }: ResourceDefinition, namespace = ''): string {
-  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
+  const root = groupVersionPath(group, version);
   return namespaced && namespace !== ''
     ? `${root}/namespaces/${encodeURIComponent(namespace)}/${plural}`
     : `${root}/${plural}`;

@@ -1,6 +1,6 @@
 /** Go's formats for values. Error messages of the API contain them, and clients match on the messages. */
 
-const shortEscapes: Readonly<Record<string, string>> = {
+export const shortEscapes: Readonly<Record<string, string>> = {
   '\x07': '\\a',
   '\b': '\\b',
   '\f': '\\f',
@@ -54,6 +54,14 @@ export function goNumber(value: number | bigint): string {
 }
 
 /** Orders strings by code units, whatever the locale. For ASCII that is Go's order, by bytes. */
-export function compareText(a: string, b: string): number {
+export function compareText(a = '', b = ''): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
+
+/** Go's texts for system errors. */
+export const goConnectErrors: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connect: connection refused',
+  EHOSTUNREACH: 'connect: no route to host',
+  ENETUNREACH: 'connect: network is unreachable',
+  ETIMEDOUT: 'connect: connection timed out',
+};

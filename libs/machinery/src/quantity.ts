@@ -226,3 +226,7 @@ export function roundQuantityUp(quantity: Quantity, exponent: number): Quantity 
   if (quantity.nanos % unit === 0n && quantity.text !== undefined && !quantity.text.includes('.')) return quantity;
   return { nanos: divideUp(quantity.nanos, unit) * unit, format: quantity.format };
 }
+
+export function formatQuantities(amounts: Iterable<readonly [string, Quantity]>): Record<string, string> {
+  return Object.fromEntries([...amounts].map(([name, amount]) => [name, formatQuantity(amount)]));
+}

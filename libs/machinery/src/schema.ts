@@ -94,3 +94,8 @@ export interface ListSchema {
   /** For `map` lists: the fields whose values identify an element. */
   readonly mapKeys?: readonly string[];
 }
+
+export function struct(name: string, fields: Readonly<Record<string, Schema>>): StructSchema {
+  const described = Object.entries(fields).map(([field, schema]) => [field, { schema, description: '' }] as const);
+  return { type: 'struct', name, description: '', fields: Object.fromEntries(described) };
+}

@@ -1,3 +1,4 @@
+import { childSchema } from './apply/typed';
 import { goQuote, shorten } from './go-text';
 import { JsonMembers, type JsonNode } from './json-reader';
 import { isObject } from './json-tree';
@@ -29,7 +30,7 @@ export function strictErrorsOf(root: JsonNode, schema?: Schema): string[] {
         }
         if (seen.has(key)) report('duplicate', childPath);
         seen.add(key);
-        visit(child, memberType(type, key), childPath);
+        visit(child, childSchema(type, key), childPath);
       }
     } else if (typeof node === 'object' && node !== null) {
       const items = type?.type === 'list' ? type.items : undefined;
@@ -38,12 +39,6 @@ export function strictErrorsOf(root: JsonNode, schema?: Schema): string[] {
   };
   visit(root, schema, '');
   return [...errors];
-}
-
-function memberType(type: Schema | undefined, key: string): Schema | undefined {
-  if (type?.type === 'map') return type.values;
-  if (type?.type !== 'struct') return undefined;
-  return Object.hasOwn(type.fields, key) ? type.fields[key]?.schema : type.others;
 }
 
 /**

@@ -240,7 +240,7 @@ export function nftIdentifier(name: string): string {
   return /^[a-z0-9./-]{1,90}$/.test(name) ? name : `${name.replace(/[^a-z0-9./-]/g, '_').slice(0, 70)}-${digest(name)}`;
 }
 
-function digest(text: string): string {
+export function digest(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 

@@ -11,18 +11,12 @@ import {
 import { parseBlock } from './address-block';
 import { addressOfFamily, type IpFamily } from './ip';
 import { serviceNameLabel } from './labels';
-import { type RuleSet, type ServicePortRule, type TransportProtocol } from './service-rules';
+import { type RuleSet, type ServicePortRule, transportProtocols } from './service-rules';
 
 /** Services with this label are handled by another proxy. */
 const PROXY_NAME_LABEL = 'service.kubernetes.io/service-proxy-name';
 /** EndpointSlices with this label are only for DNS. */
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
-
-const protocols: ReadonlyMap<string, TransportProtocol> = new Map([
-  ['TCP', 'tcp'],
-  ['UDP', 'udp'],
-  ['SCTP', 'sctp'],
-]);
 
 export interface ServiceRulesOptions {
   /** The IP family of the addresses in the rules. Default: IPv4. */
@@ -105,7 +99,7 @@ function ruleOf(
   options: CandidateOptions,
 ): ServicePortRule[] {
   const { name = '', port, nodePort, protocol: upperProtocol = 'TCP' } = servicePort;
-  const protocol = protocols.get(upperProtocol);
+  const protocol = transportProtocols.get(upperProtocol);
   if (protocol === undefined || !isPort(port)) return [];
 
   const balancer = (status?.loadBalancer?.ingress ?? [])

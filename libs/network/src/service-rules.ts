@@ -53,3 +53,9 @@ export interface ServicePortRule {
   /** `externalTrafficPolicy: Local`: external traffic keeps its source address. */
   readonly keepsExternalSource: boolean;
 }
+
+export const transportProtocols: ReadonlyMap<string, TransportProtocol> = new Map([
+  ['TCP', 'tcp'],
+  ['UDP', 'udp'],
+  ['SCTP', 'sctp'],
+]);

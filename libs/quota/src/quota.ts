@@ -3,6 +3,7 @@ import {
   addQuantities,
   compareQuantities,
   type DeepReadonly,
+  formatQuantities,
   formatQuantity,
   type GroupResource,
   type KubernetesObject,
@@ -114,10 +115,10 @@ export function chargeQuota(quota: Quota, { resource, object, old, isUnlimited, 
     .sort();
   if (exceeded.length > 0 && isUnlimited !== true) {
     const list = (amounts: Amounts): string => exceeded.map((limit) => `${limit}=${amounts[limit] ?? '0'}`).join(',');
-    const cause = `exceeded quota: ${name}, requested: ${list(texts(requested))}, used: ${list(used)}, limited: ${list(hard)}`;
+    const cause = `exceeded quota: ${name}, requested: ${list(formatQuantities(requested))}, used: ${list(used)}, limited: ${list(hard)}`;
     return { type: 'refused', cause };
   }
-  return { type: 'charged', used: { ...used, ...texts(next) } };
+  return { type: 'charged', used: { ...used, ...formatQuantities(next) } };
 }
 
 /** Whether an update lowers what an object uses of a quota. The gateway only adds, so the usage must be counted again. */
@@ -150,8 +151,4 @@ export function increase(usage: Usage, before: Usage, names: readonly string[]):
     if (added.nanos > 0n) result.set(name, added);
   }
   return result;
-}
-
-function texts(usage: Usage): Record<string, string> {
-  return Object.fromEntries([...usage].map(([name, amount]) => [name, formatQuantity(amount)]));
 }

@@ -1,4 +1,4 @@
-import { type APIResource } from '#api';
+import { type APIResource, groupVersionPath } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type GroupKind, type GroupResource, goQuote, hasReason, ignoring } from '#machinery';
 
@@ -53,7 +53,7 @@ export class Discovery {
     isWanted: (resource: Pick<APIResource, 'name' | 'kind'>) => boolean,
   ): Promise<ServedKind | undefined> {
     for (const version of group === '' ? ['v1'] : await this.versionsOf(group)) {
-      const { resources = [] } = await this.read<ResourceList>(versionPath(group, version));
+      const { resources = [] } = await this.read<ResourceList>(groupVersionPath(group, version));
       const found = resources.find((resource) => !resource.name.includes('/') && isWanted(resource));
       if (found === undefined) continue;
       const { name: plural, kind, singularName } = found;
@@ -83,9 +83,4 @@ export class Discovery {
     }
     return document as Promise<T>;
   }
-}
-
-/** `/apis/apps/v1` */
-export function versionPath(group: string, version: string): string {
-  return group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
 }

@@ -1,4 +1,4 @@
-import { type V2CrossVersionObjectReference, type V2MetricIdentifier, parseGroupVersion } from '#api';
+import { groupVersionPath, type V2CrossVersionObjectReference, type V2MetricIdentifier, parseGroupVersion } from '#api';
 import { type ObjectClient, withQuery } from '#client';
 import {
   ApiError,
@@ -12,7 +12,7 @@ import {
   parseQuantity,
   durationMs,
 } from '#machinery';
-import { type Discovery, versionPath } from './discovery';
+import { type Discovery } from './discovery';
 import { withPrefix } from './error-messages';
 import { type PodMetric, type PodMetrics, type ResourceMetricQuery, type ResourceMetricSource } from './pod-metrics';
 
@@ -132,7 +132,7 @@ export class MetricsApi implements ResourceMetricSource {
     const version = served.find((candidate) => customVersions.includes(candidate));
     if (version === undefined) throw new Error(`no custom metrics API (${customGroup}) registered`);
     const query = { labelSelector: pods?.toString(), metricLabelSelector: labelSelectorMatcher(selector).toString() };
-    const path = `${versionPath(customGroup, version)}/${place.path}/${encodeURIComponent(name)}`;
+    const path = `${groupVersionPath(customGroup, version)}/${place.path}/${encodeURIComponent(name)}`;
     return this.read(withQuery(path, query), place.request);
   }
 

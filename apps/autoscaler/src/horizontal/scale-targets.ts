@@ -1,7 +1,7 @@
-import { type Scale, type V2CrossVersionObjectReference, parseGroupVersion } from '#api';
+import { groupVersionPath, type Scale, type V2CrossVersionObjectReference, parseGroupVersion } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, hasReason } from '#machinery';
-import { type Discovery, versionPath } from './discovery';
+import { type Discovery } from './discovery';
 
 /** An object that autoscalers scale, as its `scale` subresource shows it. */
 export interface ScaleTarget {
@@ -21,7 +21,7 @@ export class ScaleTargets {
   async get(namespace: string, reference: DeepReadonly<V2CrossVersionObjectReference>): Promise<ScaleTarget> {
     const { apiVersion = '', kind, name } = reference;
     const { group, version, plural } = await this.discovery.find({ group: parseGroupVersion(apiVersion).group, kind });
-    const collection = `${versionPath(group, version)}/namespaces/${encodeURIComponent(namespace)}/${plural}`;
+    const collection = `${groupVersionPath(group, version)}/namespaces/${encodeURIComponent(namespace)}/${plural}`;
     const path = `${collection}/${encodeURIComponent(name)}/scale`;
     return { path, scale: await this.read(path) };
   }

@@ -1,10 +1,10 @@
-import { timingSafeEqual } from 'node:crypto';
 import { type IncomingMessage } from 'node:http';
 import { type CanActivate, createParamDecorator, type ExecutionContext, Injectable, SetMetadata } from '@nestjs/common';
 import { Reflector } from '@nestjs/core';
 import { type FastifyRequest } from 'fastify';
 import { InjectConfig } from '#controller';
 import { type ApiError, forbidden, unauthorized } from '#machinery';
+import { secretsEqual } from '#pki';
 import { type DashboardConfig } from '../config';
 import { isSameOrigin } from './origin';
 import { type Session } from './session';
@@ -41,7 +41,7 @@ export class SessionGuard implements CanActivate {
     if (this.reflector.getAllAndOverride(PUBLIC, [context.getHandler(), context.getClass()])) return true;
     const session = await this.finder.find(raw);
     if (session === undefined) throw unauthorized();
-    if (isChange && !isEqual(raw.headers['x-csrf-token'], session.csrfToken)) {
+    if (isChange && !secretsEqual(String(raw.headers['x-csrf-token']), session.csrfToken)) {
       throw refused("the header x-csrf-token is not the session's csrfToken");
     }
     sessions.set(raw, session);
@@ -51,9 +51,4 @@ export class SessionGuard implements CanActivate {
 
 function refused(cause: string): ApiError {
   return forbidden({ group: '', resource: '' }, '', cause);
-}
-
-function isEqual(given: string | readonly string[] | undefined, expected: string): boolean {
-  const [a, b] = [Buffer.from(String(given)), Buffer.from(expected)];
-  return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -1,5 +1,5 @@
 import { type Clock, getOrCreate } from '#machinery';
-import { type DnsResponse, type Handler } from '../handler';
+import { type Handler, refusedBy } from '../handler';
 import { type Upstream } from '../upstream';
 import { type Query } from '../wire/query';
 
@@ -59,7 +59,7 @@ export function forward(options: ForwardOptions): Handler {
   return async ({ query, transport, source }) => {
     const key = `${transport} ${keyOf(query)}`;
     const isShared = exchanges.has(key);
-    if ((!isShared && exchanges.size >= maxExchanges) || !waiting.enter(source)) return refused;
+    if ((!isShared && exchanges.size >= maxExchanges) || !waiting.enter(source)) return refusedBy('forward');
     try {
       const pending = getOrCreate(exchanges, key, () =>
         ask(query.message, transport).finally(() => exchanges.delete(key)),
@@ -103,9 +103,3 @@ function keyOf({ message, name, question }: Query): string {
   const typeClassAndRest = message.toString('latin1', 12 + question.length - 4);
   return `${message.toString('latin1', 2, 12)}${name} ${typeClassAndRest}`;
 }
-
-const refused: DnsResponse = {
-  by: 'forward',
-  kind: 'records',
-  records: { rcode: 'REFUSED', isAuthoritative: false, answers: [] },
-};

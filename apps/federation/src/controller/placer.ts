@@ -18,7 +18,7 @@ import { manifestFor } from '../overrides/manifest';
 import { type Counts } from '../placement/divide';
 import { isLost } from '../members/taints';
 import { nextStep } from '../placement/next-step';
-import { schedule, type Schedule } from '../placement/schedule';
+import { nameOf, schedule, type Schedule } from '../placement/schedule';
 import { type Bindings, type Placed, placedOf } from './bindings';
 import { type CopiesService } from './copies.service';
 import { type ObjectReference } from './object-reference';
@@ -290,10 +290,6 @@ function missingOverrides({ policy, overrides, template }: PlaceOptions): string
 
 function isReady({ status }: DeepReadonly<Cluster>): boolean {
   return isConditionTrue(status, 'Ready');
-}
-
-function nameOf({ metadata }: DeepReadonly<Cluster>): string {
-  return metadata?.name ?? '';
 }
 
 function areEqual(a: Counts, b: Counts): boolean {

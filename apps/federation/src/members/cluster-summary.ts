@@ -3,7 +3,7 @@ import { type ClusterStatus } from '#api/federation';
 import {
   addQuantities,
   type DeepReadonly,
-  formatQuantity,
+  formatQuantities,
   isConditionTrue,
   parseQuantity,
   type Quantity,
@@ -39,15 +39,14 @@ export class ClusterSummary {
     const { totalNum, readyNum } = this;
     return {
       nodeSummary: { totalNum, readyNum },
-      resourceSummary: { allocatable: formatted(this.allocatable), allocated: formatted(this.allocated) },
+      resourceSummary: {
+        allocatable: formatQuantities([...this.allocatable].sort()),
+        allocated: formatQuantities([...this.allocated].sort()),
+      },
     };
   }
 }
 
 function add(totals: Map<string, Quantity>, name: string, amount: Quantity): void {
   totals.set(name, addQuantities(totals.get(name) ?? zeroQuantity, amount));
-}
-
-function formatted(amounts: ReadonlyMap<string, Quantity>): Record<string, string> {
-  return Object.fromEntries([...amounts].sort().map(([name, amount]) => [name, formatQuantity(amount)]));
 }

@@ -141,6 +141,6 @@ function withoutEmpty(counts: Counts): Counts {
   return new Map([...counts].filter(([, count]) => count > 0));
 }
 
-function nameOf({ metadata }: ClusterView): string {
+export function nameOf({ metadata }: ClusterView): string {
   return metadata?.name ?? '';
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { errorMessage } from '#machinery';
+import { errorMessage, struct } from '#machinery';
 import { SettingsError } from '#process';
 import { type AdmissionConfig } from '../config';
 import {
@@ -10,7 +10,6 @@ import {
   invalidFile,
   list,
   string,
-  struct,
 } from '../core/configuration/configuration-file';
 import { readPodSecurityConfig } from './built-in/pod-security/configuration';
 import { readQuotaConfig } from './built-in/resource-quota/configuration';

@@ -32,6 +32,7 @@ import {
   type ParsedText,
   parseJson,
   requireBoundedGrowth,
+  sortKeys,
   type Steps,
   strictErrorsOf,
   strictText,
@@ -333,14 +334,6 @@ function withSortedFields(managedFields: JsonValue): JsonValue {
   return managedFields.map((entry) =>
     isObject(entry) && entry.fieldsV1 !== undefined ? { ...entry, fieldsV1: sortKeys(entry.fieldsV1) } : entry,
   );
-}
-
-/** Go encodes maps with sorted keys. */
-function sortKeys<T extends JsonValue>(value: T): T {
-  if (Array.isArray(value)) return value.map(sortKeys) as T;
-  if (!isObject(value)) return value;
-  const entries = Object.entries(value).map(([key, child]) => [key, sortKeys(child)] as const);
-  return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1))) as T;
 }
 
 /** kubectl sends JSON, which is valid YAML, and which is read much faster. Errors and duplicate keys are described as for YAML. */

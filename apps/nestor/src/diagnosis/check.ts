@@ -1,8 +1,8 @@
 import { formatCauses } from '#diagnosis';
 import { isDns1123Label, parseQuantity, QuantityError } from '#machinery';
-import { type OutputOptions, printJson, terminalText, UserError } from '#terminal';
+import { countOf, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
 import { checkManifests, type CheckResult, type CheckSettings } from './check-manifests';
-import { countOf, exitByCauses } from './exit-code';
+import { exitByCauses } from './exit-code';
 import { type Location, readManifestSet } from './manifests';
 
 interface CheckOptions extends CheckSettings, OutputOptions {

@@ -12,7 +12,3 @@ export async function exitByCauses(run: () => Promise<number>): Promise<void> {
   });
   if (count > 0) throw new CommanderError(1, 'nestor.causes', 'causes were found');
 }
-
-export function countOf(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}

@@ -3,9 +3,9 @@ import { createHttpClient } from '#client';
 import { formatCauses, formatRef } from '#diagnosis';
 import { type Unread } from '#diagnosis/gather';
 import { groupBy, hasReason, systemClock } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
+import { alignColumns, countOf, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
 import { callerAccess, type CallerOptions } from '../options/caller';
-import { countOf, exitByCauses } from './exit-code';
+import { exitByCauses } from './exit-code';
 import { Inquiry, type Report } from './inquiry';
 import { objectNames } from './targets';
 

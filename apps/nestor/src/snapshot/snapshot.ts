@@ -34,7 +34,7 @@ import {
   snapshotNames,
   snapshotsDirectory,
 } from '#snapshot';
-import { alignColumns, bytes, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, bytes, countOf, type OutputOptions, printJson, UserError } from '#terminal';
 import { planConfig, readSavedConfig } from '../../../composition';
 import { completeRestore, type PendingRestore, runOnClusterFiles } from '../../../local';
 import { stopCluster } from '../cluster/down';
@@ -77,7 +77,7 @@ export async function saveSnapshot(snapshot: string, { dataDir, force, images, p
       throw explain(error, file, 'No snapshot was saved.');
     }
   });
-  const contents = `the objects and keys, ${count(manifest.volumes, 'volume')} and ${count(manifest.images, 'image')}`;
+  const contents = `the objects and keys, ${countOf(manifest.volumes, 'volume')} and ${countOf(manifest.images, 'image')}`;
   console.log(`Saved ${file} (${bytes(statSync(file).size)}) with ${contents}.`);
   if (existing !== undefined) console.log('It has replaced the earlier file of this name.');
   if (manifest.volumes > 0) console.log(consistencyOf(manifest));
@@ -214,9 +214,5 @@ function explain(error: unknown, path: string, outcome: string): unknown {
 function consistencyOf({ pausedContainers: paused }: Manifest): string {
   if (paused === undefined) return 'Containers were not paused: files that they wrote meanwhile may be inconsistent.';
   if (paused === 0) return 'The volumes are consistent: no running container could write to them.';
-  return `The volumes are crash-consistent, as after a power failure: saving paused ${count(paused, 'container')}.`;
-}
-
-function count(number: number, noun: string): string {
-  return `${number} ${noun}${number === 1 ? '' : 's'}`;
+  return `The volumes are crash-consistent, as after a power failure: saving paused ${countOf(paused, 'container')}.`;
 }

@@ -1,5 +1,5 @@
 import { type PodStatus } from '#api';
-import { formatQuantity, parseQuantity, subtractQuantities } from '#machinery';
+import { formatQuantities, formatQuantity, parseQuantity, subtractQuantities } from '#machinery';
 import { podLimits, podRequests, type ResourceAmounts } from '#pods';
 import { type PodObject } from './pod-containers';
 import { type Resources } from './resources';
@@ -73,6 +73,5 @@ export function reportedPodResources({ spec, status }: PodObject, of: 'allocated
 }
 
 function formatted(amounts: ResourceAmounts): Amounts | undefined {
-  if (amounts.size === 0) return undefined;
-  return Object.fromEntries([...amounts].map(([name, amount]) => [name, formatQuantity(amount)]));
+  return amounts.size === 0 ? undefined : formatQuantities(amounts);
 }

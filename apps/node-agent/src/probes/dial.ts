@@ -1,4 +1,5 @@
 import net from 'node:net';
+import { goConnectErrors } from '#machinery';
 import { type ProbeResult } from './probe-state';
 
 /** Succeeds if a connection can be opened. */
@@ -39,10 +40,7 @@ export function startDeadline(timeoutMs: number, expired: () => void): () => voi
 }
 
 const texts: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connect: connection refused',
-  EHOSTUNREACH: 'connect: no route to host',
-  ENETUNREACH: 'connect: network is unreachable',
-  ETIMEDOUT: 'connect: connection timed out',
+  ...goConnectErrors,
   ECONNRESET: 'read: connection reset by peer',
 };
 

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreCodes, ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#process/host';
 import { giveTo } from './fs-group';
+import { linkAt } from './host-path';
 
 export interface PayloadFile {
   readonly data: Buffer;
@@ -29,7 +30,7 @@ export async function writePayload(
 ): Promise<boolean> {
   for (const file of payload.keys()) assertPath(file);
   const link = path.join(target, dataLink);
-  const current = await readLink(link);
+  const current = await linkAt(link);
   if (current !== undefined && (await isSame(path.join(target, current), payload))) return false;
 
   const stamp = new Date(now).toISOString().slice(0, 19).replace(/[-T:]/g, '_');
@@ -44,7 +45,7 @@ export async function writePayload(
   const wanted = new Set([...payload.keys()].map((file) => file.split('/')[0]!));
   for (const name of wanted) {
     const visible = path.join(target, name);
-    if ((await readLink(visible)) !== undefined) continue;
+    if ((await linkAt(visible)) !== undefined) continue;
     // A directory is here if a subPath named the file while it did not exist.
     await fs.rm(visible, { recursive: true, force: true });
     await fs.symlink(path.join(dataLink, name), visible);
@@ -106,8 +107,4 @@ async function listFiles(root: string, prefix = ''): Promise<string[]> {
     else found.push(name);
   }
   return found;
-}
-
-async function readLink(link: string): Promise<string | undefined> {
-  return fs.readlink(link).catch(ignoreCodes('ENOENT', 'EINVAL'));
 }

@@ -87,6 +87,6 @@ async function resolveBelow(root: string, target: string): Promise<string> {
 }
 
 /** Undefined if the file is not a symbolic link, or does not exist. */
-function linkAt(file: string): Promise<string | undefined> {
+export function linkAt(file: string): Promise<string | undefined> {
   return fs.readlink(file).catch(ignoreCodes('EINVAL', 'ENOENT'));
 }

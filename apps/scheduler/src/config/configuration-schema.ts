@@ -1,5 +1,5 @@
 import { schemaFor } from '#api';
-import { type Schema, type StructSchema } from '#machinery';
+import { type Schema, struct, type StructSchema } from '#machinery';
 
 const string: Schema = { type: 'string' };
 const boolean: Schema = { type: 'boolean' };
@@ -7,11 +7,6 @@ const int32: Schema = { type: 'integer', format: 'int32' };
 const int64: Schema = { type: 'integer', format: 'int64' };
 const any: Schema = { type: 'any' };
 const list = (items: Schema): Schema => ({ type: 'list', items });
-
-function struct(name: string, fields: Readonly<Record<string, Schema>>): StructSchema {
-  const described = Object.entries(fields).map(([field, schema]) => [field, { schema, description: '' }] as const);
-  return { type: 'struct', name, description: '', fields: Object.fromEntries(described) };
-}
 
 /** The type of a field of a pod's spec, since arguments of plugins contain such values. */
 function podSpecField(...path: string[]): Schema {

@@ -12,7 +12,7 @@ import {
   unresolvable,
 } from '../framework';
 import { type NodeInfo } from '../node-info';
-import { type PodInfo, type SelectablePod } from '../pod-info';
+import { type PodInfo, type SelectablePod, withMatchLabelKeys } from '../pod-info';
 
 const MISMATCH = resolvable("node(s) didn't match pod topology spread constraints");
 const MISSING_LABEL = unresolvable("node(s) didn't match pod topology spread constraints (missing required label)");
@@ -195,20 +195,6 @@ function constraintsOf(
         honorsTaints: constraint.nodeTaintsPolicy === 'Honor',
       };
     });
-}
-
-/** Adds the pod's values of `matchLabelKeys` to the selector, so that the pods of each revision are spread separately (KEP-3243). */
-function withMatchLabelKeys(
-  constraint: DeepReadonly<TopologySpreadConstraint>,
-  labels: Readonly<Record<string, string>>,
-): DeepReadonly<TopologySpreadConstraint>['labelSelector'] {
-  const keys = (constraint.matchLabelKeys ?? []).filter((key) => labels[key] !== undefined);
-  if (keys.length === 0 || constraint.labelSelector === undefined) return constraint.labelSelector;
-  const extra = keys.map((key) => ({ key, operator: 'In', values: [labels[key] ?? ''] }));
-  return {
-    ...constraint.labelSelector,
-    matchExpressions: [...(constraint.labelSelector.matchExpressions ?? []), ...extra],
-  };
 }
 
 function defaultConstraints(

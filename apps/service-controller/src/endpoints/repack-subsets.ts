@@ -1,5 +1,5 @@
 import { type CoreEndpointPort, type EndpointAddress, type EndpointSubset } from '#api';
-import { getOrCreate } from '#machinery';
+import { compareText, getOrCreate } from '#machinery';
 
 /** One address with one port. Headless Services without ports have none. */
 export interface AddressOnPort {
@@ -32,7 +32,7 @@ export function repackSubsets(all: readonly AddressOnPort[]): EndpointSubset[] {
     const subset = getOrCreate(subsets, id.join(), () => ({ ports: [], addresses: [...addresses.values()] }));
     if (port !== undefined) subset.ports.push(port);
   }
-  return [...subsets.values()].map(toSubset).sort((a, b) => compare(sortKey(a), sortKey(b)));
+  return [...subsets.values()].map(toSubset).sort((a, b) => compareText(sortKey(a), sortKey(b)));
 }
 
 /** Omits addresses over the limit, in proportion from each subset: first those that are not ready. */
@@ -69,12 +69,12 @@ function toSubset({ ports, addresses }: { ports: CoreEndpointPort[]; addresses: 
     addresses
       .filter((one) => one.isReady === isReady)
       .map(({ address }) => address)
-      .sort((a, b) => compare(a.ip, b.ip) || compare(a.targetRef?.uid, b.targetRef?.uid));
+      .sort((a, b) => compareText(a.ip, b.ip) || compareText(a.targetRef?.uid, b.targetRef?.uid));
   const [ready, notReady] = [list(true), list(false)];
   return {
     ...(ready.length > 0 ? { addresses: ready } : {}),
     ...(notReady.length > 0 ? { notReadyAddresses: notReady } : {}),
-    ...(ports.length > 0 ? { ports: ports.sort((a, b) => compare(portKey(a), portKey(b))) } : {}),
+    ...(ports.length > 0 ? { ports: ports.sort((a, b) => compareText(portKey(a), portKey(b))) } : {}),
   };
 }
 
@@ -84,8 +84,4 @@ function sortKey({ ports = [], addresses = [], notReadyAddresses = [] }: Endpoin
 
 function portKey({ name = '', protocol = 'TCP', port }: CoreEndpointPort): string {
   return `${name} ${protocol} ${String(port).padStart(5, '0')}`;
-}
-
-function compare(a = '', b = ''): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -46,7 +46,7 @@ function sorted<T>(record: Readonly<Record<string, T>>): Record<string, T> {
   return Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-const unauthorized = { '401': { description: 'Unauthorized' } };
+export const unauthorized = { '401': { description: 'Unauthorized' } };
 
 function plainOperation({ description, operationId, tag, media, response }: PlainPath): OpenApiObject {
   return {
@@ -70,7 +70,7 @@ function pathObject({ shared, operations }: PathItem): OpenApiObject {
   };
 }
 
-const statusTexts = { '200': 'OK', '201': 'Created', '202': 'Accepted' } as const;
+export const statusTexts = { '200': 'OK', '201': 'Created', '202': 'Accepted' } as const;
 
 function operationObject(operation: Operation): OpenApiObject {
   const schema = operation.response === undefined ? { type: 'string' } : reference('v2', operation.response);

@@ -3,7 +3,7 @@ import { definitions } from '../generated/definitions';
 import { groupResources } from '../group-order';
 import { type ResourceDefinition } from '../resource';
 import { type Operation, operationsOf } from './operations';
-import { type CustomDefinitions } from './openapi-v2';
+import { type CustomDefinitions, statusTexts, unauthorized } from './openapi-v2';
 import { type Parameter } from './parameters';
 import {
   type PathItem,
@@ -141,8 +141,6 @@ function reachableDefinitions(
   return Object.fromEntries([...found].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-const unauthorized = { '401': { description: 'Unauthorized' } };
-
 function content(media: readonly string[], definition: string | undefined): OpenApiObject {
   const schema = definition === undefined ? { type: 'string' } : reference('v3', definition);
   return Object.fromEntries(media.map((type) => [type, { schema }]));
@@ -163,8 +161,6 @@ function pathObject({ shared, operations }: PathItem): OpenApiObject {
     ...(shared.length === 0 ? {} : { parameters: shared.map(parameterObject) }),
   };
 }
-
-const statusTexts = { '200': 'OK', '201': 'Created', '202': 'Accepted' } as const;
 
 function operationObject(operation: Operation): OpenApiObject {
   const { tag, description, operationId, parameters, body, consumes, produces, response, statuses } = operation;

@@ -1,4 +1,4 @@
-import { type ResourceDefinition, type SubresourceDefinition, formatGroupVersion } from '../resource';
+import { groupVersionPath, type ResourceDefinition, type SubresourceDefinition } from '../resource';
 import { definitionName, metaPackage } from '../schemas';
 import {
   type Parameter,
@@ -75,11 +75,6 @@ export function groupIdentifier(group: string): string {
 export function groupTag(group: string): string {
   const identifier = groupIdentifier(group);
   return identifier.charAt(0).toLowerCase() + identifier.slice(1);
-}
-
-/** `/api/v1` or `/apis/<group>/<version>`. */
-export function groupVersionPath(group: string, version: string): string {
-  return group === '' ? `/api/${version}` : `/apis/${formatGroupVersion(group, version)}`;
 }
 
 /**

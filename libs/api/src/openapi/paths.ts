@@ -1,8 +1,8 @@
 import { groupBy } from '#machinery';
 import { groupResources } from '../group-order';
-import { type ResourceDefinition, formatGroupVersion } from '../resource';
+import { groupVersionPath, type ResourceDefinition, formatGroupVersion } from '../resource';
 import { metaPackage } from '../schemas';
-import { type HttpMethod, type Operation, groupIdentifier, groupTag, groupVersionPath } from './operations';
+import { type HttpMethod, type Operation, groupIdentifier, groupTag } from './operations';
 import { type Parameter } from './parameters';
 
 /** One path with its operations. `shared` has the parameters of all operations. */

@@ -1,3 +1,4 @@
+import { shortEscapes } from '#machinery';
 import { sizeOf, typeName } from '../values/values';
 import { checkLength } from '../values/weights';
 import { type Functions } from './declarations';
@@ -127,18 +128,6 @@ function join(list: readonly unknown[], separator: string): string {
   return list.join(separator);
 }
 
-const escapes: Readonly<Record<string, string>> = {
-  '\x07': '\\a',
-  '\b': '\\b',
-  '\f': '\\f',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\t': '\\t',
-  '\v': '\\v',
-  '\\': '\\\\',
-  '"': '\\"',
-};
-
 function quote(text: string): string {
-  return `"${text.replace(/[\x07-\r\\"]/g, (character) => escapes[character] ?? character)}"`;
+  return `"${text.replace(/[\x07-\r\\"]/g, (character) => shortEscapes[character] ?? character)}"`;
 }

@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { type NetworkPolicyPeer, type NetworkPolicyPort } from '#api';
 import {
   type DeepReadonly,
@@ -8,7 +7,7 @@ import {
   matchNothing,
   tryLabelSelector,
 } from '#machinery';
-import { type IpFamily, nftIdentifier, type NftSet } from '#network';
+import { digest, type IpFamily, nftIdentifier, type NftSet, transportProtocols } from '#network';
 import { addressRanges } from './address-ranges';
 import { formatPorts, mergeRanges, type Range } from './ranges';
 
@@ -38,12 +37,6 @@ interface Rule {
   readonly peers: readonly DeepReadonly<NetworkPolicyPeer>[] | undefined;
   readonly ports: readonly DeepReadonly<NetworkPolicyPort>[] | undefined;
 }
-
-const protocols: ReadonlyMap<string, string> = new Map([
-  ['TCP', 'tcp'],
-  ['UDP', 'udp'],
-  ['SCTP', 'sctp'],
-]);
 
 /** The rules of nftables that accept what one policy allows, for new connections of the pods that it selects. */
 export function acceptRules(
@@ -102,7 +95,7 @@ function portMatches(ports: readonly DeepReadonly<NetworkPolicyPort>[], { namedP
   const matches = new Set<string>();
   const numbers = new Map<string, Range[]>();
   for (const { protocol: upper = 'TCP', port, endPort } of ports) {
-    const protocol = protocols.get(upper);
+    const protocol = transportProtocols.get(upper);
     if (protocol === undefined) continue;
     if (port === undefined) matches.add(`meta l4proto ${protocol} `);
     else if (typeof port === 'number')
@@ -120,8 +113,4 @@ function portMatches(ports: readonly DeepReadonly<NetworkPolicyPort>[], { namedP
     matches.add(`${protocol} dport ${merged.length === 1 ? merged[0] : `{ ${merged.join(', ')} }`} `);
   }
   return [...matches];
-}
-
-export function digest(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }

@@ -2,6 +2,7 @@ import { type Namespace, type NetworkPolicy, type Pod } from '#api';
 import { type DeepReadonly, getOrCreate, type LabelMatcher, type Labels } from '#machinery';
 import {
   addressOfFamily,
+  digest,
   inFamily,
   type IpFamily,
   type NftChain,
@@ -10,7 +11,7 @@ import {
   type NftTable,
 } from '#network';
 import { isPodTerminal } from '#pods';
-import { acceptRules, digest, type Direction, References, selectorOf } from './policy-chain';
+import { acceptRules, type Direction, References, selectorOf } from './policy-chain';
 import { SelectorIndex } from './selector-index';
 
 type Policy = DeepReadonly<NetworkPolicy>;

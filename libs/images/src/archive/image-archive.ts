@@ -1,3 +1,4 @@
+import { isStringList } from '#machinery';
 import { digestOf } from '../content/digest';
 import { formatReference, parseReference } from '../reference';
 import {
@@ -39,10 +40,10 @@ async function dockerImages(spool: Spool, manifest: Buffer): Promise<ArchivedIma
   const images: ArchivedImage[] = [];
   for (const entry of parseArray(manifest)) {
     const { Config, RepoTags, Layers } = entry;
-    if (typeof Config !== 'string' || !isStrings(Layers))
+    if (typeof Config !== 'string' || !isStringList(Layers))
       throw new ContentError('the manifest has no configuration or layers');
     images.push({
-      tags: isStrings(RepoTags) ? RepoTags.map(tagOf) : [],
+      tags: isStringList(RepoTags) ? RepoTags.map(tagOf) : [],
       config: await spool.content(spool.get(Config), maxConfigBytes),
       layers: Layers.map((name) => spool.get(name)),
     });
@@ -103,10 +104,6 @@ function parseArray(body: Buffer): Record<string, unknown>[] {
     if (!(error instanceof SyntaxError)) throw error;
   }
   throw new ContentError('the manifest is not a JSON array');
-}
-
-function isStrings(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string');
 }
 
 /** Creates the configuration of an image that consists of one layer. */

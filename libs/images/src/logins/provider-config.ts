@@ -1,6 +1,6 @@
 import { accessSync, constants, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { durationMs, errorMessage, isObject, type JsonObject, parseYaml } from '#machinery';
+import { durationMs, errorMessage, isObject, isStringList, type JsonObject, parseYaml } from '#machinery';
 import { SettingsError } from '#process';
 
 /** An entry of `providers` in the kubelet's CredentialProviderConfig. */
@@ -70,15 +70,15 @@ function providerOf(entry: unknown, place: string, binDirectory: string): Provid
   if (typeof name !== 'string' || /^\.{0,2}$|[/\\ ]/.test(name)) throw invalid('name', 'must be the name of a file');
   if (typeof apiVersion !== 'string' || !providerVersions.includes(apiVersion))
     throw invalid('apiVersion', `must be one of ${providerVersions.join(', ')}`);
-  if (!isTexts(matchImages) || matchImages.length === 0 || matchImages.some((match) => /:\/\/|\s|^$/.test(match)))
+  if (!isStringList(matchImages) || matchImages.length === 0 || matchImages.some((match) => /:\/\/|\s|^$/.test(match)))
     throw invalid('matchImages', 'must be a list of patterns without a scheme, like *.registry.example');
   const defaultCacheMs = typeof defaultCacheDuration === 'string' ? durationMs(defaultCacheDuration) : undefined;
   if (defaultCacheMs === undefined) throw invalid('defaultCacheDuration', 'must be a duration like 10m');
-  if (!isTexts(args)) throw invalid('args', 'must be a list of texts');
+  if (!isStringList(args)) throw invalid('args', 'must be a list of texts');
   const variables = Array.isArray(env)
     ? env.map((one) => (isObject(one) ? [one['name'], one['value'] ?? ''] : 0))
     : [0];
-  if (!variables.every(isTexts)) throw invalid('env', 'must be a list of entries with the texts name and value');
+  if (!variables.every(isStringList)) throw invalid('env', 'must be a list of entries with the texts name and value');
   const program = join(binDirectory, name);
   try {
     accessSync(program, constants.X_OK);
@@ -87,8 +87,4 @@ function providerOf(entry: unknown, place: string, binDirectory: string): Provid
   }
   const values = Object.fromEntries(variables as unknown as [string, string][]);
   return { program, args, env: values, apiVersion, matchImages, defaultCacheMs };
-}
-
-function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((item) => typeof item === 'string');
 }

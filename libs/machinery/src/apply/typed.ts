@@ -18,9 +18,9 @@ export function isSharedObject(schema: Schema | undefined): boolean {
 }
 
 /** The schema of a key, or undefined for a field that the schema does not declare. */
-export function childSchema(schema: Schema, key: string): Schema | undefined {
-  if (schema.type === 'map') return schema.values;
-  if (schema.type !== 'struct') return undefined;
+export function childSchema(schema: Schema | undefined, key: string): Schema | undefined {
+  if (schema?.type === 'map') return schema.values;
+  if (schema?.type !== 'struct') return undefined;
   return Object.hasOwn(schema.fields, key) ? schema.fields[key]?.schema : schema.others;
 }
 

@@ -1,6 +1,6 @@
 import { type Container, type Pod, type PodSpec, type ServiceAccount, type Volume } from '#api';
+import { expandGenerateName } from '#client';
 import { type Clock, type DeepReadonly, delay, forbidden, goQuote } from '#machinery';
-import { generateName } from '../../storage/registry/names';
 import { type AdmissionPlugin, type LookUp } from '../admission';
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
@@ -65,7 +65,7 @@ function mountToken(spec: PodSpec, random: () => number): void {
   const existing = (spec.volumes ?? []).find(
     ({ name, projected }) => projected !== undefined && name.startsWith(volumePrefix),
   );
-  const volumeName = existing?.name ?? generateName(volumePrefix, random);
+  const volumeName = existing?.name ?? expandGenerateName(volumePrefix, random);
   let isNeeded = false;
   const mount = (container: Container): void => {
     if ((container.volumeMounts ?? []).some((volumeMount) => volumeMount.mountPath === mountPath)) return;

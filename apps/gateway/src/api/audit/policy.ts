@@ -1,4 +1,4 @@
-import { field, type FieldError, FieldPath, isDns1123Subdomain } from '#machinery';
+import { field, type FieldError, FieldPath, isDns1123Subdomain, struct } from '#machinery';
 import { type Attributes } from '../../auth/authz/attributes';
 import {
   boolean,
@@ -8,7 +8,6 @@ import {
   list,
   requireValid,
   string,
-  struct,
 } from '../../core/configuration/configuration-file';
 import { type AuditLevel } from '../../core/request/request-audit';
 

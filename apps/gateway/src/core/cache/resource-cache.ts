@@ -1,4 +1,5 @@
 import BTree from 'sorted-btree';
+import { compareText } from '#machinery';
 import { prefixEnd } from './keys';
 import { type UnreadableValue } from './stored-value';
 import { type SimilarObjects, type VersionedObject } from './versioned-object';
@@ -38,8 +39,6 @@ const LASTING_EVENTS = 100;
 
 export type ObjectTree = BTree<string, VersionedObject>;
 
-const compareKeys = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
-
 /** The first `limit` objects whose key starts with `prefix`, from `from` on. */
 export function objectsIn(tree: ObjectTree, prefix: string, from: string, limit = Infinity): VersionedObject[] {
   const objects: VersionedObject[] = [];
@@ -54,7 +53,7 @@ export function objectsIn(tree: ObjectTree, prefix: string, from: string, limit 
 
 /** The current objects of one resource in key order, its latest events, and its subscribers. */
 export class ResourceCache {
-  private tree: ObjectTree = new BTree<string, VersionedObject>(undefined, compareKeys);
+  private tree: ObjectTree = new BTree<string, VersionedObject>(undefined, compareText);
   /** The same objects. A search in the tree compares a dozen keys with a long common prefix, and a write needs several searches. */
   private readonly byKey = new Map<string, VersionedObject>();
   private changeCount = 0;
@@ -188,7 +187,7 @@ export class ResourceCache {
 
   /** Empties the cache at a revision. Call `put` for each object and then `announceReset`. */
   clear(revision: number): void {
-    this.tree = new BTree<string, VersionedObject>(undefined, compareKeys);
+    this.tree = new BTree<string, VersionedObject>(undefined, compareText);
     this.byKey.clear();
     this.changeCount++;
     this.events = [];

@@ -5,7 +5,7 @@ import {
   formatFieldError,
   parseYaml,
   type Schema,
-  type StructSchema,
+  struct,
   YamlSyntaxError,
 } from '#machinery';
 import { SettingsError } from '#process';
@@ -14,11 +14,6 @@ export const string: Schema = { type: 'string' };
 export const boolean: Schema = { type: 'boolean' };
 export const any: Schema = { type: 'any' };
 export const list = (items: Schema): Schema => ({ type: 'list', items });
-
-export function struct(name: string, fields: Readonly<Record<string, Schema>>): StructSchema {
-  const described = Object.entries(fields).map(([field, schema]) => [field, { schema, description: '' }] as const);
-  return { type: 'struct', name, description: '', fields: Object.fromEntries(described) };
-}
 
 /** A kind of file that configures the API server. */
 export interface ConfigurationKind {

@@ -1,7 +1,7 @@
 import net from 'node:net';
 import { type Duplex } from 'node:stream';
 import tls from 'node:tls';
-import { type ApiError, errorMessage, serviceUnavailable } from '#machinery';
+import { type ApiError, errorMessage, goConnectErrors, serviceUnavailable } from '#machinery';
 import { tlsReason } from './tls-reason';
 import { verifyServer } from './verify-server';
 
@@ -46,21 +46,13 @@ export function dial(host: string, port: number, signal: AbortSignal): Promise<D
       fail('i/o timeout');
       socket.destroy();
     });
-    socket.on('error', (error: NodeJS.ErrnoException) => fail(reasons[error.code ?? ''] ?? error.message));
+    socket.on('error', (error: NodeJS.ErrnoException) => fail(goConnectErrors[error.code ?? ''] ?? error.message));
     socket.once('connect', () => {
       socket.setTimeout(0);
       resolve(socket);
     });
   });
 }
-
-/** Go's texts for system errors. */
-const reasons: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connect: connection refused',
-  EHOSTUNREACH: 'connect: no route to host',
-  ENETUNREACH: 'connect: network is unreachable',
-  ETIMEDOUT: 'connect: connection timed out',
-};
 
 export interface TlsOptions extends Pick<tls.ConnectionOptions, 'cert' | 'key' | 'rejectUnauthorized'> {
   /** The name or address for which the server's certificate must be valid. */

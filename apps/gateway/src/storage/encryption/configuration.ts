@@ -1,4 +1,4 @@
-import { field, type FieldError, FieldPath, type JsonValue } from '#machinery';
+import { field, type FieldError, FieldPath, type JsonValue, struct } from '#machinery';
 import {
   any,
   type ConfigurationKind,
@@ -7,7 +7,6 @@ import {
   list,
   requireValid,
   string,
-  struct,
 } from '../../core/configuration/configuration-file';
 import { aescbc, aesgcm, type Cipher, secretbox } from './ciphers';
 import { identity, type Provider } from './providers';

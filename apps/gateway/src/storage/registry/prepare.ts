@@ -5,11 +5,11 @@ import {
   type FieldError,
   type KubernetesObject,
   type ObjectMeta,
-  badRequest,
   withValidationBudget,
   zeroStruct,
   type Steps,
 } from '#machinery';
+import { checkNamespace } from '../../core/codec/request-checks';
 import { type ServedResource } from '../../core/resources/served-resource';
 import { isNewGeneration, tracksGeneration } from './generation';
 import { defaultNameRule } from './names';
@@ -106,14 +106,8 @@ export function prepareChanged(
 
 /** `EnsureObjectNamespaceMatchesRequestNamespace`. */
 export function matchNamespace(resource: ServedResource, meta: ObjectMeta, namespace: string): void {
-  if (!resource.definition.namespaced) {
-    delete meta.namespace;
-    return;
-  }
-  if (meta.namespace === undefined || meta.namespace === '') meta.namespace = namespace;
-  else if (meta.namespace !== namespace) {
-    throw badRequest('the namespace of the provided object does not match the namespace sent on the request');
-  }
+  if (resource.definition.namespaced) checkNamespace({ metadata: meta }, resource, namespace);
+  else delete meta.namespace;
 }
 
 type WithStatus = KubernetesObject & { status?: unknown };

@@ -1,4 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { expandGenerateName } from '#client';
 import { type FeatureGate, type StrategyContext } from '#kinds';
 import {
   ApiError,
@@ -26,7 +27,6 @@ import { CLOCK, CONFIG, RANDOM } from '../../core/tokens';
 import { type Decision, joinParts, ObjectStorage, type PutDecision, type TransactionPart } from '../object-storage';
 import { type Admission, type AdmissionRequest, admissionRequest } from './admission-request';
 import { type DeleteOptions, checkPreconditions, isDeletedByUpdate, planDeletion } from './deletion';
-import { generateName } from './names';
 import { NamespaceGuard } from './namespace-guard';
 import { recordUpdate } from './ownership';
 import { matchNamespace, prepareChanged, prepareNew } from './prepare';
@@ -113,7 +113,7 @@ export class Writer {
     // Like upstream, ignore a resourceVersion that is not a number, and any in a dry run.
     const hasRevision = !context.options.dryRun && /^0*[1-9]\d*$/.test(meta.resourceVersion ?? '');
     for (let attempt = 1; ; attempt++) {
-      if (generated) meta.name = proposal ?? generateName(meta.generateName ?? '', this.random);
+      if (generated) meta.name = proposal ?? expandGenerateName(meta.generateName ?? '', this.random);
       if (attempt === 1 && !context.options.dryRun) this.reservationsOf(resource)?.begin?.(object);
       if (attempt === 1) await this.admitNew(resource, object, context, request);
       // Upstream's storage finds this, after admission and validation.

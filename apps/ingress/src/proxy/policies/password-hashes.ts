@@ -1,5 +1,6 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import md5Crypt from 'apache-md5';
+import { secretsEqual } from '#pki';
 import { tryProgram } from '#process/host';
 
 /** The largest that `htpasswd` accepts. Each step doubles the time, for which the checks of all routes wait. */
@@ -15,23 +16,18 @@ export async function matchesHash(password: string, hash: string): Promise<boole
   if (Number(cost) > maximumBcryptCost) throw new Error(`the bcrypt cost ${cost} is above ${maximumBcryptCost}`);
   if (cost !== undefined) return (await import('bcryptjs')).compare(password, hash);
   // apache-md5 takes each character for a byte.
-  if (/^\$(apr)?1\$/.test(hash)) return isSame(md5Crypt(Buffer.from(password).toString('latin1'), hash), hash);
-  if (hash.startsWith('{SHA}')) return isSame(`{SHA}${sha1(password).toString('base64')}`, hash);
+  if (/^\$(apr)?1\$/.test(hash)) return secretsEqual(md5Crypt(Buffer.from(password).toString('latin1'), hash), hash);
+  if (hash.startsWith('{SHA}')) return secretsEqual(`{SHA}${sha1(password).toString('base64')}`, hash);
   if (hash.startsWith('{SSHA}')) {
     const salted = Buffer.from(hash.slice(6), 'base64');
-    return isSame(sha1(password, salted.subarray(20)).toString('hex'), salted.toString('hex', 0, 20));
+    return secretsEqual(sha1(password, salted.subarray(20)).toString('hex'), salted.toString('hex', 0, 20));
   }
-  if (hash.startsWith('{PLAIN}')) return isSame(password, hash.slice(7));
-  return hash !== '' && isSame(await systemCrypt(password, hash), hash);
+  if (hash.startsWith('{PLAIN}')) return secretsEqual(password, hash.slice(7));
+  return hash !== '' && secretsEqual(await systemCrypt(password, hash), hash);
 }
 
 function sha1(password: string, salt: Buffer = Buffer.alloc(0)): Buffer {
   return createHash('sha1').update(password).update(salt).digest();
-}
-
-function isSame(a: string, b: string): boolean {
-  const [first, second] = [Buffer.from(a), Buffer.from(b)];
-  return first.length === second.length && timingSafeEqual(first, second);
 }
 
 async function systemCrypt(password: string, hash: string): Promise<string> {

@@ -25,20 +25,16 @@ export function checkNode(node: string, request: AdmissionRequest): void {
   }
   if (request.operation === 'UPDATE') {
     const { configSource } = object?.spec ?? {};
-    if (configSource !== undefined && !same(configSource, old?.spec?.configSource)) {
+    if (configSource !== undefined && !jsonEquals(configSource, old?.spec?.configSource)) {
       throw refusal(request, `node ${quoted} is not allowed to update configSource to a new non-nil configSource`);
     }
-    if (!same(object?.spec?.taints ?? [], old?.spec?.taints ?? [])) {
+    if (!jsonEquals(object?.spec?.taints ?? [], old?.spec?.taints ?? [])) {
       throw refusal(request, `node ${quoted} is not allowed to modify taints`);
     }
-    if (!same(object?.metadata?.ownerReferences ?? [], old?.metadata?.ownerReferences ?? [])) {
+    if (!jsonEquals(object?.metadata?.ownerReferences ?? [], old?.metadata?.ownerReferences ?? [])) {
       throw refusal(request, `node ${quoted} is not allowed to modify ownerReferences`);
     }
     const labels = forbiddenLabels(object?.metadata?.labels, old?.metadata?.labels);
     if (labels.length > 0) throw refusal(request, `is not allowed to modify labels: ${labels.join(', ')}`);
   }
-}
-
-function same(a: unknown, b: unknown): boolean {
-  return jsonEquals(a, b);
 }

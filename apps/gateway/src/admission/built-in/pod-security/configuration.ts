@@ -1,4 +1,4 @@
-import { field, type FieldError, FieldPath, isDns1123Label, isDns1123Subdomain } from '#machinery';
+import { field, type FieldError, FieldPath, isDns1123Label, isDns1123Subdomain, struct } from '#machinery';
 import {
   type ConfigurationKind,
   decodeConfiguration,
@@ -6,7 +6,6 @@ import {
   list,
   requireValid,
   string,
-  struct,
 } from '../../../core/configuration/configuration-file';
 import { type PodSecurityConfig, type PodSecurityExemptions } from '../../../config';
 import { privilegedPolicy, readStandard } from './policy';

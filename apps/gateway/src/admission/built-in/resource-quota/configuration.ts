@@ -1,3 +1,4 @@
+import { struct } from '#machinery';
 import { type LimitedResource } from '#quota';
 import {
   type ConfigurationKind,
@@ -5,7 +6,6 @@ import {
   invalidFile,
   list,
   string,
-  struct,
 } from '../../../core/configuration/configuration-file';
 
 const scope = struct('ScopedResourceSelectorRequirement', {

@@ -1,4 +1,4 @@
-import { field, type FieldError, FieldPath } from '#machinery';
+import { field, type FieldError, FieldPath, struct } from '#machinery';
 import {
   boolean,
   type ConfigurationKind,
@@ -7,7 +7,6 @@ import {
   list,
   requireValid,
   string,
-  struct,
 } from '../../../core/configuration/configuration-file';
 import { type JwtAuthenticator } from './jwt-authenticator';
 import { validateAuthenticator } from './validation';
