@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
 import { type AddressRanges } from '#cluster';
 import { endOfArchive, packFile, readTar, type TarEntry, TarError } from '#images/tar';
 import { UserError } from '#terminal';
@@ -122,9 +123,7 @@ export async function peekManifest(source: AsyncIterable<Buffer>): Promise<Manif
 
 async function parseManifest({ header, content }: TarEntry): Promise<Manifest> {
   if (header.path !== manifestName || header.size > maxManifestBytes) throw notASnapshot();
-  const chunks: Buffer[] = [];
-  for await (const chunk of content) chunks.push(chunk);
-  const found = (JSON.parse(Buffer.concat(chunks).toString()) ?? {}) as Partial<Manifest> & { format?: unknown };
+  const found = (JSON.parse(String(await buffer(content))) ?? {}) as Partial<Manifest> & { format?: unknown };
   if (typeof found.format === 'number' && found.format > format) {
     throw new ArchiveError(
       'newer',

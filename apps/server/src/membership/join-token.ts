@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 import {
   type BootstrapToken,
@@ -51,7 +51,7 @@ export async function issueCredential(store: KeyValueStore, now: number, ttlMs: 
   const { kvs } = await store.range({ key: PREFIX, rangeEnd: `${PREFIX}~` });
   for (const { key, value } of kvs) if (decode(value).expires < now - KEEP_EXPIRED_MS) await store.deleteRange({ key });
   const credential = createBootstrapToken();
-  const stored: StoredToken = { secretHash: hash(credential.secret), expires: now + ttlMs };
+  const stored: StoredToken = { secretHash: hash('sha256', credential.secret), expires: now + ttlMs };
   await store.put({ key: PREFIX + credential.id, value: Buffer.from(JSON.stringify(stored)) });
   return credential;
 }
@@ -62,7 +62,11 @@ export async function verifyCredential(store: KeyValueStore, given: unknown, now
   const credential = typeof given === 'string' ? parseBootstrapToken(given) : undefined;
   const [found] = credential === undefined ? [] : (await store.range({ key: PREFIX + credential.id })).kvs;
   const stored = found && decode(found.value);
-  if (credential === undefined || stored === undefined || !secretsEqual(stored.secretHash, hash(credential.secret)))
+  if (
+    credential === undefined ||
+    stored === undefined ||
+    !secretsEqual(stored.secretHash, hash('sha256', credential.secret))
+  )
     throw new UserError(`the cluster does not know this token; ${advice}`);
   if (stored.expires <= now)
     throw new UserError(`the token expired at ${new Date(stored.expires).toISOString()}; ${advice}`);
@@ -70,8 +74,4 @@ export async function verifyCredential(store: KeyValueStore, given: unknown, now
 
 function decode(value: Uint8Array): StoredToken {
   return JSON.parse(Buffer.from(value).toString()) as StoredToken;
-}
-
-function hash(secret: string): string {
-  return createHash('sha256').update(secret).digest('hex');
 }

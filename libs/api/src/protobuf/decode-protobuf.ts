@@ -1,6 +1,7 @@
 import {
   ApiError,
   formatTime,
+  getOrCreate,
   type JsonValue,
   maximumValues,
   parseJson,
@@ -212,12 +213,7 @@ function firstString(fields: FieldReader): string {
 }
 
 function targetsOf(schema: StructSchema): ReadonlyMap<number, Target> {
-  let targets = targetsBySchema.get(schema);
-  if (targets === undefined) {
-    targets = compile(schema.name, schema);
-    targetsBySchema.set(schema, targets);
-  }
-  return targets;
+  return getOrCreate(targetsBySchema, schema, () => compile(schema.name, schema));
 }
 
 function compile(definition: string, schema: StructSchema): ReadonlyMap<number, Target> {

@@ -1,6 +1,6 @@
 import { type IncomingHttpHeaders } from 'node:http';
 import { type Dispatcher } from 'undici';
-import { type Clock } from '#machinery';
+import { type Clock, readAtMost as readStream } from '#machinery';
 import { Dispatchers, type RegistryNetwork } from './dispatchers';
 import { type Endpoint } from './endpoints';
 import { ContentError, RegistryError, HandshakeError } from './registry-error';
@@ -128,19 +128,12 @@ function connectionError(request: string, error: unknown): RegistryError {
 
 /** Reads a response body. Rejects with `ContentError` if it is larger than `most` bytes. */
 export async function readAtMost({ body, url }: RegistryResponse, most: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
   try {
-    for await (const chunk of body as AsyncIterable<Buffer>) {
-      length += chunk.length;
-      if (length > most) throw new ContentError(`the response of ${url} is larger than ${most} bytes`);
-      chunks.push(chunk);
-    }
+    return await readStream(body, most, () => new ContentError(`the response of ${url} is larger than ${most} bytes`));
   } catch (error) {
     if (error instanceof ContentError) throw error;
     throw new RegistryError(`failed to read the response of ${url}: ${messageOf(error)}`);
   }
-  return Buffer.concat(chunks);
 }
 
 /** Closes the connection of a response whose body is not needed. */

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { type Clock, PeriodicTask } from '#machinery';
 import { type Logger } from '#telemetry';
@@ -29,7 +29,7 @@ export class ConfigurationWatcher<T> {
   /** Rejects if the file cannot be read or is invalid. */
   async load(): Promise<T> {
     const text = await readFile(this.file.path, 'utf8');
-    this.hash = hashOf(text);
+    this.hash = hash('sha256', text);
     return this.file.parse(text);
   }
 
@@ -46,12 +46,8 @@ export class ConfigurationWatcher<T> {
 
   private async poll(onChange: (content: T) => void): Promise<void> {
     const { path, title } = this.file;
-    if (hashOf(await readFile(path, 'utf8')) === this.hash) return;
+    if (hash('sha256', await readFile(path, 'utf8')) === this.hash) return;
     onChange(await this.load());
     this.logger.info({ path }, `${title} is loaded again`);
   }
-}
-
-function hashOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }

@@ -2,6 +2,7 @@ import { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { isIPv6 } from 'node:net';
 import { type Duplex } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { Inject, Injectable } from '@nestjs/common';
 import WebSocket from 'ws';
@@ -159,9 +160,7 @@ export class NodeConnection {
 
 /** The agent's error response to an upgrade request. */
 export async function refusalOf(response: IncomingMessage): Promise<ApiError> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk as Buffer);
-  return badRequest(Buffer.concat(chunks).toString('utf8').trim());
+  return badRequest((await buffer(response)).toString('utf8').trim());
 }
 
 function goHost({ host, port }: AgentAddress): string {
