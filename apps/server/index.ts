@@ -17,7 +17,7 @@ export { writeToParent } from './src/backup/volume-command';
 export { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from './src/backup/volume-source';
 export { packFlaws, workerSource } from './src/backup/worker-source';
 export { caNames, ensureDeploymentPki } from './src/keys/deployment-pki';
-export { readEarlierOptions } from './src/keys/earlier-options';
+export { type EarlierOptions, readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';
 export { ServerCluster } from './src/keys/server-cluster';
 export { LocalServer, readLocalServer } from './src/machine/local-server';

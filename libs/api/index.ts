@@ -53,7 +53,7 @@ export { mergeOpenApiV2 } from './src/openapi/merge-openapi-v2';
 export { type OpenApiObject } from './src/openapi/schema-objects';
 export { type OpenApiV3Index, openApiV3Document, openApiV3Index } from './src/openapi/openapi-v3';
 export { deleteReturnsObject, openApiDefinitionName } from './src/openapi/operations';
-export { type Table } from './src/table';
+export { type Table, type TableColumnDefinition } from './src/table';
 export { decodeProtobufMessage } from './src/protobuf/decode-protobuf';
 export { encodeOpenApiV2 } from './src/protobuf/encode-openapi-v2';
 export { openProtobufEnvelope } from './src/protobuf/envelope';

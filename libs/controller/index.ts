@@ -7,7 +7,7 @@ export { createEventRecorder } from './src/client-event-recorder';
 export { adoptOrRelease, controllerReference } from './src/controller-ref';
 export { deepEqualSemantic } from './src/deep-equal';
 export { type ControllerDependencies } from './src/dependencies';
-export { type EventRecorder } from './src/event-recorder';
+export { type EventRecorder, type PlannedEvent } from './src/event-recorder';
 export { EventThrottle } from './src/event-throttle';
 export { type EventWriterOptions } from './src/event-writer';
 export { type CacheView, Expectations } from './src/expectations';

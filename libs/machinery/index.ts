@@ -31,7 +31,14 @@ export { type CronSchedule, CronScheduleError, parseCronSchedule } from './src/c
 export { nearestName } from './src/nearest-name';
 export { nextRun } from './src/next-run';
 export { localZone, type TimeZone, timeZone } from './src/time-zone';
-export { findCondition, isConditionTrue, withCondition, withoutCondition, withTransitionTime } from './src/conditions';
+export {
+  findCondition,
+  isConditionTrue,
+  withCondition,
+  withoutCondition,
+  withTransitionTime,
+  type Condition,
+} from './src/conditions';
 export { durationMs, formatDuration, parseDuration } from './src/duration';
 export { hasFinalizer, withFinalizer, withoutFinalizer } from './src/finalizers';
 export { asError, errorMessage } from './src/thrown';

@@ -1,14 +1,9 @@
 import { type CronJob, type CronJobStatus, type Job, type ObjectReference } from '#api';
+import { type PlannedEvent } from '#controller';
 import { type DeepReadonly } from '#machinery';
 
 export type JobView = DeepReadonly<Job>;
 export type ActiveJob = DeepReadonly<ObjectReference>;
-
-export interface CronJobEvent {
-  readonly type: 'Normal' | 'Warning';
-  readonly reason: string;
-  readonly message: string;
-}
 
 /** `Complete` or `Failed`, or undefined while the job runs. */
 export function resultOf({ status }: JobView): 'Complete' | 'Failed' | undefined {
@@ -38,8 +33,8 @@ function byStart(a: JobView, b: JobView): number {
 export function observeJobs(
   status: DeepReadonly<CronJobStatus> = {},
   jobs: readonly JobView[],
-): { readonly status: DeepReadonly<CronJobStatus>; readonly events: readonly CronJobEvent[] } {
-  const events: CronJobEvent[] = [];
+): { readonly status: DeepReadonly<CronJobStatus>; readonly events: readonly PlannedEvent[] } {
+  const events: PlannedEvent[] = [];
   const byUid = new Map(jobs.map((job) => [job.metadata?.uid, job]));
   const active = (status.active ?? []).filter(({ uid, name }) => {
     const job = byUid.get(uid);

@@ -1,4 +1,5 @@
 import { type JobStatus } from '#api';
+import { type PlannedEvent } from '#controller';
 import { type DeepReadonly, formatTime } from '#machinery';
 import { completionIndex, countsForJob, isPodFailed, isTracked, type PodView } from './job-pod';
 import { type JobView, uidOf } from './job-view';
@@ -7,12 +8,6 @@ import { type FailureAction, matchFailurePolicy } from './pod-failure-policy';
 
 /** Limits the size of `uncountedTerminatedPods`, and the time that one large job takes. As upstream. */
 const countedAtOnce = 500;
-
-export interface JobEvent {
-  readonly type: 'Normal' | 'Warning';
-  readonly reason: string;
-  readonly message: string;
-}
 
 /** What has become of the job in this pass. */
 export interface Progress {
@@ -31,7 +26,7 @@ export interface StatusChange {
   /** Pods that lose their finalizer once the status is written. */
   readonly counted: readonly PodView[];
   /** Recorded once the status is written. */
-  readonly events: readonly JobEvent[];
+  readonly events: readonly PlannedEvent[];
   /** What the rules of the pod failure policy did with pods that are now counted. */
   readonly failureActions: readonly FailureAction[];
   /** Set when the job ends. */
@@ -140,12 +135,12 @@ function finish(
     return { status: { ...status, conditions }, events: [{ type: 'Warning', reason, message }], finished };
   }
   const isExceeded = (status.succeeded ?? 0) > (spec.completions ?? Infinity);
-  const tooMany: JobEvent = {
+  const tooMany: PlannedEvent = {
     type: 'Warning',
     reason: 'TooManySucceededPods',
     message: 'Too many succeeded pods running after completion count reached',
   };
-  const completed: JobEvent = { type: 'Normal', reason: 'Completed', message: 'Job completed' };
+  const completed: PlannedEvent = { type: 'Normal', reason: 'Completed', message: 'Job completed' };
   return {
     status: { ...status, conditions, completionTime: formatTime(now) },
     events: [...(isExceeded ? [tooMany] : []), completed],

@@ -1,4 +1,11 @@
-import { type PodTemplateSpec, type ReplicaSet, type ReplicationController, type Resource, resources } from '#api';
+import {
+  type PodTemplateSpec,
+  type ReplicaSet,
+  type ReplicaSetCondition,
+  type ReplicationController,
+  type Resource,
+  resources,
+} from '#api';
 import {
   type DeepReadonly,
   type KubernetesObject,
@@ -8,15 +15,6 @@ import {
   matchNothing,
 } from '#machinery';
 
-/** `status.conditions` of both kinds. */
-export interface ReplicaCondition {
-  lastTransitionTime?: string;
-  message?: string;
-  reason?: string;
-  status: string;
-  type: string;
-}
-
 /** `status` of both kinds; ReplicationControllers have no `terminatingReplicas`. */
 export interface ReplicaStatus {
   replicas: number;
@@ -25,7 +23,7 @@ export interface ReplicaStatus {
   availableReplicas?: number;
   terminatingReplicas?: number;
   observedGeneration?: number;
-  conditions?: ReplicaCondition[];
+  conditions?: ReplicaSetCondition[];
 }
 
 /** What ReplicaSets and ReplicationControllers have in common. */

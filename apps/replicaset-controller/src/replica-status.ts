@@ -1,9 +1,9 @@
-import { type Pod, type Resource } from '#api';
+import { type Pod, type ReplicaSetCondition, type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic, writeStatus } from '#controller';
 import { type DeepReadonly, formatTime, labelsMatcher } from '#machinery';
 import { isPodReady, msUntilAvailable } from '#pods';
-import { type ReplicaCondition, type ReplicaOwner, type ReplicaStatus } from './replica-kind';
+import { type ReplicaOwner, type ReplicaStatus } from './replica-kind';
 
 export interface StatusInput<T extends ReplicaOwner> {
   readonly owner: DeepReadonly<T>;
@@ -69,8 +69,8 @@ function isSameStatus(a: DeepReadonly<ReplicaStatus> | undefined, b: ReplicaStat
   );
 }
 
-function conditions<T extends ReplicaOwner>({ owner, active, error, now }: StatusInput<T>): ReplicaCondition[] {
-  const current = (owner.status?.conditions ?? []) as readonly ReplicaCondition[];
+function conditions<T extends ReplicaOwner>({ owner, active, error, now }: StatusInput<T>): ReplicaSetCondition[] {
+  const current = (owner.status?.conditions ?? []) as readonly ReplicaSetCondition[];
   const failure = current.find(({ type }) => type === 'ReplicaFailure');
   const others = current.filter(({ type }) => type !== 'ReplicaFailure');
   if (error === undefined) return others;

@@ -7,9 +7,8 @@ import { AssumeCache } from './assume-cache';
 import { type Snapshot } from './framework';
 import { type PodInfo } from './pod-info';
 import { DEPENDENCIES } from './tokens';
-import { claimsOf, isBound, type VolumePlan, volumePlanner } from './volume-plan';
+import { type Claim, claimsOf, isBound, type VolumePlan, volumePlanner } from './volume-plan';
 
-type Claim = DeepReadonly<PersistentVolumeClaim>;
 /** Runs a write after the previous one has succeeded. */
 type InOrder = <T>(write: () => Promise<T>) => Promise<T>;
 

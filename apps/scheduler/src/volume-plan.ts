@@ -5,7 +5,7 @@ import { type Volumes } from './framework';
 import { type PodInfo } from './pod-info';
 import { hasCapacity } from './storage-capacity';
 
-type Claim = DeepReadonly<PersistentVolumeClaim>;
+export type Claim = DeepReadonly<PersistentVolumeClaim>;
 
 export interface WantedClaim {
   readonly name: string;

@@ -1,12 +1,4 @@
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
-
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly observedGeneration?: number;
-}
+import { type Condition, type DeepReadonly, type KubernetesObject } from '#machinery';
 
 type WithStatus = DeepReadonly<KubernetesObject> & {
   readonly status?: { readonly conditions?: readonly Condition[]; readonly observedGeneration?: number };

@@ -11,3 +11,9 @@ export interface EventRecorder {
     fieldPath?: string,
   ): void;
 }
+
+export interface PlannedEvent {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+}

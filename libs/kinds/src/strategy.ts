@@ -1,4 +1,9 @@
-import { type CustomResourceSubresourceScale, type JSONSchemaProps, type Resource } from '#api';
+import {
+  type CustomResourceSubresourceScale,
+  type JSONSchemaProps,
+  type Resource,
+  type TableColumnDefinition,
+} from '#api';
 import { type DeepReadonly, type FieldError, type KubernetesObject } from '#machinery';
 import { type FeatureGate } from './feature-gates';
 
@@ -34,16 +39,7 @@ export type NameRule = (name: string, prefix: boolean) => readonly string[];
  */
 export type FieldSelectorGetter<T> = (object: DeepReadonly<T>) => string;
 
-/** A column of `meta.k8s.io/v1` Table, as `kubectl get` shows it. */
-export interface TableColumn {
-  readonly name: string;
-  readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date';
-  /** `name` marks the column that identifies the row. */
-  readonly format: string;
-  readonly description: string;
-  /** 0 for columns that are always shown, higher for `-o wide`. */
-  readonly priority: number;
-}
+export type TableColumn = TableColumnDefinition;
 
 export type TableCell = string | number | bigint | boolean | null;
 

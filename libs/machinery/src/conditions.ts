@@ -1,9 +1,12 @@
 import { formatTime } from './clock';
 
-/** The fields that the conditions of all kinds have. */
-interface Condition {
+/** The fields that the conditions of all kinds have in common. */
+export interface Condition {
   readonly type: string;
   readonly status: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly observedGeneration?: number;
   readonly lastTransitionTime?: string;
 }
 

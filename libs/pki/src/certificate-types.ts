@@ -6,23 +6,19 @@ export interface KeyPair {
 
 export type CertificateUsage = 'server' | 'client';
 
-export interface CertificateRequest {
+export interface CertificateRequestOptions {
   /** The user name, for clients. */
   readonly commonName: string;
   /** The groups, for clients. */
   readonly organizations?: readonly string[];
   readonly dnsNames?: readonly string[];
   readonly ipAddresses?: readonly string[];
+}
+
+export interface CertificateRequest extends CertificateRequestOptions {
   readonly usages: readonly CertificateUsage[];
   /** Lifetime in days. Default 365. */
   readonly days?: number;
-}
-
-export interface CertificateRequestOptions {
-  readonly commonName: string;
-  readonly organizations?: readonly string[];
-  readonly dnsNames?: readonly string[];
-  readonly ipAddresses?: readonly string[];
 }
 
 /** The contents of a PKCS #10 certificate request (RFC 2986). */

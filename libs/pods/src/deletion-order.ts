@@ -1,8 +1,5 @@
-import { type Pod } from '#api';
-import { type DeepReadonly, findCondition } from '#machinery';
-import { isPodActive, isPodReady } from './pod-state';
-
-type PodView = DeepReadonly<Pod>;
+import { findCondition } from '#machinery';
+import { isPodActive, isPodReady, type PodView } from './pod-state';
 
 export interface DeletionRanking {
   /** Pods that should spread over nodes with those to choose from, and include them. Nodes with more of them lose a pod first. */

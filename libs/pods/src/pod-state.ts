@@ -1,7 +1,7 @@
 import { type Pod } from '#api';
 import { type DeepReadonly, findCondition, isConditionTrue } from '#machinery';
 
-type PodView = DeepReadonly<Pod>;
+export type PodView = DeepReadonly<Pod>;
 
 /** All containers have terminated and will not be restarted. */
 export function isPodTerminal(pod: PodView): boolean {

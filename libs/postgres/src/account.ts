@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { type User } from '#process/host';
 import { PostgresError } from './postgres-error';
 
 /** Who runs the server. PostgreSQL refuses to run as root. */
@@ -10,12 +11,6 @@ export interface Account {
   readonly wrapper: readonly string[];
   /** Name of this process's user, as the server sees it. */
   readonly client: string;
-}
-
-interface User {
-  readonly name: string;
-  readonly uid: number;
-  readonly gid: number;
 }
 
 /** The kernel shows users that are not mapped into a user namespace as this one. */

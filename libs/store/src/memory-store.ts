@@ -1,7 +1,7 @@
 import crypto from 'node:crypto';
-import { type Clock } from '#machinery';
-import { type Logger, Registry } from '#telemetry';
+import { Registry } from '#telemetry';
 import { type LocalStore } from './administration';
+import { type DiskStoreOptions } from './disk-store';
 import { createMemberMetrics } from './member-metrics';
 import { ReplicatedStore } from './replicated-store';
 import { LeaderRequests } from './replication/leader-requests';
@@ -10,15 +10,10 @@ import { Replicator } from './replication/replicator';
 import { StateMachine } from './state-machine';
 import { MemoryJournal } from './wal/journal';
 
-export interface MemoryStoreOptions {
-  readonly clock: Clock;
-  readonly logger?: Logger;
-  /** See `DiskStoreOptions`. */
-  readonly metrics?: Registry;
-  /** See `DiskStoreOptions`. */
-  readonly maxRequestBytes?: number;
-  readonly quotaBytes?: number;
-}
+export type MemoryStoreOptions = Pick<
+  DiskStoreOptions,
+  'clock' | 'logger' | 'metrics' | 'maxRequestBytes' | 'quotaBytes'
+>;
 
 const MEMBER_ID = 1n;
 

@@ -1,14 +1,12 @@
-import { type V2HorizontalPodAutoscaler, type V2MetricStatus } from '#api';
+import { type V2MetricStatus } from '#api';
 import { type EventRecorder } from '#controller';
-import { type Clock, type DeepReadonly, errorMessage, getOrCreate, keyOf } from '#machinery';
+import { type Clock, errorMessage, getOrCreate, keyOf } from '#machinery';
 import { type AutoscalerStatus } from './autoscaler-status';
 import { type Action } from './horizontal-metrics';
-import { type ReplicaProposals } from './replica-proposals';
+import { type AutoscalerView, type ReplicaProposals } from './replica-proposals';
 import { type ScaleTarget, type ScaleTargets } from './scale-targets';
 import { ScalingHistory } from './scaling-history';
 import { limitScaling } from './scaling-limits';
-
-type AutoscalerView = DeepReadonly<V2HorizontalPodAutoscaler>;
 
 export interface Outcome {
   readonly action: Action;

@@ -8,7 +8,7 @@ import { type SelectedPods } from './selected-pods';
 import { type SelectorOwners } from './selector-owners';
 import { toleranceOf } from './tolerance';
 
-type AutoscalerView = DeepReadonly<V2HorizontalPodAutoscaler>;
+export type AutoscalerView = DeepReadonly<V2HorizontalPodAutoscaler>;
 
 /** What all metrics of an autoscaler together call for. */
 export interface Proposal {

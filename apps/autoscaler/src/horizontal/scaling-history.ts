@@ -1,7 +1,7 @@
 import { type V2HPAScalingRules, type V2HorizontalPodAutoscalerBehavior } from '#api';
 import { type DeepReadonly } from '#machinery';
 
-type Rules = DeepReadonly<V2HPAScalingRules> | undefined;
+export type Rules = DeepReadonly<V2HPAScalingRules> | undefined;
 
 interface Entry {
   /** Monotonic milliseconds. */

@@ -1,6 +1,6 @@
-import { type V2HPAScalingRules, type V2HorizontalPodAutoscalerBehavior } from '#api';
+import { type V2HorizontalPodAutoscalerBehavior } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { type ScalingHistory } from './scaling-history';
+import { type Rules, type ScalingHistory } from './scaling-history';
 
 /** Upstream's `--horizontal-pod-autoscaler-downscale-stabilization`. */
 const downscaleStabilizationSeconds = 300;
@@ -93,7 +93,6 @@ function limit({ desired, current, min, max, behavior, now }: ScalingRequest, hi
   return within;
 }
 
-type Rules = DeepReadonly<V2HPAScalingRules> | undefined;
 type StartOf = (periodSeconds: number) => number;
 
 function highestAllowed(rules: Rules, current: number, startOf: StartOf): number {

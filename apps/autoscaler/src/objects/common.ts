@@ -1,4 +1,11 @@
-import { type DeepReadonly, type KubernetesObject, milliValue, parseQuantity, wholeValue } from '#machinery';
+import {
+  type Condition,
+  type DeepReadonly,
+  type KubernetesObject,
+  milliValue,
+  parseQuantity,
+  wholeValue,
+} from '#machinery';
 import { type Family, type Sample, gauge, labelledGauge } from './family';
 
 type ByNamespace = Readonly<Record<string, (object: DeepReadonly<KubernetesObject>) => string | undefined>>;
@@ -47,11 +54,6 @@ export function owners<T extends KubernetesObject>(name: string, help: string): 
     if (references.length === 0) return [[1, '', '', '']];
     return references.map(({ kind, name: owner, controller = false }) => [1, kind, owner, String(controller)]);
   });
-}
-
-interface Condition {
-  readonly type: string;
-  readonly status: string;
 }
 
 /** For each condition, three samples of which the one for its status is 1. */

@@ -1,4 +1,5 @@
 import { Injectable } from '@nestjs/common';
+import { type GroupResource } from '#machinery';
 import { DatabaseService } from '../database/database.service';
 import { type HistoryQuery } from './history-query';
 import { usageLevels } from './history-retention.service';
@@ -45,11 +46,6 @@ export interface UsageRow {
   /** Network traffic in bytes a second. null where it was not measured. */
   readonly received: number | null;
   readonly sent: number | null;
-}
-
-export interface RecordedResource {
-  readonly group: string;
-  readonly resource: string;
 }
 
 /** RFC 3339 with microseconds. A JavaScript `Date` would round them, and the next page starts at the exact time. */
@@ -100,7 +96,7 @@ export class HistoryReader {
   }
 
   /** @param resources that the user may see */
-  changes(query: HistoryQuery, resources: readonly RecordedResource[]): Promise<Page<ChangeRow>> {
+  changes(query: HistoryQuery, resources: readonly GroupResource[]): Promise<Page<ChangeRow>> {
     const conditions = new Conditions();
     conditions.add(`(api_group || '/' || resource) = ANY(?)`, resources.map(keyOf));
     if (query.isByUsers === true) conditions.add('user_name !~ ?', ownUsers);
@@ -108,7 +104,7 @@ export class HistoryReader {
   }
 
   /** The resources that have recorded changes for the query. */
-  resources(query: HistoryQuery): Promise<readonly RecordedResource[]> {
+  resources(query: HistoryQuery): Promise<readonly GroupResource[]> {
     const conditions = conditionsOf(query);
     const statement = `SELECT DISTINCT api_group AS "group", resource FROM changes WHERE ${conditions.toString()}`;
     return this.database.source.query(statement, conditions.values);
@@ -156,6 +152,6 @@ function conditionsOf(
   return conditions;
 }
 
-export function keyOf({ group, resource }: RecordedResource): string {
+export function keyOf({ group, resource }: GroupResource): string {
   return `${group}/${resource}`;
 }

@@ -1,13 +1,13 @@
 import { Controller, Get, Query, Res } from '@nestjs/common';
 import { type FastifyReply } from 'fastify';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { forbidden } from '#machinery';
+import { forbidden, type GroupResource } from '#machinery';
 import { AccessReviews, type ListedResource } from '../sessions/access-reviews';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { allPages, changeCells, changeColumns, csvFile, eventCells, eventColumns } from './export';
 import { continueToken, type HistoryQuery, readHistoryQuery } from './history-query';
-import { HistoryReader, type Page, type RecordedResource, type UsageRow } from './history-reader.service';
+import { HistoryReader, type Page, type UsageRow } from './history-reader.service';
 
 type Parameters = Readonly<Record<string, string | undefined>>;
 type Row = { readonly id: string; readonly time: string };
@@ -80,8 +80,8 @@ export class HistoryController {
   private async visible(
     session: Session,
     { namespace }: HistoryQuery,
-    resources: readonly RecordedResource[],
-  ): Promise<readonly RecordedResource[]> {
+    resources: readonly GroupResource[],
+  ): Promise<readonly GroupResource[]> {
     if (await this.access.mayList(session, { group: '*', resource: '*', namespace })) return resources;
     const allowed = await Promise.all(
       resources.map((resource) => this.access.mayList(session, { ...resource, namespace })),

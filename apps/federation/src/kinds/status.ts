@@ -1,5 +1,5 @@
 import { type Job, type JobCondition, type JobStatus } from '#api';
-import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Condition, type DeepReadonly, type KubernetesObject } from '#machinery';
 
 type Status = Readonly<Record<string, unknown>>;
 type WithStatus<S> = DeepReadonly<KubernetesObject> & { readonly status?: DeepReadonly<S> };
@@ -15,13 +15,6 @@ export interface Copies<S> {
 
 /** Computes the fields of a template's status that come from its copies. */
 export type Aggregator<S = never> = (input: Copies<S>) => Status;
-
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly observedGeneration?: number;
-}
 
 function statusesOf<S>({ copies }: Copies<S>): readonly DeepReadonly<S>[] {
   return [...copies.keys()].sort().flatMap((name) => (copies.get(name)?.status ?? []) as DeepReadonly<S>);

@@ -3,7 +3,7 @@ import { type Cluster } from '#api/federation';
 import { type DeepReadonly } from '#machinery';
 import { tolerates } from '#pods';
 
-type ClusterView = DeepReadonly<Cluster>;
+export type ClusterView = DeepReadonly<Cluster>;
 type Tolerations = DeepReadonly<Toleration[]>;
 
 export interface Feasibility {

@@ -1,13 +1,10 @@
 import { type PodTemplateSpec } from '#api';
-import { type Cluster } from '#api/federation';
 import { type DeepReadonly } from '#machinery';
 import { type ClusterAffinity, type Placement, type ReplicaScheduling } from '../api/types';
 import { type Counts, divideAggregated, divideByWeight, type Share, sum } from './divide';
-import { feasibility } from './feasible-clusters';
+import { type ClusterView, feasibility } from './feasible-clusters';
 import { freeCapacity } from './free-capacity';
 import { clusterMatches } from './matching';
-
-type ClusterView = DeepReadonly<Cluster>;
 
 /** What is to be placed. */
 export interface Demand {

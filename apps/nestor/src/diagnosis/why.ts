@@ -1,15 +1,16 @@
 import { type Command } from 'commander';
 import { createHttpClient } from '#client';
+import { type AdministratorOptions } from '#cluster';
 import { formatCauses, formatRef } from '#diagnosis';
 import { type Unread } from '#diagnosis/gather';
 import { groupBy, hasReason, systemClock } from '#machinery';
 import { alignColumns, countOf, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
-import { callerAccess, type CallerOptions } from '../options/caller';
+import { callerAccess } from '../options/caller';
 import { exitByCauses } from './exit-code';
 import { Inquiry, type Report } from './inquiry';
 import { objectNames } from './targets';
 
-interface WhyOptions extends CallerOptions, OutputOptions {
+interface WhyOptions extends AdministratorOptions, OutputOptions {
   readonly namespace?: string;
   readonly allNamespaces?: boolean;
   readonly from?: string;

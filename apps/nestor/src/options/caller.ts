@@ -1,19 +1,13 @@
 import { existsSync } from 'node:fs';
 import { type ClusterAccess, kubeconfigPaths, loadKubeconfig } from '#client';
-import { dataDirectory } from '#cluster';
-
-export interface CallerOptions {
-  readonly dataDir: string;
-  readonly kubeconfig?: string;
-  readonly context?: string;
-}
+import { type AdministratorOptions, dataDirectory } from '#cluster';
 
 /**
  * The cluster that kubectl would use. The cluster in the data directory takes its place if the command line selects it, or if
  * kubectl has no configuration.
  */
 export function callerAccess(
-  { dataDir, kubeconfig, context }: CallerOptions,
+  { dataDir, kubeconfig, context }: AdministratorOptions,
   isDataDirChosen: boolean,
 ): Promise<ClusterAccess> {
   const own = dataDirectory(dataDir).kubeconfig;

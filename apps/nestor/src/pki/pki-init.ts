@@ -1,23 +1,12 @@
 import { resolve } from 'node:path';
 import { serverPorts } from '#cluster';
 import { nthAddress } from '#network';
-import { ensureDeploymentPki, readEarlierOptions } from '../../../server';
+import { ensureDeploymentPki, type EarlierOptions, readEarlierOptions } from '../../../server';
 
 /** An absent option keeps the value of the previous run. */
-export interface PkiInitOptions {
+export interface PkiInitOptions extends Omit<EarlierOptions, 'serviceAddress' | 'hasNatsConfig'> {
   readonly directory: string;
-  readonly gatewayHost?: readonly string[];
-  readonly storeHost?: readonly string[];
-  readonly storeMember?: readonly string[];
-  readonly natsHost?: readonly string[];
-  readonly natsRoute?: readonly string[];
-  readonly node?: readonly string[];
-  readonly server?: string;
   readonly serviceCidr?: string;
-  readonly clusterDomain?: string;
-  readonly natsMount?: string;
-  readonly natsPort?: number;
-  readonly owner?: number;
 }
 
 /** Creates or renews the keys and certificates for components in separate processes. */

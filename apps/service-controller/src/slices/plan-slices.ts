@@ -11,15 +11,9 @@ export interface EndpointGroup {
   readonly endpoints: readonly DeepReadonly<Endpoint>[];
 }
 
-export interface SliceContent {
-  readonly addressType: AddressType;
-  readonly ports: readonly DeepReadonly<DiscoveryEndpointPort>[];
-  readonly endpoints: readonly DeepReadonly<Endpoint>[];
-}
-
 export interface SlicePlan {
-  readonly create: readonly SliceContent[];
-  readonly update: readonly { readonly slice: DeepReadonly<EndpointSlice>; readonly content: SliceContent }[];
+  readonly create: readonly EndpointGroup[];
+  readonly update: readonly { readonly slice: DeepReadonly<EndpointSlice>; readonly content: EndpointGroup }[];
   readonly remove: readonly DeepReadonly<EndpointSlice>[];
 }
 
@@ -51,8 +45,8 @@ export function planSlices(input: SlicePlanInput): SlicePlan {
   const existing = new Map<string, DeepReadonly<EndpointSlice>[]>();
   for (const slice of input.existing) appendTo(existing, groupKey(slice.addressType, slice.ports ?? []), slice);
 
-  const create: SliceContent[] = [];
-  const update: { slice: DeepReadonly<EndpointSlice>; content: SliceContent }[] = [];
+  const create: EndpointGroup[] = [];
+  const update: { slice: DeepReadonly<EndpointSlice>; content: EndpointGroup }[] = [];
   const remove: DeepReadonly<EndpointSlice>[] = [];
   for (const group of input.groups) {
     const key = groupKey(group.addressType, group.ports);
@@ -121,7 +115,7 @@ function keepPlaceholders(input: SlicePlanInput, plan: SlicePlan): SlicePlan {
     const own = input.existing.filter((slice) => slice.addressType === addressType);
     if (create.some((content) => content.addressType === addressType) || own.some((slice) => !removed.has(slice)))
       continue;
-    const content: SliceContent = { addressType, ports: [], endpoints: [] };
+    const content: EndpointGroup = { addressType, ports: [], endpoints: [] };
     const [placeholder] = own.filter(
       ({ ports, endpoints }) => (ports ?? []).length === 0 && (endpoints ?? []).length === 0,
     );

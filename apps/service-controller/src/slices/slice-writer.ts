@@ -2,7 +2,7 @@ import { type EndpointSlice, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Expectations, isNamespaceTerminating } from '#controller';
 import { type DeepReadonly, type OwnerReference, hasReason } from '#machinery';
-import { type SliceContent, type SlicePlan } from './plan-slices';
+import { type EndpointGroup, type SlicePlan } from './plan-slices';
 
 /** Metadata that all slices of one owner share. */
 export interface SliceTemplate {
@@ -26,7 +26,7 @@ export async function writeSlices(
   key: string,
 ): Promise<void> {
   const { namespace, serviceName, labels, owner } = template;
-  const createSlice = async (content: SliceContent): Promise<void> => {
+  const createSlice = async (content: EndpointGroup): Promise<void> => {
     try {
       const created = await client.create(resources.endpointSlices, {
         apiVersion: 'discovery.k8s.io/v1',
@@ -45,7 +45,7 @@ export async function writeSlices(
       if (!isNamespaceTerminating(error)) throw error;
     }
   };
-  const updateSlice = async (slice: DeepReadonly<EndpointSlice>, content: SliceContent): Promise<void> => {
+  const updateSlice = async (slice: DeepReadonly<EndpointSlice>, content: EndpointGroup): Promise<void> => {
     const annotations = template.annotations(slice.metadata?.annotations ?? {});
     const metadata = { ...slice.metadata, labels, annotations };
     const updated = await client.update(resources.endpointSlices, { ...slice, ...content, metadata });

@@ -1,3 +1,4 @@
+import { type GroupVersionKind } from '#machinery';
 import { groupVersionPath, type ResourceDefinition, type SubresourceDefinition } from '../resource';
 import { definitionName, metaPackage } from '../schemas';
 import {
@@ -16,12 +17,6 @@ import {
 } from './parameters';
 
 export type HttpMethod = 'get' | 'put' | 'post' | 'delete' | 'options' | 'head' | 'patch';
-
-export interface GroupVersionKind {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-}
 
 /** An operation, independent of the OpenAPI version. */
 export interface Operation {

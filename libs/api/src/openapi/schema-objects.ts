@@ -1,8 +1,7 @@
-import { type FieldSchema, type Schema, type StructSchema } from '#machinery';
+import { type FieldSchema, type GroupVersionKind, type Schema, type StructSchema } from '#machinery';
 import { packages } from '../generated/definitions';
 import { parseGroupVersion } from '../resource';
 import { allSchemas, metaPackage } from '../schemas';
-import { type GroupVersionKind } from './operations';
 
 /** Any object in an OpenAPI document. */
 export type OpenApiObject = Readonly<Record<string, unknown>>;

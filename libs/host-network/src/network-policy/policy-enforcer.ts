@@ -18,9 +18,7 @@ import {
   policyTableName,
   removePolicyTables,
 } from './policy-host';
-import { CompiledPolicies } from './policy-table';
-
-type PodObject = DeepReadonly<Pod>;
+import { CompiledPolicies, type PodObject } from './policy-table';
 
 /** A table in the kernel. Each IP family has one, and a second one if bridged packets do not pass the first. */
 interface Part {

@@ -15,7 +15,7 @@ import { acceptRules, type Direction, References, selectorOf } from './policy-ch
 import { SelectorIndex } from './selector-index';
 
 type Policy = DeepReadonly<NetworkPolicy>;
-type PodObject = DeepReadonly<Pod>;
+export type PodObject = DeepReadonly<Pod>;
 
 export interface PolicyTableOptions {
   readonly name: string;

@@ -1,12 +1,8 @@
 import path from 'node:path';
 import { fieldOf as field, readKernelFile as read } from './kernel-files';
+import { type ResourceStats } from './pod-stats';
 
-export interface Usage {
-  readonly cpuNanoseconds: number;
-  readonly memoryUsageBytes: number;
-  readonly memoryWorkingSetBytes: number;
-  readonly memoryRssBytes: number;
-}
+export type Usage = Omit<ResourceStats, 'timestamp' | 'startedAt'>;
 
 const controllers = ['blkio', 'cpu', 'cpuacct', 'memory', 'pids'] as const;
 

@@ -3,7 +3,7 @@ import { type DeepReadonly } from '#machinery';
 import { flag, resourceAmounts, unixTime } from '../common';
 import { type Family, type Sample, labelledGauge } from '../family';
 
-type ReadonlyPod = DeepReadonly<Pod>;
+export type ReadonlyPod = DeepReadonly<Pod>;
 type Status = DeepReadonly<ContainerStatus>;
 
 /** The container's name, and the image of its specification. */

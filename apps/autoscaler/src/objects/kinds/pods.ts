@@ -1,8 +1,8 @@
 import { type Pod, resources } from '#api';
-import { type DeepReadonly, controllerOf, findCondition } from '#machinery';
+import { controllerOf, findCondition } from '#machinery';
 import { amount, byStatus, created, deletionTimestamp, flag, oneOf, owners, unixTime } from '../common';
 import { type Family, type Sample, gauge, kindMetrics, labelledGauge } from '../family';
-import { containerFamilies, initContainerFamilies } from './containers';
+import { containerFamilies, initContainerFamilies, type ReadonlyPod } from './containers';
 
 const phases = ['Pending', 'Succeeded', 'Failed', 'Unknown', 'Running'];
 const qosClasses = ['BestEffort', 'Burstable', 'Guaranteed'];
@@ -153,8 +153,6 @@ export const pods = kindMetrics<Pod>({
     ]),
   ],
 });
-
-type ReadonlyPod = DeepReadonly<Pod>;
 
 function completionTime({ status }: ReadonlyPod): number | undefined {
   let last: number | undefined;

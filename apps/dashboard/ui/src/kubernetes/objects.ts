@@ -1,26 +1,6 @@
-export interface OwnerReference {
-  apiVersion: string;
-  kind: string;
-  name: string;
-  uid: string;
-  controller?: boolean;
-}
+import type { ListMeta, ObjectMeta, OwnerReference, TableColumnDefinition as TableColumn } from '#api';
 
-export interface ObjectMeta {
-  name?: string;
-  generateName?: string;
-  namespace?: string;
-  uid?: string;
-  resourceVersion?: string;
-  generation?: number;
-  creationTimestamp?: string;
-  deletionTimestamp?: string;
-  labels?: Record<string, string>;
-  annotations?: Record<string, string>;
-  finalizers?: string[];
-  ownerReferences?: OwnerReference[];
-  managedFields?: unknown[];
-}
+export type { ListMeta, ObjectMeta, OwnerReference, TableColumn };
 
 /** An object of any kind. Callers that know the kind narrow it with a type of their own. */
 export interface KubernetesObject {
@@ -29,26 +9,11 @@ export interface KubernetesObject {
   metadata: ObjectMeta;
 }
 
-export interface ListMeta {
-  resourceVersion?: string;
-  continue?: string;
-  remainingItemCount?: number;
-}
-
 export interface ObjectList<T extends KubernetesObject = KubernetesObject> {
   apiVersion?: string;
   kind?: string;
   metadata: ListMeta;
   items: T[];
-}
-
-/** A column of `kubectl get`. Columns with a priority above 0 are the columns of `-o wide`. */
-export interface TableColumn {
-  name: string;
-  type: string;
-  format: string;
-  description: string;
-  priority: number;
 }
 
 /** A row of `kubectl get`, with the metadata of its object. */

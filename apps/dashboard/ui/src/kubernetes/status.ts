@@ -1,9 +1,4 @@
-/** One reason for a refusal. `field` is a path such as `spec.template.spec.containers[0].image`. */
-export interface StatusCause {
-  reason?: string;
-  message?: string;
-  field?: string;
-}
+import type { StatusCause, StatusDetails } from '#api';
 
 /** The API server's description of an error. */
 export interface Status {
@@ -13,13 +8,7 @@ export interface Status {
   message?: string;
   reason?: string;
   code?: number;
-  details?: {
-    name?: string;
-    group?: string;
-    kind?: string;
-    causes?: StatusCause[];
-    retryAfterSeconds?: number;
-  };
+  details?: StatusDetails;
 }
 
 /** A request that the API server refused, or that did not reach it: then `code` is 0. */

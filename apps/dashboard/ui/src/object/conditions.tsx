@@ -1,3 +1,4 @@
+import type { Condition } from '#machinery';
 import { Age, Section, Status, type Tone } from '../components';
 import { defineMessages, useMessages } from '../i18n';
 import { type KubernetesObject } from '../kubernetes';
@@ -7,14 +8,6 @@ const messages = defineMessages({
   en: { title: 'Conditions', type: 'Condition', reason: 'Reason', message: 'Message', since: 'Since' },
   zh: { title: '状况', type: '状况', reason: '原因', message: '消息', since: '持续时间' },
 });
-
-interface Condition {
-  type: string;
-  status: string;
-  reason?: string;
-  message?: string;
-  lastTransitionTime?: string;
-}
 
 export function Conditions({ object }: { object: KubernetesObject & { status?: { conditions?: unknown } } }) {
   const t = useMessages(messages);

@@ -13,7 +13,7 @@ const usage = [metrics('small', '250m'), metrics('large', '1', '500000000n')];
 it('sums the containers, and sorts by the amount', () => {
   const columns = ['Name', 'CPU', 'Memory'].map((name) => ({
     name,
-    type: 'string',
+    type: 'string' as const,
     format: '',
     description: '',
     priority: 0,

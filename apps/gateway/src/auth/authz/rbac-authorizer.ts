@@ -2,7 +2,6 @@ import { Injectable } from '@nestjs/common';
 import {
   type ClusterRole,
   type ClusterRoleBinding,
-  type PolicyRule,
   type RbacSubject,
   resources,
   type Role,
@@ -14,9 +13,8 @@ import { type DeepReadonly, getOrCreate, goQuote } from '#machinery';
 import { type ResourceCache } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { type Attributes, type Authorizer, type Verdict } from './attributes';
-import { ruleAllows } from './rules';
+import { type Rule, ruleAllows } from './rules';
 
-type Rule = DeepReadonly<PolicyRule>;
 type Binding = DeepReadonly<RoleBinding | ClusterRoleBinding>;
 
 /** The rules that a user has through one binding; `error` if the binding references a missing role. */

@@ -2,7 +2,7 @@ import { type PolicyRule } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { type Attributes } from './attributes';
 
-type Rule = DeepReadonly<PolicyRule>;
+export type Rule = DeepReadonly<PolicyRule>;
 
 /** `rbac.RuleAllows`. */
 export function ruleAllows(rule: Rule, attributes: Attributes): boolean {

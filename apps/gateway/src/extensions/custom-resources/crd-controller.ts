@@ -1,10 +1,8 @@
 import { type CustomResourceDefinition, customResources, resources, storedVersion } from '#api';
 import { cleanupFinalizer } from '#kinds';
-import { type DeepReadonly, hasFinalizer, ignoring, objectKey, withoutFinalizer } from '#machinery';
+import { hasFinalizer, ignoring, objectKey, withoutFinalizer } from '#machinery';
 import { ResourceController } from '../../core/resources/resource-controller';
-import { acceptNames, hasItsNames, withVerdict } from './crd-status';
-
-type Crd = DeepReadonly<CustomResourceDefinition>;
+import { acceptNames, type Crd, hasItsNames, withVerdict } from './crd-status';
 
 /** Objects that are deleted at the same time. */
 const deletions = 20;

@@ -1,7 +1,7 @@
 import { type CustomResourceDefinition, type CustomResourceDefinitionCondition } from '#api';
 import { type DeepReadonly, goQuote, isConditionTrue, jsonEquals, withCondition } from '#machinery';
 
-type Crd = DeepReadonly<CustomResourceDefinition>;
+export type Crd = DeepReadonly<CustomResourceDefinition>;
 type Condition = DeepReadonly<CustomResourceDefinitionCondition>;
 type Verdict = Pick<Condition, 'type' | 'status' | 'reason' | 'message'>;
 

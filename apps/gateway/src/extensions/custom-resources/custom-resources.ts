@@ -1,15 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { customResources, type CustomResourceDefinition, resources, storedVersion } from '#api';
-import { type DeepReadonly, jsonEquals } from '#machinery';
+import { customResources, resources, storedVersion } from '#api';
+import { jsonEquals } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type CacheEvent } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
 import { WebhookCaller } from '../proxy/webhook-caller';
 import type * as strategies from './custom-strategy';
-import { isTerminating } from './crd-status';
-
-type Crd = DeepReadonly<CustomResourceDefinition>;
+import { type Crd, isTerminating } from './crd-status';
 
 /** Loads the validation of custom resources on demand: most clusters have none. */
 function loadStrategies(): typeof strategies {

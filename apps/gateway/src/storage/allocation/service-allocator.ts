@@ -23,10 +23,8 @@ import { type TransactionPart } from '../object-storage';
 import { type Reservations } from '../registry/writer';
 import { ipAddressKey, ipAddressOf, storedIpAddress } from './ip-addresses';
 import { chooseAddress, chooseFree } from './service-cidr';
-import { setFamilies } from './service-families';
+import { setFamilies, type Spec } from './service-families';
 import { ServiceRanges } from './service-ranges';
-
-type Spec = DeepReadonly<ServiceSpec>;
 
 const addressKey = (address: string): string => `/nestor/allocations/clusterip/${address}`;
 const portKey = (port: number): string => `/nestor/allocations/nodeport/${port}`;

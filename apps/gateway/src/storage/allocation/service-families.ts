@@ -2,7 +2,7 @@ import { type ServiceSpec } from '#api';
 import { type DeepReadonly, field, type FieldError, jsonEquals } from '#machinery';
 import { ipFamily, type IpFamily } from '#network';
 
-type Spec = DeepReadonly<ServiceSpec>;
+export type Spec = DeepReadonly<ServiceSpec>;
 
 /**
  * Sets the IP families of a Service (KEP-563), as far as the client leaves them open, and removes the second family and
