@@ -3,7 +3,7 @@ import { type DnsConfig, type DnsDependencies, type RunningDns } from './src/con
 import { DnsModule } from './src/dns.module';
 import { Resolver } from './src/resolver';
 
-export { type DnsConfig, type DnsDependencies, type RunningDns } from './src/config';
+export { type DnsConfig, type RunningDns } from './src/config';
 export { dnsConfig, publishDns } from './src/from-settings';
 
 /** Starts the name server; resolves once it listens, rejects if an address is taken. */

@@ -5,7 +5,7 @@ import { installCrds } from './src/api/install-crds';
 import { type FederationConfig } from './src/config';
 import { FederationModule } from './src/federation.module';
 
-export { type FederationConfig, federationConfig } from './src/config';
+export { federationConfig } from './src/config';
 
 /** Installs the API groups of Karmada, and starts to place workloads on member clusters. */
 export async function createFederation(

@@ -1,6 +1,6 @@
 /** The API server: see README.md. */
 export { createGateway, type GatewayDependencies, type RunningGateway } from './src/gateway';
-export { type GatewayIdentityOptions, gatewayBusIdentity } from './src/transport/bus/gateway-identity';
-export { type GatewayConfig, type StaticToken } from './src/config';
+export { gatewayBusIdentity } from './src/transport/bus/gateway-identity';
+export { type GatewayConfig } from './src/config';
 export { type ClusterConnections, connectGateway, featuresOf, gatewayConfig } from './src/from-settings';
 export { storeReporters } from './src/store-reporters';

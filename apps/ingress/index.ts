@@ -3,7 +3,7 @@ import { type RunningComponent } from '#telemetry';
 import { type IngressConfig, type IngressPorts } from './src/config';
 import { IngressModule } from './src/ingress.module';
 
-export { type IngressConfig, ingressConfig } from './src/config';
+export { ingressConfig } from './src/config';
 
 export interface RunningIngress extends RunningComponent {
   /** Where it listens. */

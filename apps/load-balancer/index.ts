@@ -2,7 +2,7 @@ import { NestFactory } from '@nestjs/core';
 import { type LoadBalancerConfig, type LoadBalancerDependencies, type RunningLoadBalancer } from './src/load-balancer';
 import { LoadBalancerModule, LoadBalancerService } from './src/load-balancer.module';
 
-export { type LoadBalancerConfig, type LoadBalancerDependencies, type RunningLoadBalancer } from './src/load-balancer';
+export { type RunningLoadBalancer } from './src/load-balancer';
 
 /** Resolves when the load balancer listens; rejects if the address is in use. Backends need not be available yet. */
 export async function createLoadBalancer(

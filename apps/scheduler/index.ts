@@ -3,8 +3,6 @@ import { type ControllerDependencies } from '#controller';
 import { type RunningComponent } from '#telemetry';
 import { type SchedulerConfig, SchedulerModule } from './src/scheduler.module';
 
-export { type SchedulerConfig } from './src/scheduler.module';
-
 /** Starts the scheduler, which binds pods while this replica leads. Resolves without waiting for leadership. */
 export async function createScheduler(
   config: SchedulerConfig,

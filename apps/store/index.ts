@@ -3,7 +3,7 @@ import { type StoreServerConfig, type StoreServerDependencies } from './src/conf
 import { checkSafe, type RunningStoreServer, StoreServer } from './src/store-server';
 import { StoreModule } from './src/store.module';
 
-export { type StoreServerConfig, type StoreServerDependencies } from './src/config';
+export { type StoreServerConfig } from './src/config';
 export { openMember, servingTls } from './src/from-settings';
 export { type RunningStoreServer } from './src/store-server';
 

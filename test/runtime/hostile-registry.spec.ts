@@ -396,7 +396,8 @@ describe('stored images', () => {
     await store.rootfs(`${registry.host}/app:used`, 'c1');
     await store.pin(`${registry.host}/app:pinned`);
     lab.clock.ahead += 3_600_000;
-    const { capacityBytes, availableBytes } = await store.usage();
+    const never = { highThresholdPercent: 101, lowThresholdPercent: 0, minimumAgeMs: 0 };
+    const { capacityBytes, availableBytes } = (await store.collectGarbage(never)).disk;
     // Set the threshold just below the current usage, so that only a little must be freed.
     const used = 100 - Math.floor((availableBytes * 100) / capacityBytes);
     const policy = { highThresholdPercent: used, lowThresholdPercent: used, minimumAgeMs: 0 };

@@ -19,12 +19,6 @@ const attempts = 5;
 const firstDelayMs = 50;
 const longestDelayMs = 10_000;
 
-/** The body of a 2xx response, and whether an earlier attempt may have succeeded. */
-export interface Outcome {
-  readonly body: Body;
-  readonly isRepeated: boolean;
-}
-
 /** An `ApiError` of a retry. An earlier attempt may have succeeded and caused the error. */
 export class RepeatedCallError extends Error {
   constructor(override readonly cause: ApiError) {
@@ -42,13 +36,13 @@ export async function callWithRetry(
   call: RawCall,
   { isIdempotent, isBusyFinal = false }: Repeatable,
   { clock, random }: RetryOptions,
-): Promise<Outcome> {
+): Promise<Body> {
   let isRepeated = false;
   for (let attempt = 1; ; attempt++) {
     let waitMs = firstDelayMs * 2 ** (attempt - 1);
     try {
       const { status, body } = await transport.call(call);
-      if (status >= 200 && status < 300) return { body, isRepeated };
+      if (status >= 200 && status < 300) return body;
       const error = toApiError(status, body);
       const retryAfter = error.status.details?.retryAfterSeconds;
       const isBusy = (status === 429 && !isBusyFinal) || (status === 503 && retryAfter !== undefined);

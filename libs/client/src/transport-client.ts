@@ -13,7 +13,7 @@ import {
   type WriteOptions,
 } from './object-client';
 import { collectionPath, objectPath, withQuery } from './paths';
-import { type Outcome, type Repeatable, RepeatedCallError, type RetryOptions, callWithRetry } from './retry';
+import { type Repeatable, RepeatedCallError, type RetryOptions, callWithRetry } from './retry';
 import { type Body, type Transport } from './transport';
 
 const contentTypes: Readonly<Record<PatchType, string>> = {
@@ -39,14 +39,14 @@ export interface TransportClientOptions extends RetryOptions {
 
 /** Implements `ObjectClient` on top of a transport. */
 export function createTransportClient(transport: Transport, options: TransportClientOptions): ClosableObjectClient {
-  const attempt = (call: RawCall, repeatable: Repeatable): Promise<Outcome> => {
+  const attempt = (call: RawCall, repeatable: Repeatable): Promise<unknown> => {
     const fence = call.method === 'GET' ? undefined : options.fence?.();
     return callWithRetry(transport, fence === undefined ? call : { ...call, fence }, repeatable, options);
   };
   /** For calls whose result does not depend on retries. */
   const send = async <T>(call: RawCall, repeatable: Repeatable): Promise<T> => {
     try {
-      return (await attempt(call, repeatable)).body as T;
+      return (await attempt(call, repeatable)) as T;
     } catch (error) {
       throw error instanceof RepeatedCallError ? error.cause : error;
     }
@@ -65,7 +65,7 @@ export function createTransportClient(transport: Transport, options: TransportCl
     try {
       const call: RawCall = { method: 'POST', path, body: withKind(resource, object) };
       // A retry is safe: the name is fixed, so at most one object is created.
-      return (await attempt(call, { isIdempotent: true })).body as unknown as DeepReadonly<T>;
+      return (await attempt(call, { isIdempotent: true })) as DeepReadonly<T>;
     } catch (error) {
       if (!(error instanceof RepeatedCallError)) throw error;
       if (error.cause.reason !== 'AlreadyExists') throw error.cause;

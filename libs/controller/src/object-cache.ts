@@ -30,10 +30,6 @@ export class ObjectCache<T extends KubernetesObject> implements Lister<T> {
   /** @param onHandlerError called when a handler throws; the other handlers are still called */
   constructor(private readonly onHandlerError: (error: unknown) => void) {}
 
-  get size(): number {
-    return this.objects.size;
-  }
-
   get(namespace: string, name: string): Stored<T> | undefined {
     return this.objects.get(namespace === '' ? name : `${namespace}/${name}`);
   }

@@ -6,11 +6,10 @@
 export async function slowStart(
   count: number,
   act: (index: number) => Promise<void>,
-  initialBatch = 1,
 ): Promise<{ readonly successes: number; readonly error?: unknown }> {
   let successes = 0;
   let started = 0;
-  for (let batch = Math.min(count, initialBatch); batch > 0; batch = Math.min(2 * batch, count - started)) {
+  for (let batch = Math.min(count, 1); batch > 0; batch = Math.min(2 * batch, count - started)) {
     const first = started;
     started += batch;
     const results = await Promise.allSettled(Array.from({ length: batch }, (_, offset) => act(first + offset)));

@@ -15,7 +15,7 @@ import { toPullError, invalidImageName } from './errors';
 import { ImageAdder, type ImageProgress } from './image-adder';
 import { type ImageConfig } from './image-config';
 import { findImage, namesOf } from './image-names';
-import { type ImageUsage, type Pruned, Reclaimer } from './reclaimer';
+import { type Pruned, Reclaimer } from './reclaimer';
 import { LayerStore } from './layers/layer-store';
 import { defaultLimits, type ImageStoreOptions } from './options';
 import { Puller } from './pull';
@@ -213,10 +213,6 @@ export class ImageStore {
    */
   collectGarbage(policy = defaultGarbagePolicy): Promise<ImageCollection> {
     return this.reclaimer.collect(policy);
-  }
-
-  usage(): Promise<ImageUsage> {
-    return this.reclaimer.usage();
   }
 
   /** Aborts running operations. Images are kept. */

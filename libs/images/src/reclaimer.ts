@@ -18,17 +18,6 @@ export interface Pruned {
   readonly freedBytes: number;
 }
 
-/** Disk usage of the image store, in bytes. */
-export interface ImageUsage extends DiskUsage {
-  readonly images: number;
-  /** Unpacked layers. */
-  readonly layerBytes: number;
-  /** Compressed layers, manifests and configurations. */
-  readonly blobBytes: number;
-  /** Partial downloads. */
-  readonly partialBytes: number;
-}
-
 export interface ReclaimerOptions {
   readonly clock: Clock;
   /** Usage of the file system that contains the store. */
@@ -85,18 +74,6 @@ export class Reclaimer {
       freed += removed.freedBytes;
     }
     return { disk, wantedBytes: wanted, freedBytes: freed, images: gone };
-  }
-
-  async usage(): Promise<ImageUsage> {
-    const { catalog, layers, blobs } = this.options;
-    const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0);
-    return {
-      images: (await catalog.read()).length,
-      layerBytes: sum((await layers.list()).map(({ bytes }) => bytes)),
-      blobBytes: sum((await blobs.list()).map(({ size }) => size)),
-      partialBytes: await blobs.partialBytes(),
-      ...(await this.options.disk()),
-    };
   }
 
   /** Removes layers and blobs without an image, unless they are so young that a pull may be about to use them. */

@@ -189,10 +189,7 @@ class Decoder {
     const fields = this.path.filter((step) => typeof step === 'string' && !step.startsWith('\0'));
     const target =
       struct === undefined || fields.length === 0 ? 'Go value' : `Go struct field ${struct}.${fields.join('.')}`;
-    throw new DecodeError(
-      `json: cannot unmarshal ${kind} into ${target} of type ${goTypeName(schema)}`,
-      goTypeName(schema),
-    );
+    throw new DecodeError(`json: cannot unmarshal ${kind} into ${target} of type ${goTypeName(schema)}`);
   }
 
   private reportUnknown(): void {

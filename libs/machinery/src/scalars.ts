@@ -6,14 +6,6 @@ import { canonicalQuantity, QuantityError } from './quantity';
 /** The value has the wrong type or format. The message is Go's. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
-
-  constructor(
-    message: string,
-    /** The expected Go type. Errors of strategic merge patches name only this. */
-    readonly goType?: string,
-  ) {
-    super(message);
-  }
 }
 
 /** Whether the number fits `int32`, or the 64 bits of the other formats. Bigints are integers beyond 2^53. */

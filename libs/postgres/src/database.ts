@@ -14,8 +14,6 @@ export interface DatabaseOptions {
   readonly entities: readonly (EntitySchema | (abstract new () => object))[];
   /** In the order of their timestamps, which end their names. Names in their statements refer to the schema. */
   readonly migrations: readonly (new () => MigrationInterface)[];
-  /** Default: 8. */
-  readonly maxConnections?: number;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Aborts waiting for the server. */
@@ -27,7 +25,7 @@ export interface Database extends RunningComponent {
   readonly source: DataSource;
 }
 
-const DEFAULT_CONNECTIONS = 8;
+const MAX_CONNECTIONS = 8;
 const CONNECT_MS = 10_000;
 const IDLE_MS = 30_000;
 /** How long a server may take until it accepts connections, for example when services start together. */
@@ -96,7 +94,7 @@ async function connect(addresses: readonly ServerAddress[], options: DatabaseOpt
 /** Loads TypeORM only now, since this library is also imported for its settings. */
 async function connectTo(address: ServerAddress, options: DatabaseOptions): Promise<DataSource> {
   const typeorm = await import('typeorm');
-  const { schema, logger, maxConnections = DEFAULT_CONNECTIONS } = options;
+  const { schema, logger } = options;
   const { host, port, username, password, database, ssl = false } = address;
   const source = new typeorm.DataSource({
     ...{ host, port, username, password, database, ssl },
@@ -108,7 +106,7 @@ async function connectTo(address: ServerAddress, options: DatabaseOptions): Prom
     migrationsTransactionMode: 'each',
     synchronize: false,
     logging: false,
-    poolSize: maxConnections,
+    poolSize: MAX_CONNECTIONS,
     connectTimeoutMS: address.connectTimeoutMs ?? CONNECT_MS,
     applicationName: address.applicationName ?? `nestor ${schema}`,
     poolErrorHandler: (error: unknown) => logger.warn({ err: error }, 'lost a connection to PostgreSQL'),

@@ -200,12 +200,10 @@ export interface RuntimeEvent {
 export interface RuntimeInfo {
   readonly name: string;
   readonly version: string;
-  readonly apiVersion: string;
   readonly cgroupVersion: 1 | 2;
   readonly cgroupDriver: 'cgroupfs' | 'systemd' | 'none';
   readonly operatingSystem: string;
   readonly kernelVersion: string;
-  readonly architecture: string;
   /** A directory of the runtime's host, on the file system with images and containers. Absent if they are simulated. */
   readonly imageDirectory?: string;
   /** The handlers that RuntimeClasses may name. Absent: pods are simulated, and any handler is accepted. */

@@ -62,7 +62,6 @@ export type Decide = (current: VersionedObject | undefined) => Decision | Promis
 export interface Outcome {
   /** The state after the write; for a deletion the state that was deleted, at the deletion's revision. */
   readonly object: VersionedObject | undefined;
-  readonly written: boolean;
 }
 
 /** Attempts before a request fails. Each conflict means that another writer has succeeded. */
@@ -109,7 +108,7 @@ export class ObjectStorage {
         current = latest;
         continue;
       }
-      if (decision.type === 'keep') return { object: current, written: false };
+      if (decision.type === 'keep') return { object: current };
       const value = decision.type === 'put' ? encodeForStore(decision.object, buffer) : undefined;
       if (
         decision.type === 'put' &&
@@ -125,18 +124,18 @@ export class ObjectStorage {
           continue;
         }
         // Writing the same object again encrypts it with the current key.
-        if (stored?.isStale !== true) return { object: current, written: false };
+        if (stored?.isStale !== true) return { object: current };
       }
       const response = await this.write(key, current, decision, value, guardian, context);
       if (response.succeeded) {
         if (decision.type === 'delete' || value === undefined) {
-          return { object: current?.at(response.revision), written: true };
+          return { object: current?.at(response.revision) };
         }
         const seen = this.cached(key);
-        if (seen?.revision === response.revision) return { object: seen, written: true };
+        if (seen?.revision === response.revision) return { object: seen };
         const copy = value.buffer === buffer.buffer ? Buffer.from(value) : value;
         const object = storedAs(key, decision.object, copy, response.revision);
-        return { object: object ?? decodeStored(key, copy, response.revision), written: true };
+        return { object: object ?? decodeStored(key, copy, response.revision) };
       }
       guardian?.outdated();
       const range = response.responses[0];

@@ -28,7 +28,6 @@ function group(
     memoryCacheBytes: 30,
     memoryMappedFileBytes: 10,
     swapBytes: 5,
-    memoryLimitHits: 0,
     pageFaults: 7,
     majorPageFaults: 1,
     processes: 2,

@@ -5,12 +5,10 @@ import { computeNodeStatus, nodeCapacity, nodeConditions } from './node-status';
 const info: RuntimeInfo = {
   name: 'native',
   version: '1',
-  apiVersion: 'v1',
   cgroupVersion: 1,
   cgroupDriver: 'cgroupfs',
   operatingSystem: 'Linux',
   kernelVersion: '6',
-  architecture: 'x86_64',
 };
 const now = Date.parse('2026-01-02T03:04:05Z');
 

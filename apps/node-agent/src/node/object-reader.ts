@@ -26,28 +26,24 @@ export class ObjectReader {
     @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
-  /**
-   * Undefined if it does not exist.
-   * @param fresh skips the cache
-   */
-  configMap(namespace: string, name: string, fresh = false): Promise<DeepReadonly<ConfigMap> | undefined> {
-    return this.read(resources.configMaps, namespace, name, fresh);
+  /** Undefined if it does not exist. */
+  configMap(namespace: string, name: string): Promise<DeepReadonly<ConfigMap> | undefined> {
+    return this.read(resources.configMaps, namespace, name);
   }
 
-  secret(namespace: string, name: string, fresh = false): Promise<DeepReadonly<Secret> | undefined> {
-    return this.read(resources.secrets, namespace, name, fresh);
+  secret(namespace: string, name: string): Promise<DeepReadonly<Secret> | undefined> {
+    return this.read(resources.secrets, namespace, name);
   }
 
   private read<T extends KubernetesObject>(
     resource: Resource<T>,
     namespace: string,
     name: string,
-    fresh: boolean,
   ): Promise<DeepReadonly<T> | undefined> {
     const key = `${resource.plural}/${namespace}/${name}`;
     const now = this.clock.monotonic();
     const known = this.entries.get(key);
-    if (known !== undefined && !fresh && now - known.readAt < volumeRefreshMs / 2) {
+    if (known !== undefined && now - known.readAt < volumeRefreshMs / 2) {
       return known.value as Promise<DeepReadonly<T> | undefined>;
     }
     const value = this.client.get(resource, { namespace, name }).catch((error: unknown) => {

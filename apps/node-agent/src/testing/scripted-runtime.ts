@@ -93,12 +93,10 @@ export class ScriptedRuntime implements ContainerRuntime {
     return {
       name: 'docker',
       version: '1.0',
-      apiVersion: '1.0',
       cgroupVersion: 2 as const,
       cgroupDriver: 'none' as const,
       operatingSystem: 'Test OS',
       kernelVersion: '6.0',
-      architecture: 'amd64',
       hasRecursiveReadOnlyMounts: this.hasRecursiveReadOnlyMounts,
       ...(this.handlers === undefined ? {} : { handlers: this.handlers }),
     };

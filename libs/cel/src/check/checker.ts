@@ -79,11 +79,9 @@ export function checkExpression(root: Node, options: CheckOptions): CheckedExpre
     return new Checker(options, found).run(root);
   } catch (error) {
     if (!(error instanceof TooComplexError)) throw error;
-    throw new CompilationError(
-      options.source,
-      [{ at: root.at, message: 'the types of the expression are too complex' }],
-      false,
-    );
+    throw new CompilationError(options.source, [
+      { at: root.at, message: 'the types of the expression are too complex' },
+    ]);
   } finally {
     chargeValidation(5 * found.steps);
   }
@@ -107,7 +105,7 @@ class Checker {
     if (this.problems.length === 0 && this.options.checksLiterals !== false) {
       this.problems.push(...literalProblems(root, (node) => this.types.get(node) ?? types.dyn));
     }
-    if (this.problems.length > 0) throw new CompilationError(this.options.source, this.problems, false);
+    if (this.problems.length > 0) throw new CompilationError(this.options.source, this.problems);
     return { root, type: this.types.get(root) ?? types.dyn, types: this.types, overloads: this.overloads };
   }
 

@@ -32,7 +32,7 @@ export function parse(source: string, names: Names): Node {
   const length = [...source].length;
   if (length > maximumLength) {
     const message = `expression code point size exceeds limit: size: ${length}, limit ${maximumLength}`;
-    throw new CompilationError('', [{ at: 0, message }], true);
+    throw new CompilationError('', [{ at: 0, message }]);
   }
   return new Parser(source, names).parse();
 }
@@ -60,7 +60,7 @@ class Parser {
         `Syntax error: ${isLast ? 'extraneous' : 'mismatched'} input '${this.next.text}' expecting <EOF>`,
       );
     }
-    if (this.problems.length > 0) throw new CompilationError(this.source, this.problems, true);
+    if (this.problems.length > 0) throw new CompilationError(this.source, this.problems);
     return node;
   }
 
@@ -93,7 +93,7 @@ class Parser {
   }
 
   private fail(message: string, at = this.next.at): CompilationError {
-    return new CompilationError(this.source, [...this.problems, { at, message }], true);
+    return new CompilationError(this.source, [...this.problems, { at, message }]);
   }
 
   private report(at: number, message: string): Node {

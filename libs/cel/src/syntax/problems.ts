@@ -9,11 +9,7 @@ export interface Problem {
 export class CompilationError extends Error {
   override readonly name = 'CompilationError';
 
-  constructor(
-    source: string,
-    readonly problems: readonly Problem[],
-    readonly isSyntaxError: boolean,
-  ) {
+  constructor(source: string, problems: readonly Problem[]) {
     super(formatProblems(source, problems));
   }
 }

@@ -12,6 +12,8 @@ import {
 import { ApiError, type KubernetesObject, Semaphore } from '#machinery';
 import { certificateOf, redact } from './redact';
 
+const maximumLogs = 50;
+
 /** Only GET requests are sent. Failures must be `ApiError`s. */
 type Client = Pick<ObjectClient, 'raw'>;
 
@@ -22,8 +24,6 @@ export interface GatherOptions {
   readonly fallbackNamespaces?: readonly string[];
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** How many containers' logs to read at most. Default 50. */
-  readonly maximumLogs?: number;
 }
 
 /** What could not be read, so that causes in it may be missing. */
@@ -58,7 +58,7 @@ export async function gather(client: Client, options: GatherOptions): Promise<Ga
   await Promise.all(neededResources.map((resource) => reader.readResource(resource, options)));
   const { objects, listed, certificates, unread } = reader;
   const snapshot = { objects, listed, certificates, now: options.now };
-  const requests = wantedLogs(snapshot).slice(0, options.maximumLogs ?? 50);
+  const requests = wantedLogs(snapshot).slice(0, maximumLogs);
   const logs = await Promise.all(requests.map((request) => reader.readLog(request)));
   return { ...snapshot, logs, unread };
 }

@@ -35,8 +35,6 @@ export interface ServiceProxyConfig {
   readonly ipv6?: { readonly clusterCidr: string; readonly serviceCidr: string; readonly gateway: string };
   /** Address of the pods' bridge. If given, the proxy also masquerades traffic that leaves the cluster, so the container engine must not. */
   readonly gateway?: string;
-  /** Default 0x4000, as in kube-proxy. */
-  readonly masqueradeMark?: number;
   /** Addresses on which the userspace forwarder serves node ports. Default 127.0.0.1 and ::1. */
   readonly forwarderAddresses?: readonly string[];
   /** Whether the userspace forwarder also serves cluster IPs, which must be local addresses of this host. Default false. */
@@ -444,7 +442,7 @@ class NodeServiceProxy implements ServiceProxy {
       clusterCidr,
       serviceCidrs: [...new Set(ofFamily)].sort(),
       ...(gateway === undefined ? {} : { gateway }),
-      masqueradeMark: this.config.masqueradeMark ?? 0x4000,
+      masqueradeMark: 0x4000,
       masqueradesPods: !this.filtersBridges,
     };
   }

@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { removeDirectory } from '#process/host';
 import { decompress } from '../layers/decompress';
 import { type ImageLimits } from '../options';
 import { ContentError } from '../registry/registry-error';
@@ -25,7 +24,7 @@ export class Spool {
   private readonly files = new Map<string, SpooledFile>();
   private readonly links = new Map<string, string>();
 
-  private constructor(private readonly directory: string) {}
+  private constructor() {}
 
   /**
    * Extracts an archive, which may be compressed, into a new directory. The caller must remove the directory, even if this
@@ -38,7 +37,7 @@ export class Spool {
     progress: (bytes: number) => void,
   ): Promise<Spool> {
     await fs.mkdir(directory, { mode: 0o700 });
-    const spool = new Spool(directory);
+    const spool = new Spool();
     let entries = 0;
     for await (const { header, content } of readTar(decompress(counted(source, progress)))) {
       if (++entries > maxEntries) throw new ContentError(`the archive has more than ${maxEntries} entries`);
@@ -80,10 +79,6 @@ export class Spool {
     if (file.size > most)
       throw new ContentError(`the archive has a manifest or configuration larger than ${most} bytes`);
     return fs.readFile(file.path);
-  }
-
-  async remove(): Promise<void> {
-    await removeDirectory(this.directory);
   }
 }
 

@@ -111,12 +111,6 @@ export class BlobStore {
     return freed;
   }
 
-  async partialBytes(): Promise<number> {
-    const names = await fs.readdir(this.partials);
-    const sizes = await Promise.all(names.map((name) => sizeOf(path.join(this.partials, name))));
-    return sizes.reduce<number>((sum, size) => sum + (size ?? 0), 0);
-  }
-
   private partialPath(digest: string): string {
     return path.join(this.partials, digest.replace(':', '-'));
   }

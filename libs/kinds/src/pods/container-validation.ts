@@ -36,7 +36,6 @@ export interface ContainerContext {
   readonly gracePeriod: number | undefined;
   readonly hostUsers: boolean;
   readonly os: string | undefined;
-  readonly isTemplate: boolean;
 }
 
 export const protocols = ['SCTP', 'TCP', 'UDP'];

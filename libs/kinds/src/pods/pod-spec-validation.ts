@@ -45,7 +45,6 @@ export function validatePodSpec(spec: DeepReadonly<PodSpec>, pod: PodContext, pa
     gracePeriod: spec.terminationGracePeriodSeconds,
     hostUsers: spec.hostUsers !== false,
     os: spec.os?.name,
-    isTemplate: pod.isTemplate,
   };
   const all = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
   return [

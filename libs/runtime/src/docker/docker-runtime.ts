@@ -143,12 +143,10 @@ export class DockerRuntime implements ContainerRuntime {
     this.known = {
       name: engineName(version),
       version: Version,
-      apiVersion: ApiVersion,
       cgroupVersion: info['CgroupVersion'] === '2' ? 2 : 1,
       cgroupDriver: driver === 'systemd' || driver === 'none' ? driver : 'cgroupfs',
       operatingSystem: info['OperatingSystem'] ?? '',
       kernelVersion,
-      architecture: info['Architecture'] ?? '',
       hasSelinux: hasModule('selinux'),
       ...(hasModule('apparmor') ? { appArmor: 'default' } : {}),
       ...(driver === 'none' ? { limits: [withoutCgroups] } : {}),

@@ -24,7 +24,6 @@ interface Response {
   readonly memory_stats?: {
     readonly usage?: number;
     readonly max_usage?: number;
-    readonly failcnt?: number;
     readonly stats?: Readonly<Record<string, number>>;
   };
   readonly pids_stats?: { readonly current?: number };
@@ -38,7 +37,7 @@ interface Response {
 export async function engineUsageOf(engine: Engine, id: string): Promise<GroupDetails> {
   const response = (await engine.call((docker) => docker.containerStats(id))) as Response;
   const { cpu_usage: cpu = {}, throttling_data: throttling = {} } = response.cpu_stats ?? {};
-  const { usage = 0, max_usage: maxUsage = 0, failcnt = 0, stats = {} } = response.memory_stats ?? {};
+  const { usage = 0, max_usage: maxUsage = 0, stats = {} } = response.memory_stats ?? {};
   // The names come from `memory.stat`, in cgroup v1 with the prefix `total_` for the whole hierarchy.
   const memory = (v1: string, v2: string): number => stats[`total_${v1}`] ?? stats[v2] ?? 0;
   return {
@@ -56,7 +55,6 @@ export async function engineUsageOf(engine: Engine, id: string): Promise<GroupDe
     memoryCacheBytes: memory('cache', 'file'),
     memoryMappedFileBytes: memory('mapped_file', 'file_mapped'),
     swapBytes: memory('swap', 'swap'),
-    memoryLimitHits: failcnt,
     pageFaults: memory('pgfault', 'pgfault'),
     majorPageFaults: memory('pgmajfault', 'pgmajfault'),
     processes: response.pids_stats?.current ?? 0,

@@ -98,12 +98,10 @@ export class FakeRuntime implements ContainerRuntime {
     return {
       name: 'fake',
       version: '1.0.0',
-      apiVersion: '1.0',
       cgroupVersion: 2,
       cgroupDriver: 'none',
       operatingSystem: 'Simulated Linux',
       kernelVersion: '6.0.0',
-      architecture: 'amd64',
       hasRecursiveReadOnlyMounts: true,
     };
   }

@@ -16,7 +16,6 @@ const idle: Omit<GroupStats, 'timestamp' | 'startedAt' | 'cgroup'> = {
   memoryCacheBytes: 0,
   memoryMappedFileBytes: 0,
   swapBytes: 0,
-  memoryLimitHits: 0,
   pageFaults: 0,
   majorPageFaults: 0,
   processes: 1,

@@ -21,8 +21,6 @@ export interface NativePurge extends Pick<PodNetworkConfig, 'cluster' | 'bridge'
   /** Contains one directory for each node of the cluster. */
   readonly directory: string;
   readonly clock: Clock;
-  /** The directories of the CNI plugins. Absent: the standard ones. */
-  readonly cniPlugins?: readonly string[];
 }
 
 /**
@@ -30,10 +28,10 @@ export interface NativePurge extends Pick<PodNetworkConfig, 'cluster' | 'bridge'
  * nftables tables, cgroups and files. Idempotent.
  * @throws AggregateError if CNI plugins failed to remove pods from their network; everything else is removed then
  */
-export async function purgeNative({ directory, clock, cniPlugins, ...network }: NativePurge): Promise<void> {
+export async function purgeNative({ directory, clock, ...network }: NativePurge): Promise<void> {
   if (!(await exists(directory))) return;
   const syscalls = new SyscallHelper(directory);
-  const cni = new CniNetwork({ plugins: cniPlugins ?? standardCniDirectories.plugins });
+  const cni = new CniNetwork({ plugins: standardCniDirectories.plugins });
   const failures: unknown[] = [];
   const ids = new Set<string>();
   try {

@@ -1,14 +1,11 @@
 import { readFile } from 'node:fs/promises';
-import { arch, release } from 'node:os';
+import { release } from 'node:os';
 import { ignoreMissing } from '#process/host';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
 import { supportsRecursiveReadOnly } from '../recursive-read-only';
 import { type HostPrivileges } from './oci/oci-spec';
 import { limitsOf } from './rootless/limits';
-
-/** The names that `uname -m` and Docker use. */
-const architectures: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** @param problem why a rootless node has no connection to the outside, if it has none */
 export async function runtimeInfo(
@@ -19,12 +16,10 @@ export async function runtimeInfo(
   return {
     name: 'native',
     version,
-    apiVersion: 'v1',
     cgroupVersion,
     cgroupDriver: 'cgroupfs',
     operatingSystem: await operatingSystem(),
     kernelVersion: release(),
-    architecture: architectures[arch()] ?? arch(),
     // Both handlers map to the node's single OCI runtime: they isolate containers in the same way.
     handlers: ['crun', 'runc'],
     hasSupplementalGroupsPolicy: true,

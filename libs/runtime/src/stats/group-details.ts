@@ -37,10 +37,9 @@ async function detailsV1(groups: Groups, mounted: string): Promise<GroupDetails 
     number('cpu', 'cpu.cfs_quota_us'),
     number('cpu', 'cpu.cfs_period_us'),
   ]);
-  const [usage, maxUsage, limitHits, limit, swapLimit, reservation] = await Promise.all([
+  const [usage, maxUsage, limit, swapLimit, reservation] = await Promise.all([
     number('memory', 'memory.usage_in_bytes'),
     number('memory', 'memory.max_usage_in_bytes'),
-    number('memory', 'memory.failcnt'),
     number('memory', 'memory.limit_in_bytes'),
     number('memory', 'memory.memsw.limit_in_bytes'),
     number('memory', 'memory.soft_limit_in_bytes'),
@@ -66,7 +65,6 @@ async function detailsV1(groups: Groups, mounted: string): Promise<GroupDetails 
     memoryCacheBytes: fieldOf(stat, 'total_cache'),
     memoryMappedFileBytes: fieldOf(stat, 'total_mapped_file'),
     swapBytes: fieldOf(stat, 'total_swap'),
-    memoryLimitHits: limitHits,
     pageFaults: fieldOf(stat, 'total_pgfault'),
     majorPageFaults: fieldOf(stat, 'total_pgmajfault'),
     processes: countLines(processes),
@@ -92,9 +90,8 @@ async function detailsV2(group: string, mounted: string): Promise<GroupDetails |
   // Every cgroup has `cpu.stat`, whichever controllers are enabled.
   const cpu = await read('cpu.stat');
   if (cpu === undefined) return undefined;
-  const [stat, events, usage, maxUsage, swapBytes] = await Promise.all([
+  const [stat, usage, maxUsage, swapBytes] = await Promise.all([
     read('memory.stat'),
-    read('memory.events'),
     number('memory.current'),
     number('memory.peak'),
     number('memory.swap.current'),
@@ -124,7 +121,6 @@ async function detailsV2(group: string, mounted: string): Promise<GroupDetails |
     memoryCacheBytes: fieldOf(stat, 'file'),
     memoryMappedFileBytes: fieldOf(stat, 'file_mapped'),
     swapBytes,
-    memoryLimitHits: fieldOf(events, 'max'),
     pageFaults: fieldOf(stat, 'pgfault'),
     majorPageFaults: fieldOf(stat, 'pgmajfault'),
     processes: countLines(processes),

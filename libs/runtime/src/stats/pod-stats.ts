@@ -49,8 +49,6 @@ export interface GroupDetails {
   readonly memoryCacheBytes: number;
   readonly memoryMappedFileBytes: number;
   readonly swapBytes: number;
-  /** How often the memory limit was reached. */
-  readonly memoryLimitHits: number;
   readonly pageFaults: number;
   readonly majorPageFaults: number;
   readonly processes: number;

@@ -53,10 +53,6 @@ export class Proposals {
     this.requestIds = new RequestIds(memberId);
   }
 
-  get isIdle(): boolean {
-    return this.queue.length === 0 && this.pending.size === 0;
-  }
-
   get count(): number {
     return this.queue.length + this.pending.size;
   }

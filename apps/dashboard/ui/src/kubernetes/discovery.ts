@@ -44,7 +44,6 @@ interface GroupList {
         singularResource?: string;
         verbs?: string[];
         shortNames?: string[];
-        categories?: string[];
         subresources?: { subresource: string }[];
       }[];
     }[];
@@ -82,7 +81,6 @@ export function discoveryOf(lists: readonly GroupList[]): Discovery {
           singular: resource.singularResource ?? '',
           kind: resource.responseKind.kind,
           shortNames: resource.shortNames ?? [],
-          categories: resource.categories ?? [],
           isNamespaced: resource.scope === 'Namespaced',
           verbs: resource.verbs ?? [],
           subresources: (resource.subresources ?? []).map(({ subresource }) => subresource),

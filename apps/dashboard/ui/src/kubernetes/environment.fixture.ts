@@ -39,7 +39,6 @@ export function settled(): Promise<void> {
 export class FakeSocket implements Socket {
   binaryType = 'blob';
   protocol = '';
-  bufferedAmount = 0;
   onopen: Socket['onopen'] = null;
   onmessage: Socket['onmessage'] = null;
   onclose: Socket['onclose'] = null;
@@ -136,7 +135,6 @@ export const podType: ResourceType = {
   singular: 'pod',
   kind: 'Pod',
   shortNames: ['po'],
-  categories: ['all'],
   isNamespaced: true,
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
   subresources: ['exec', 'log'],

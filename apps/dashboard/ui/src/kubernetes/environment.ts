@@ -2,7 +2,6 @@
 export interface Socket {
   binaryType: string;
   readonly protocol: string;
-  readonly bufferedAmount: number;
   onopen: (() => void) | null;
   onmessage: ((event: { data: unknown }) => void) | null;
   onclose: ((event: { code: number; reason: string }) => void) | null;

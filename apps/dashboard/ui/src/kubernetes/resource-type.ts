@@ -8,7 +8,6 @@ export interface ResourceType {
   readonly singular: string;
   readonly kind: string;
   readonly shortNames: readonly string[];
-  readonly categories: readonly string[];
   readonly isNamespaced: boolean;
   readonly verbs: readonly string[];
   readonly subresources: readonly string[];

@@ -41,11 +41,6 @@ export class DatagramServer {
     });
   }
 
-  /** The port that it listens on. */
-  get port(): number {
-    return this.socket.address().port;
-  }
-
   /** Rejects if the port is in use. */
   async listen(): Promise<void> {
     const { host, port, onError } = this.options;

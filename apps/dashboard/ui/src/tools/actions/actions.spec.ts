@@ -9,7 +9,6 @@ const type = (kind: string, group: string, subresources: string[] = []): Resourc
   singular: kind.toLowerCase(),
   kind,
   shortNames: [],
-  categories: [],
   isNamespaced: true,
   verbs: ['get', 'patch', 'delete'],
   subresources,

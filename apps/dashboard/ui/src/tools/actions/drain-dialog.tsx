@@ -88,7 +88,6 @@ const budgetType = {
   singular: 'poddisruptionbudget',
   kind: 'PodDisruptionBudget',
   shortNames: ['pdb'],
-  categories: [],
   isNamespaced: true,
   verbs: ['list', 'watch'],
   subresources: ['status'],
