@@ -47,7 +47,6 @@ export {
   TerminalError,
 } from './src/reconciler';
 export { runReconciler } from './src/run-reconciler';
-export { sharedMetric } from './src/shared-metric';
 export { slowStart } from './src/slow-start';
 export { staleSyncSkips } from './src/stale-sync-skips';
 export { startController } from './src/start-controller';

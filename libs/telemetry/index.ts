@@ -5,3 +5,4 @@ export { type Logger, createLogger, silentLogger } from './src/logger';
 export { addHandleGauges, processMetrics, renderMetrics } from './src/process-metrics';
 export { type RunningComponent } from './src/running-component';
 export { Counter, Gauge, Histogram, Registry } from 'prom-client';
+export { metricsIn } from './src/metric-factory';

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { Counter, Histogram } from '#telemetry';
+import { type Counter, type Histogram, metricsIn } from '#telemetry';
 import { DEPENDENCIES, type DnsDependencies, ZONE } from './config';
 import { rcodeName, typeName } from './wire/constants';
 
@@ -18,40 +18,28 @@ export class DnsMetrics {
     @Inject(DEPENDENCIES) { metrics }: DnsDependencies,
     @Inject(ZONE) private readonly zone: string,
   ) {
-    const registers = [metrics];
-    this.requests = new Counter({
-      name: 'coredns_dns_requests_total',
-      help: 'DNS requests.',
-      labelNames: ['server', 'zone', 'proto', 'family', 'type'],
-      registers,
-    });
-    this.durations = new Histogram({
-      name: 'coredns_dns_request_duration_seconds',
-      help: 'Time that each request took.',
-      labelNames: ['server', 'zone'],
-      buckets: [
-        0.00025, 0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096,
-      ],
-      registers,
-    });
-    this.responses = new Counter({
-      name: 'coredns_dns_responses_total',
-      help: 'Responses by code.',
-      labelNames: ['server', 'zone', 'rcode', 'plugin'],
-      registers,
-    });
-    this.hits = new Counter({
-      name: 'coredns_cache_hits_total',
-      help: 'Cache hits.',
-      labelNames: ['server'],
-      registers,
-    });
-    this.misses = new Counter({
-      name: 'coredns_cache_misses_total',
-      help: 'Cache misses.',
-      labelNames: ['server'],
-      registers,
-    });
+    const { counter, histogram } = metricsIn(metrics);
+    this.requests = counter('coredns_dns_requests_total', 'DNS requests.', [
+      'server',
+      'zone',
+      'proto',
+      'family',
+      'type',
+    ]);
+    this.durations = histogram(
+      'coredns_dns_request_duration_seconds',
+      'Time that each request took.',
+      [0.00025, 0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096],
+      ['server', 'zone'],
+    );
+    this.responses = counter('coredns_dns_responses_total', 'Responses by code.', [
+      'server',
+      'zone',
+      'rcode',
+      'plugin',
+    ]);
+    this.hits = counter('coredns_cache_hits_total', 'Cache hits.', ['server']);
+    this.misses = counter('coredns_cache_misses_total', 'Cache misses.', ['server']);
   }
 
   request(proto: string, family: 4 | 6, type: number, isInZone: boolean): void {

@@ -2,7 +2,7 @@ import { type Job, type JobStatus, type Pod } from '#api';
 import { staleSyncSkips } from '#controller';
 import { type DeepReadonly } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { Counter, Histogram, type Registry } from '#telemetry';
+import { type Counter, type Histogram, metricsIn, type Registry } from '#telemetry';
 import { IndexSet } from './index-set';
 import { type JobSpecView, isTracked } from './job-pod';
 import { type JobView } from './job-view';
@@ -30,48 +30,44 @@ export class JobMetrics {
   private readonly seen = new Set<string>();
 
   constructor(registry: Registry) {
-    const counter = (name: string, help: string, ...labelNames: string[]): Counter =>
-      new Counter({ name: `job_controller_${name}`, help, labelNames, registers: [registry] });
+    const { counter, histogram } = metricsIn(registry, 'job_controller_');
     const sync = ['completion_mode', 'result', 'action'];
-    this.syncDuration = new Histogram({
-      name: 'job_controller_job_sync_duration_seconds',
-      help: 'The time it took to sync a job',
-      labelNames: sync,
-      buckets: exponential(0.004, 15),
-      registers: [registry],
-    });
-    this.syncs = counter('job_syncs_total', 'The number of job syncs', ...sync);
+    this.syncDuration = histogram(
+      'job_sync_duration_seconds',
+      'The time it took to sync a job',
+      exponential(0.004, 15),
+      sync,
+    );
+    this.syncs = counter('job_syncs_total', 'The number of job syncs', sync);
     this.skipped = staleSyncSkips(registry, 'Job');
-    this.finishedJobs = counter(
-      'jobs_finished_total',
-      'The number of finished jobs',
-      ...['completion_mode', 'result', 'reason'],
-    );
-    this.finishedPods = counter(
-      'job_pods_finished_total',
-      'The number of finished Pods that are fully tracked',
-      ...['completion_mode', 'result'],
-    );
-    this.finishedIndexes = counter(
-      'job_finished_indexes_total',
-      'The number of finished indexes',
-      ...['status', 'backoffLimit'],
-    );
-    this.createdPods = counter('job_pods_creation_total', 'The number of Pods created for jobs', 'reason', 'status');
+    this.finishedJobs = counter('jobs_finished_total', 'The number of finished jobs', [
+      'completion_mode',
+      'result',
+      'reason',
+    ]);
+    this.finishedPods = counter('job_pods_finished_total', 'The number of finished Pods that are fully tracked', [
+      'completion_mode',
+      'result',
+    ]);
+    this.finishedIndexes = counter('job_finished_indexes_total', 'The number of finished indexes', [
+      'status',
+      'backoffLimit',
+    ]);
+    this.createdPods = counter('job_pods_creation_total', 'The number of Pods created for jobs', ['reason', 'status']);
     this.handledFailures = counter(
       'pod_failures_handled_by_failure_policy_total',
       'The number of failed Pods handled by failure policy',
-      'action',
+      ['action'],
     );
     this.terminatedPods = counter(
       'terminated_pods_tracking_finalizer_total',
       'The number of terminated pods that got or lost the finalizer batch.kubernetes.io/job-tracking',
-      'event',
+      ['event'],
     );
     this.externalJobs = counter(
       'jobs_by_external_controller_total',
       'The number of Jobs managed by an external controller',
-      'controller_name',
+      ['controller_name'],
     );
   }
 

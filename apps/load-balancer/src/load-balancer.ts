@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket, type AddressInfo } from 'node:net';
 import { type Clock, delay, getOrCreate } from '#machinery';
 import { type Address } from '#process';
-import { Counter, Gauge, type Logger, type Registry, type RunningComponent } from '#telemetry';
+import { type Counter, type Gauge, type Logger, metricsIn, type Registry, type RunningComponent } from '#telemetry';
 import { addressText, Backends, type BackendState } from './backends';
 import { checkReady } from './check';
 
@@ -65,19 +65,12 @@ class LoadBalancer {
     private readonly dependencies: LoadBalancerDependencies,
   ) {
     this.backends = new Backends(config.backends);
-    const registers = [dependencies.metrics];
-    this.connections = new Counter({
-      name: 'load_balancer_connections_total',
-      help: 'Connections to backends, by outcome',
-      labelNames: ['backend', 'outcome'],
-      registers,
-    });
-    this.ready = new Gauge({
-      name: 'load_balancer_backend_ready',
-      help: 'Whether the last check found the backend ready',
-      labelNames: ['backend'],
-      registers,
-    });
+    const { counter, gauge } = metricsIn(dependencies.metrics);
+    this.connections = counter('load_balancer_connections_total', 'Connections to backends, by outcome', [
+      'backend',
+      'outcome',
+    ]);
+    this.ready = gauge('load_balancer_backend_ready', 'Whether the last check found the backend ready', ['backend']);
   }
 
   async listen(): Promise<Address> {

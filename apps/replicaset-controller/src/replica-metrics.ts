@@ -1,8 +1,8 @@
 import { type Pod } from '#api';
-import { sharedMetric, staleSyncSkips } from '#controller';
+import { staleSyncSkips } from '#controller';
 import { type DeepReadonly } from '#machinery';
 import { isPodReady } from '#pods';
-import { Histogram, type Registry } from '#telemetry';
+import { type Histogram, metricsIn, type Registry } from '#telemetry';
 
 type PodView = DeepReadonly<Pod>;
 
@@ -17,7 +17,7 @@ export class ReplicaMetrics {
     const name = 'replicaset_controller_sorting_deletion_age_ratio';
     const help = "The ratio of chosen deleted pod's ages to the current youngest pod's age. Should be <2";
     const buckets = [0.25, 0.5, 1, 2, 4, 8];
-    this.ageRatio = sharedMetric(registry, name, () => new Histogram({ name, help, buckets, registers: [registry] }));
+    this.ageRatio = metricsIn(registry).histogram(name, help, buckets);
   }
 
   /** Some pods have been chosen for deletion. Only ready ones count. */

@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type ControllerDependencies } from '#controller';
 import { type Clock } from '#machinery';
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
+import { type Counter, type Histogram, metricsIn, type Registry } from '#telemetry';
 import { type QueuedPod } from './scheduling-queue';
 import { DEPENDENCIES } from './tokens';
 
@@ -31,51 +31,43 @@ export class SchedulerMetrics {
   constructor(@Inject(DEPENDENCIES) { metrics: registry, clock }: Pick<ControllerDependencies, 'metrics' | 'clock'>) {
     this.registry = registry;
     this.clock = clock;
-    this.results = new Counter({
-      name: 'scheduler_schedule_attempts_total',
-      help: "Number of attempts to schedule pods, by the result. 'unschedulable' means a pod could not be scheduled, while 'error' means an internal scheduler problem.",
-      labelNames: ['result', 'profile'],
-      registers: [registry],
-    });
-    this.algorithm = new Histogram({
-      name: 'scheduler_scheduling_algorithm_duration_seconds',
-      help: 'Scheduling algorithm latency in seconds',
-      buckets: doubling(0.001, 15),
-      registers: [registry],
-    });
-    this.untilScheduled = new Histogram({
-      name: 'scheduler_pod_scheduling_sli_duration_seconds',
-      help: 'E2e latency for a pod being scheduled, from the time the pod enters the scheduling queue and might involve multiple scheduling attempts.',
-      labelNames: ['attempts'],
-      buckets: doubling(0.01, 20),
-      registers: [registry],
-    });
-    this.neededAttempts = new Histogram({
-      name: 'scheduler_pod_scheduling_attempts',
-      help: 'Number of attempts to successfully schedule a pod.',
-      buckets: doubling(1, 5),
-      registers: [registry],
-    });
-    this.attempts = new Histogram({
-      name: 'scheduler_scheduling_attempt_duration_seconds',
-      help: 'Scheduling attempt latency in seconds (scheduling algorithm + binding)',
-      labelNames: ['result', 'profile'],
-      buckets: [
-        0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.128, 0.256, 0.512, 1.024, 2.048, 4.096, 8.192, 16.384,
-      ],
-      registers: [registry],
-    });
-    this.preemptions = new Counter({
-      name: 'scheduler_preemption_attempts_total',
-      help: 'Total preemption attempts in the cluster till now',
-      registers: [registry],
-    });
-    this.victims = new Histogram({
-      name: 'scheduler_preemption_victims',
-      help: 'Number of selected preemption victims',
-      buckets: [1, 2, 4, 8, 16, 32, 64],
-      registers: [registry],
-    });
+    const { counter, histogram } = metricsIn(registry);
+    this.results = counter(
+      'scheduler_schedule_attempts_total',
+      "Number of attempts to schedule pods, by the result. 'unschedulable' means a pod could not be scheduled, while 'error' means an internal scheduler problem.",
+      ['result', 'profile'],
+    );
+    this.algorithm = histogram(
+      'scheduler_scheduling_algorithm_duration_seconds',
+      'Scheduling algorithm latency in seconds',
+      doubling(0.001, 15),
+    );
+    this.untilScheduled = histogram(
+      'scheduler_pod_scheduling_sli_duration_seconds',
+      'E2e latency for a pod being scheduled, from the time the pod enters the scheduling queue and might involve multiple scheduling attempts.',
+      doubling(0.01, 20),
+      ['attempts'],
+    );
+    this.neededAttempts = histogram(
+      'scheduler_pod_scheduling_attempts',
+      'Number of attempts to successfully schedule a pod.',
+      doubling(1, 5),
+    );
+    this.attempts = histogram(
+      'scheduler_scheduling_attempt_duration_seconds',
+      'Scheduling attempt latency in seconds (scheduling algorithm + binding)',
+      doubling(0.001, 15),
+      ['result', 'profile'],
+    );
+    this.preemptions = counter(
+      'scheduler_preemption_attempts_total',
+      'Total preemption attempts in the cluster till now',
+    );
+    this.victims = histogram(
+      'scheduler_preemption_victims',
+      'Number of selected preemption victims',
+      [1, 2, 4, 8, 16, 32, 64],
+    );
   }
 
   /** Starts a timer. Call the returned function with the result of the attempt. */
@@ -107,14 +99,9 @@ export class SchedulerMetrics {
   }
 
   observeQueue(counts: () => Record<'active' | 'backoff' | 'unschedulable' | 'gated', number>): void {
-    new Gauge({
-      name: 'scheduler_pending_pods',
-      help: 'Number of pending pods, by the queue type',
-      labelNames: ['queue'],
-      registers: [this.registry],
-      collect() {
-        for (const [queue, count] of Object.entries(counts())) this.set({ queue }, count);
-      },
+    const { scraped } = metricsIn(this.registry);
+    scraped('scheduler_pending_pods', 'Number of pending pods, by the queue type', ['queue'], (metric) => {
+      for (const [queue, count] of Object.entries(counts())) metric.set({ queue }, count);
     });
   }
 }

@@ -1,7 +1,7 @@
 import { type status } from '@grpc/grpc-js';
 import { type Clock, getOrCreate } from '#machinery';
 import { type KeyValueStore, type LocalStore } from '#store';
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
+import { type Counter, type Gauge, type Histogram, metricsIn, type Registry } from '#telemetry';
 import { codeName } from './status';
 import { registerStoreMetrics } from './store-metrics';
 
@@ -33,29 +33,14 @@ export function createStoreServerMetrics(
   store: KeyValueStore & Partial<LocalStore>,
   clock: Clock,
 ): StoreServerMetrics {
-  const registers = [registry];
+  const { counter, gauge, histogram } = metricsIn(registry);
   const labelNames = ['grpc_type', 'grpc_service', 'grpc_method'] as const;
-  const perMethod = (name: string, help: string): Counter<(typeof labelNames)[number]> =>
-    new Counter({ name, help, labelNames, registers });
-  const started = perMethod('grpc_server_started_total', 'Calls started.');
-  const received = perMethod('grpc_server_msg_received_total', 'Messages received.');
-  const sent = perMethod('grpc_server_msg_sent_total', 'Messages sent.');
-  const handled = new Counter({
-    name: 'grpc_server_handled_total',
-    help: 'Calls ended, by status code.',
-    labelNames: [...labelNames, 'grpc_code'] as const,
-    registers,
-  });
-  const handling = new Histogram({
-    name: 'grpc_server_handling_seconds',
-    help: 'How long calls took.',
-    labelNames,
-    registers,
-    buckets,
-  });
+  const started = counter('grpc_server_started_total', 'Calls started.', labelNames);
+  const received = counter('grpc_server_msg_received_total', 'Messages received.', labelNames);
+  const sent = counter('grpc_server_msg_sent_total', 'Messages sent.', labelNames);
+  const handled = counter('grpc_server_handled_total', 'Calls ended, by status code.', [...labelNames, 'grpc_code']);
+  const handling = histogram('grpc_server_handling_seconds', 'How long calls took.', buckets, labelNames);
   registerStoreMetrics(registry, store);
-  const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers });
-  const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
   const receivedBytes = counter(
     'etcd_network_client_grpc_received_bytes_total',
     'Bytes of messages received from clients.',

@@ -1,5 +1,5 @@
 import { type KeyValueStore, type LocalStore, type StoreStatus } from '#store';
-import { Gauge, type Registry } from '#telemetry';
+import { metricsIn, type Registry } from '#telemetry';
 import { API_VERSION, CLUSTER_VERSION } from './maintenance-service';
 
 /** Gauges that read the store's status at each scrape. */
@@ -49,47 +49,27 @@ const versions = [
 ] as const;
 
 export function registerStoreMetrics(registry: Registry, store: KeyValueStore & Partial<LocalStore>): void {
-  const registers = [registry];
+  const { gauge, scraped } = metricsIn(registry);
   for (const { name, help, of } of gauges) {
-    new Gauge({
-      name,
-      help,
-      registers,
-      async collect() {
-        const status = await statusOf(store);
-        if (status !== undefined) this.set(of(status));
-      },
+    scraped(name, help, [], async (metric) => {
+      const status = await statusOf(store);
+      if (status !== undefined) metric.set(of(status));
     });
   }
-  new Gauge({
-    name: 'etcd_server_has_leader',
-    help: 'Whether there is a leader.',
-    registers,
-    async collect() {
-      const status = await statusOf(store);
-      this.set(status === undefined || status.leader === 0n ? 0 : 1);
-    },
+  scraped('etcd_server_has_leader', 'Whether there is a leader.', [], async (metric) => {
+    const status = await statusOf(store);
+    metric.set(status === undefined || status.leader === 0n ? 0 : 1);
   });
   for (const [name, label, version, help] of versions) {
-    new Gauge({ name, help, registers, labelNames: [label] }).set({ [label]: version }, 1);
+    gauge(name, help, [label]).set({ [label]: version }, 1);
   }
-  new Gauge({
-    name: 'etcd_server_id',
-    help: 'This member.',
-    registers,
-    labelNames: ['server_id'],
-    async collect() {
-      const status = await statusOf(store);
-      if (status !== undefined) this.set({ server_id: status.memberId.toString(16) }, 1);
-    },
+  scraped('etcd_server_id', 'This member.', ['server_id'], async (metric) => {
+    const status = await statusOf(store);
+    if (status !== undefined) metric.set({ server_id: status.memberId.toString(16) }, 1);
   });
   const { administration } = store;
   if (administration === undefined) return;
-  const quota = new Gauge({
-    name: 'etcd_server_quota_backend_bytes',
-    help: 'Bytes of keys and values at which writes are refused.',
-    registers,
-  });
+  const quota = gauge('etcd_server_quota_backend_bytes', 'Bytes of keys and values at which writes are refused.');
   quota.set(administration.quotaBytes);
 }
 

@@ -1,7 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { Gauge } from '#telemetry';
+import { metricsIn } from '#telemetry';
 import { storageClassOf } from '#volumes';
 import { type ClaimView, type VolumeView } from './volume-binder';
 
@@ -14,15 +14,9 @@ export class VolumeMetrics {
     const volumes = informers.informer(resources.persistentVolumes).lister;
     const claims = informers.informer(resources.persistentVolumeClaims).lister;
     const gauge = (name: string, help: string, labelNames: string[], find: () => readonly Labels[]): void =>
-      void new Gauge({
-        name: `pv_collector_${name}_count`,
-        help: `Gauge measuring ${help}`,
-        labelNames,
-        registers: [metrics],
-        collect() {
-          this.reset();
-          for (const labels of find()) this.inc(labels);
-        },
+      metricsIn(metrics).scraped(`pv_collector_${name}_count`, `Gauge measuring ${help}`, labelNames, (metric) => {
+        metric.reset();
+        for (const labels of find()) metric.inc(labels);
       });
     const ofVolume = ['storage_class'];
     const ofClaim = ['namespace', 'storage_class', 'volume_attributes_class'];

@@ -1,7 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { type Clock, formatDuration, getOrCreate } from '#machinery';
-import { Counter, type Logger, type Registry } from '#telemetry';
-import { sharedMetric } from './shared-metric';
+import { type Logger, metricsIn, type Registry } from '#telemetry';
 
 /** The reason of the signal of a call that has taken too long. */
 export class ReconcileTimeoutError extends Error {
@@ -29,13 +28,9 @@ export class ReconcileTimeouts {
     private readonly options: TimeoutOptions,
     private readonly term: AbortSignal,
   ) {
-    const { metrics } = options;
-    const [name, help] = [
-      'controller_runtime_reconcile_timeouts_total',
-      'Reconcile calls that exceeded their time limit',
-    ];
-    const create = () => new Counter({ name, help, labelNames: ['controller'], registers: [metrics] });
-    this.timeouts = sharedMetric(metrics, name, create).labels({ controller: options.name });
+    const help = 'Reconcile calls that exceeded their time limit';
+    const { counter } = metricsIn(options.metrics, 'controller_runtime_', ['controller']);
+    this.timeouts = counter('reconcile_timeouts_total', help).labels({ controller: options.name });
     this.timeouts.inc(0);
     term.addEventListener('abort', () => this.signals.forEach((each) => each.abort(term.reason)), { once: true });
   }

@@ -1,6 +1,5 @@
 import { type Resource } from '#api';
-import { Counter, type Registry } from '#telemetry';
-import { sharedMetric } from './shared-metric';
+import { metricsIn, type Registry } from '#telemetry';
 
 /**
  * Upstream's metric `<kind>_controller_stale_sync_skips_total` (KEP-5647).
@@ -12,7 +11,6 @@ export function staleSyncSkips(
 ): (resource: Pick<Resource<unknown>, 'group' | 'plural'>) => void {
   const name = `${kind.toLowerCase()}_controller_stale_sync_skips_total`;
   const help = `${kind} syncs skipped due to a stale cache`;
-  const labelNames = ['group', 'resource'] as const;
-  const skips = sharedMetric(registry, name, () => new Counter({ name, help, labelNames, registers: [registry] }));
+  const skips = metricsIn(registry).counter(name, help, ['group', 'resource']);
   return ({ group, plural }) => skips.inc({ group, resource: plural });
 }

@@ -1,5 +1,4 @@
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
-import { sharedMetric } from './shared-metric';
+import { metricsIn, type Registry } from '#telemetry';
 
 /** Measurements of a queue. Durations are in milliseconds. */
 export interface WorkQueueMetrics {
@@ -21,33 +20,12 @@ const buckets = [0.001, 0.01, 0.1, 1, 10, 100];
 
 /** client-go's `workqueue_*` metrics, labelled with the queue's name. May be called again for the same registry. */
 export function workQueueMetrics(registry: Registry, name: string): WorkQueueMetrics {
-  const options = <T extends string>(metric: T, help: string) => ({
-    name: `workqueue_${metric}`,
-    help,
-    labelNames: ['name'] as const,
-    registers: [registry],
-  });
-  const find = <M>(metric: string, create: () => M): M => sharedMetric(registry, `workqueue_${metric}`, create);
-
-  const adds = find('adds_total', () => new Counter(options('adds_total', 'Keys added')));
-  const retries = find('retries_total', () => new Counter(options('retries_total', 'Keys retried')));
-  const depth = find('depth', () => new Gauge(options('depth', 'Keys waiting')));
-  const queued = find(
-    'queue_duration_seconds',
-    () => new Histogram({ ...options('queue_duration_seconds', 'Time a key waits'), buckets }),
-  );
-  const work = find(
-    'work_duration_seconds',
-    () => new Histogram({ ...options('work_duration_seconds', 'Time a key is in work'), buckets }),
-  );
-  const labels = { name };
-  const [add, retry, length, wait, took] = [
-    adds.labels(labels),
-    retries.labels(labels),
-    depth.labels(labels),
-    queued.labels(labels),
-    work.labels(labels),
-  ];
+  const { counter, gauge, histogram } = metricsIn(registry, 'workqueue_', ['name']);
+  const add = counter('adds_total', 'Keys added').labels({ name });
+  const retry = counter('retries_total', 'Keys retried').labels({ name });
+  const length = gauge('depth', 'Keys waiting').labels({ name });
+  const wait = histogram('queue_duration_seconds', 'Time a key waits', buckets).labels({ name });
+  const took = histogram('work_duration_seconds', 'Time a key is in work', buckets).labels({ name });
   return {
     added: () => add.inc(),
     retried: () => retry.inc(),
@@ -64,15 +42,9 @@ function workingQueues(registry: Registry): Map<string, Durations> {
   if (known !== undefined) return known;
   const queues = new Map<string, Durations>();
   working.set(registry, queues);
-  const gauge = (metric: string, help: string, valueOf: (durations: readonly number[]) => number): void => {
-    new Gauge({
-      name: `workqueue_${metric}`,
-      help,
-      labelNames: ['name'],
-      registers: [registry],
-      collect() {
-        for (const [name, durations] of queues) this.set({ name }, valueOf(durations()) / 1000);
-      },
+  const gauge = (suffix: string, help: string, valueOf: (durations: readonly number[]) => number): void => {
+    metricsIn(registry, 'workqueue_').scraped(suffix, help, ['name'], (metric) => {
+      for (const [name, durations] of queues) metric.set({ name }, valueOf(durations()) / 1000);
     });
   };
   const sum = (durations: readonly number[]): number => durations.reduce((total, ms) => total + ms, 0);

@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
+import { Counter, metricsIn, type Registry } from '#telemetry';
 
 /** Metrics of the connections to one peer, with etcd's names. */
 export interface PeerMetrics {
@@ -20,9 +20,8 @@ const buckets = Array.from({ length: 16 }, (_, power) => 0.0001 * 2 ** power);
 /** @returns a function that creates the metrics of one peer by its id */
 export function createPeerMetrics(registry: Registry, self: string): (peer: string) => PeerMetrics {
   const registers = [registry];
-  const to = (name: string, help: string): Counter<'To'> => new Counter({ name, help, registers, labelNames: ['To'] });
-  const from = (name: string, help: string): Counter<'From'> =>
-    new Counter({ name, help, registers, labelNames: ['From'] });
+  const { counter, gauge, histogram } = metricsIn(registry);
+  const { counter: to } = metricsIn(registry, '', ['To']);
   const labelNames = ['Local', 'Remote'] as const;
 
   const sentBytes = bytesCounter(
@@ -36,26 +35,21 @@ export function createPeerMetrics(registry: Registry, self: string): (peer: stri
   const sendFailures = to('etcd_network_peer_sent_failures_total', 'Messages to a peer that could not be sent.');
   const snapshotsSent = to('etcd_network_snapshot_send_success', 'Snapshots that a peer has received.');
   const snapshotsLost = to('etcd_network_snapshot_send_failures', 'Snapshots that could not be sent to a peer.');
-  const snapshotsReceived = from('etcd_network_snapshot_receive_success', 'Snapshots received from a peer.');
-  const roundTrips = new Histogram({
-    name: 'etcd_network_peer_round_trip_time_seconds',
-    help: 'Round-trip time of pings to a peer.',
-    registers,
-    labelNames: ['To'],
+  const snapshotsReceived = counter('etcd_network_snapshot_receive_success', 'Snapshots received from a peer.', [
+    'From',
+  ]);
+  const roundTrips = histogram(
+    'etcd_network_peer_round_trip_time_seconds',
+    'Round-trip time of pings to a peer.',
     buckets,
-  });
-  const active = new Gauge({
-    name: 'etcd_network_active_peers',
-    help: 'Peers with an open message stream from this member.',
-    registers,
+    ['To'],
+  );
+  const active = gauge('etcd_network_active_peers', 'Peers with an open message stream from this member.', labelNames);
+  const disconnects = counter(
+    'etcd_network_disconnected_peers_total',
+    'Connections to a peer that were lost.',
     labelNames,
-  });
-  const disconnects = new Counter({
-    name: 'etcd_network_disconnected_peers_total',
-    help: 'Connections to a peer that were lost.',
-    registers,
-    labelNames,
-  });
+  );
 
   return (peer) => {
     const both = { Local: self, Remote: peer };

@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
+import { type Counter, type Gauge, type Histogram, metricsIn, type Registry } from '#telemetry';
 import { type Command } from './command';
 import { type TxnResponse } from './key-value-store';
 import { type Outcome } from './state-machine';
@@ -28,9 +28,7 @@ export interface MemberMetrics {
 const buckets = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power);
 
 export function createMemberMetrics(registry: Registry): MemberMetrics {
-  const registers = [registry];
-  const counter = (name: string, help: string): Counter => new Counter({ name, help, registers });
-  const histogram = (name: string, help: string): Histogram => new Histogram({ name, help, registers, buckets });
+  const { counter, gauge, histogram, scraped } = metricsIn(registry);
 
   const puts = counter('etcd_mvcc_put_total', 'Puts applied.');
   const deletes = counter('etcd_mvcc_delete_total', 'Deletions applied.');
@@ -51,9 +49,13 @@ export function createMemberMetrics(registry: Registry): MemberMetrics {
 
   return {
     transacted,
-    walFsync: histogram('etcd_disk_wal_fsync_duration_seconds', 'How long fdatasync of the log takes.'),
-    walBytes: new Gauge({ name: 'etcd_disk_wal_write_bytes_total', help: 'Bytes written to the log.', registers }),
-    apply: histogram('etcd_disk_backend_commit_duration_seconds', 'How long it takes to apply a batch of entries.'),
+    walFsync: histogram('etcd_disk_wal_fsync_duration_seconds', 'How long fdatasync of the log takes.', buckets),
+    walBytes: gauge('etcd_disk_wal_write_bytes_total', 'Bytes written to the log.'),
+    apply: histogram(
+      'etcd_disk_backend_commit_duration_seconds',
+      'How long it takes to apply a batch of entries.',
+      buckets,
+    ),
     slowApplies: counter('etcd_server_slow_apply_total', 'Batches that took more than 100 ms to apply.'),
     leaderChanges: counter('etcd_server_leader_changes_seen_total', 'Leaders seen one after the other.'),
     proposalsFailed: counter('etcd_server_proposals_failed_total', 'Proposals that were given up.'),
@@ -79,14 +81,7 @@ export function createMemberMetrics(registry: Registry): MemberMetrics {
       }
     },
     onPending(pending) {
-      new Gauge({
-        name: 'etcd_server_proposals_pending',
-        help: 'Proposals on their way.',
-        registers,
-        collect() {
-          this.set(pending());
-        },
-      });
+      scraped('etcd_server_proposals_pending', 'Proposals on their way.', [], (metric) => metric.set(pending()));
     },
   };
 }

@@ -1,4 +1,4 @@
-import { Counter, Gauge, Histogram, type Registry } from '#telemetry';
+import { type Counter, type Gauge, type Histogram, metricsIn, type Registry } from '#telemetry';
 
 export type Action = 'scale_up' | 'scale_down' | 'none';
 /** `spec` if the autoscaler's own fields are the cause. */
@@ -23,47 +23,36 @@ export class HorizontalMetrics {
   /** @param count the current number of autoscalers */
   constructor(registry: Registry, count: () => number) {
     const labels = ['action', 'error'];
-    const registers = [registry];
-    this.reconciliations = new Counter({
-      name: `${subsystem}_reconciliations_total`,
-      help: `Number of reconciliations of HPA controller. ${actions} Also, the label 'error' should be either ${errors} ${firstError}`,
-      labelNames: labels,
-      registers,
-    });
-    this.reconciliationDuration = new Histogram({
-      name: `${subsystem}_reconciliation_duration_seconds`,
-      help: `The time(seconds) that the HPA controller takes to reconcile once. ${actions} Also, the label 'error' should be either ${errors} ${firstError}`,
-      labelNames: labels,
+    const { counter, gauge, histogram, scraped } = metricsIn(registry, `${subsystem}_`);
+    this.reconciliations = counter(
+      'reconciliations_total',
+      `Number of reconciliations of HPA controller. ${actions} Also, the label 'error' should be either ${errors} ${firstError}`,
+      labels,
+    );
+    this.reconciliationDuration = histogram(
+      'reconciliation_duration_seconds',
+      `The time(seconds) that the HPA controller takes to reconcile once. ${actions} Also, the label 'error' should be either ${errors} ${firstError}`,
       buckets,
-      registers,
-    });
-    this.computations = new Counter({
-      name: `${subsystem}_metric_computation_total`,
-      help: `Number of metric computations. ${actions} Also, the label 'error' should be either ${errors} ${metricType}`,
-      labelNames: [...labels, 'metric_type'],
-      registers,
-    });
-    this.computationDuration = new Histogram({
-      name: `${subsystem}_metric_computation_duration_seconds`,
-      help: `The time(seconds) that the HPA controller takes to calculate one metric. ${actions} The label 'error' should be either ${errors} ${metricType}`,
-      labelNames: [...labels, 'metric_type'],
+      labels,
+    );
+    this.computations = counter(
+      'metric_computation_total',
+      `Number of metric computations. ${actions} Also, the label 'error' should be either ${errors} ${metricType}`,
+      [...labels, 'metric_type'],
+    );
+    this.computationDuration = histogram(
+      'metric_computation_duration_seconds',
+      `The time(seconds) that the HPA controller takes to calculate one metric. ${actions} The label 'error' should be either ${errors} ${metricType}`,
       buckets,
-      registers,
-    });
-    new Gauge({
-      name: `${subsystem}_num_horizontal_pod_autoscalers`,
-      help: 'Current number of controlled HPA objects.',
-      registers,
-      collect() {
-        this.set(count());
-      },
-    });
-    this.desiredReplicas = new Gauge({
-      name: `${subsystem}_desired_replicas`,
-      help: 'Current desired replica count for HPA objects.',
-      labelNames: ['namespace', 'hpa_name'],
-      registers,
-    });
+      [...labels, 'metric_type'],
+    );
+    scraped('num_horizontal_pod_autoscalers', 'Current number of controlled HPA objects.', [], (metric) =>
+      metric.set(count()),
+    );
+    this.desiredReplicas = gauge('desired_replicas', 'Current desired replica count for HPA objects.', [
+      'namespace',
+      'hpa_name',
+    ]);
   }
 
   reconciled(action: Action, error: ErrorKind, milliseconds: number): void {

@@ -1,5 +1,5 @@
 import { ipFamily, type NodeCidrAllocator } from '#network';
-import { Counter, Gauge, type Registry } from '#telemetry';
+import { type Counter, metricsIn, type Registry } from '#telemetry';
 
 /** Upstream's metrics of the node IPAM controller. */
 export class CidrMetrics {
@@ -12,26 +12,15 @@ export class CidrMetrics {
     private readonly allocators: () => readonly NodeCidrAllocator[],
   ) {
     const labelNames = ['clusterCIDR'] as const;
-    const options = (name: string, help: string) => ({
-      name: `node_ipam_controller_${name}`,
-      help,
-      labelNames,
-      registers: [registry],
-    });
-    this.allocations = new Counter(options('cidrset_cidrs_allocations_total', 'Total number of CIDR allocations'));
-    this.releases = new Counter(options('cidrset_cidrs_releases_total', 'Total number of CIDR releases'));
-    new Gauge({
-      ...options('cidrset_usage_cidrs', 'Share of the CIDRs that is allocated'),
-      collect() {
-        for (const { clusterCidr, used, count } of allocators()) this.set({ clusterCIDR: clusterCidr }, used / count);
-      },
+    const { counter, scraped } = metricsIn(registry, 'node_ipam_controller_', labelNames);
+    this.allocations = counter('cidrset_cidrs_allocations_total', 'Total number of CIDR allocations');
+    this.releases = counter('cidrset_cidrs_releases_total', 'Total number of CIDR releases');
+    scraped('cidrset_usage_cidrs', 'Share of the CIDRs that is allocated', labelNames, (metric) => {
+      for (const { clusterCidr, used, count } of allocators()) metric.set({ clusterCIDR: clusterCidr }, used / count);
     });
     // The spelling `cirdset` is upstream's.
-    new Gauge({
-      ...options('cirdset_max_cidrs', 'Maximum number of CIDRs that can be allocated'),
-      collect() {
-        for (const { clusterCidr, count } of allocators()) this.set({ clusterCIDR: clusterCidr }, count);
-      },
+    scraped('cirdset_max_cidrs', 'Maximum number of CIDRs that can be allocated', labelNames, (metric) => {
+      for (const { clusterCidr, count } of allocators()) metric.set({ clusterCIDR: clusterCidr }, count);
     });
   }
 

@@ -1,6 +1,6 @@
 import { type Node } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { Counter, Gauge, type Registry } from '#telemetry';
+import { type Counter, metricsIn, type Registry } from '#telemetry';
 import { type ZoneSize, zoneOf } from './eviction-pace';
 
 /** Upstream's metrics of the node lifecycle controller. */
@@ -10,26 +10,18 @@ export class ZoneMetrics {
   /** @param zones is called whenever the metrics are read */
   constructor(registry: Registry, zones: () => ReadonlyMap<string, ZoneSize>) {
     const labelNames = ['zone'] as const;
-    const options = (name: string, help: string) => ({
-      name: `node_collector_${name}`,
-      help,
-      labelNames,
-      registers: [registry],
-    });
+    const { counter, scraped } = metricsIn(registry, 'node_collector_', labelNames);
     const gauge = (name: string, help: string, valueOf: (size: number, unhealthy: number) => number): void => {
-      new Gauge({
-        ...options(name, help),
-        collect() {
-          this.reset();
-          for (const [zone, { all, failed }] of zones()) this.set({ zone }, valueOf(all, failed));
-        },
+      scraped(name, help, labelNames, (metric) => {
+        metric.reset();
+        for (const [zone, { all, failed }] of zones()) metric.set({ zone }, valueOf(all, failed));
       });
     };
     gauge('zone_size', 'Number of registered Nodes per zone', (size) => size);
     gauge('unhealthy_nodes_in_zone', 'Number of not Ready Nodes per zone', (_, unhealthy) => unhealthy);
     const health = (size: number, unhealthy: number): number => (100 * (size - unhealthy)) / size;
     gauge('zone_health', 'Percentage of healthy nodes per zone', health);
-    this.evictions = new Counter(options('evictions_total', 'Number of Nodes whose pods were to be evicted'));
+    this.evictions = counter('evictions_total', 'Number of Nodes whose pods were to be evicted');
   }
 
   /** The pods of a failed node will be evicted. */

@@ -16,7 +16,7 @@ import {
 } from '#controller';
 import { type Clock, type Stored, formatTime, hasReason, ignoring, isConditionTrue, keyOf, parseKey } from '#machinery';
 import { isPodTerminal } from '#pods';
-import { type Registry, Counter } from '#telemetry';
+import { metricsIn, type Registry, type Counter } from '#telemetry';
 import { type ResourceControllerConfig } from '../config';
 
 /** How long a node must be missing before its pods are deleted, since the cache may be out of date. */
@@ -55,13 +55,7 @@ export class PodGcReconciler implements KeyReconciler {
     @InjectWatches() private readonly watches: Watches,
   ) {
     this.threshold = config.terminatedPodThreshold ?? DEFAULT_THRESHOLD;
-    const counter = (name: string, help: string): Counter =>
-      new Counter({
-        name: `pod_gc_collector_${name}`,
-        help,
-        labelNames: ['namespace', 'reason'],
-        registers: [registry],
-      });
+    const { counter } = metricsIn(registry, 'pod_gc_collector_', ['namespace', 'reason']);
     this.deletions = counter('force_delete_pods_total', 'Number of pods that are being forcefully deleted');
     this.errors = counter('force_delete_pod_errors_total', 'Number of errors when forcefully deleting pods');
     watches.mapped(

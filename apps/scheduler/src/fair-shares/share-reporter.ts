@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { type ControllerDependencies } from '#controller';
 import { delay, formatTime } from '#machinery';
-import { Counter, Gauge } from '#telemetry';
+import { type Counter, metricsIn } from '#telemetry';
 import { DEPENDENCIES } from '../tokens';
 import { type TeamStatus } from './team-status';
 
@@ -23,22 +23,21 @@ export class ShareReporter {
     this.gauge('fair_share_ratio', 'Part of the cluster that the team may use', ({ fairShare }) => fairShare);
     this.gauge('dominant_share_ratio', 'Largest part of a resource that the team uses', (team) => team.dominantShare);
     this.gauge('pending_pods', 'Pods of the team that wait for a node', ({ pendingPods }) => pendingPods);
-    const usage = new Gauge({
-      name: 'scheduler_team_usage_ratio',
-      help: "Part of each resource of the cluster that the team's pods request",
-      labelNames: ['team', 'resource'],
-      registers: [deps.metrics],
-      collect: (): void => {
+    const { counter, scraped } = metricsIn(deps.metrics);
+    scraped(
+      'scheduler_team_usage_ratio',
+      "Part of each resource of the cluster that the team's pods request",
+      ['team', 'resource'],
+      (usage) => {
         usage.reset();
         for (const team of this.read())
           for (const [resource, ratio] of Object.entries(team.usage)) usage.set({ team: team.name, resource }, ratio);
       },
-    });
-    this.victims = new Counter({
-      name: 'scheduler_fair_share_victims_total',
-      help: 'Pods that were preempted for the share of another team',
-      registers: [deps.metrics],
-    });
+    );
+    this.victims = counter(
+      'scheduler_fair_share_victims_total',
+      'Pods that were preempted for the share of another team',
+    );
   }
 
   countVictims(count: number): void {
@@ -72,15 +71,9 @@ export class ShareReporter {
   }
 
   private gauge(name: string, help: string, valueOf: (team: TeamStatus) => number): void {
-    const gauge = new Gauge({
-      name: `scheduler_team_${name}`,
-      help,
-      labelNames: ['team'],
-      registers: [this.deps.metrics],
-      collect: (): void => {
-        gauge.reset();
-        for (const team of this.read()) gauge.set({ team: team.name }, valueOf(team));
-      },
+    metricsIn(this.deps.metrics).scraped(`scheduler_team_${name}`, help, ['team'], (gauge) => {
+      gauge.reset();
+      for (const team of this.read()) gauge.set({ team: team.name }, valueOf(team));
     });
   }
 }

@@ -1,5 +1,5 @@
-import { Counter, Gauge, Registry } from 'prom-client';
-import { type HealthCheck, healthResponse } from '#telemetry';
+import { Registry } from 'prom-client';
+import { type HealthCheck, healthResponse, metricsIn } from '#telemetry';
 import { type PathRoute } from '../../core/request/path-route';
 import { textResult } from '../../core/request/api-result';
 
@@ -84,20 +84,18 @@ export function healthChecks({ storeCheck, problems, isStopping }: HealthSources
  */
 export function healthRoute(checks: readonly HealthCheck[]): PathRoute {
   const registry = new Registry();
-  const latest = new Gauge({
-    name: 'kubernetes_healthcheck',
-    help: 'Result of the last run of a health check: 1 if it passed.',
-    labelNames: ['name', 'type'],
-    registers: [registry],
-  });
-  const runs = new Counter({
-    name: 'kubernetes_healthchecks_total',
-    help: 'Runs of a health check, by result.',
-    labelNames: ['name', 'status', 'type'],
-    registers: [registry],
-  });
+  const { counter, gauge } = metricsIn(registry);
+  const latest = gauge('kubernetes_healthcheck', 'Result of the last run of a health check: 1 if it passed.', [
+    'name',
+    'type',
+  ]);
+  const runs = counter('kubernetes_healthchecks_total', 'Runs of a health check, by result.', [
+    'name',
+    'status',
+    'type',
+  ]);
   const help = 'Start of the process, in seconds since the epoch.';
-  new Gauge({ name: 'process_start_time_seconds', help, registers: [registry] }).set(performance.timeOrigin / 1000);
+  gauge('process_start_time_seconds', help).set(performance.timeOrigin / 1000);
   const counted = (type: string): HealthCheck[] =>
     checks.map((one) => ({
       ...one,

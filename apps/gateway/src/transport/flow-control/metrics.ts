@@ -1,4 +1,5 @@
-import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import { Counter, type Histogram, type Registry } from 'prom-client';
+import { metricsIn } from '#telemetry';
 import { type SeatLimits } from './seats';
 
 type Labels = 'priority_level' | 'flow_schema';
@@ -22,42 +23,34 @@ export class FlowMetrics {
   readonly waited: Histogram<Labels | 'execute'>;
 
   constructor(registry: Registry, levels: () => Iterable<LevelStatus>) {
-    const registers = [registry];
+    const { counter, histogram, scraped } = metricsIn(registry, 'apiserver_flowcontrol_');
     const labelNames = ['priority_level', 'flow_schema'] as const;
-    this.rejected = new Counter({
-      name: 'apiserver_flowcontrol_rejected_requests_total',
-      help: 'Number of requests rejected by API Priority and Fairness subsystem',
-      labelNames: [...labelNames, 'reason'] as const,
-      registers,
-    });
-    this.waited = new Histogram({
-      name: 'apiserver_flowcontrol_request_wait_duration_seconds',
-      help: 'Length of time a request spent waiting in its queue',
-      labelNames: [...labelNames, 'execute'] as const,
-      buckets: seconds,
-      registers,
-    });
+    this.rejected = counter(
+      'rejected_requests_total',
+      'Number of requests rejected by API Priority and Fairness subsystem',
+      [...labelNames, 'reason'],
+    );
+    this.waited = histogram(
+      'request_wait_duration_seconds',
+      'Length of time a request spent waiting in its queue',
+      seconds,
+      [...labelNames, 'execute'],
+    );
     const { dispatched } = this;
     new Counter({
       name: 'apiserver_flowcontrol_dispatched_requests_total',
       help: 'Number of requests executed by API Priority and Fairness subsystem',
       labelNames,
-      registers,
+      registers: [registry],
       collect() {
         this.reset();
         for (const { labels, count } of dispatched.values()) this.inc(labels, count);
       },
     });
     const gauge = (name: string, help: string, valueOf: (level: LevelStatus) => number): void => {
-      new Gauge({
-        name: `apiserver_flowcontrol_${name}`,
-        help,
-        labelNames: ['priority_level'] as const,
-        registers,
-        collect() {
-          this.reset();
-          for (const level of levels()) this.set({ priority_level: level.name }, valueOf(level));
-        },
+      scraped(name, help, ['priority_level'], (metric) => {
+        metric.reset();
+        for (const level of levels()) metric.set({ priority_level: level.name }, valueOf(level));
       });
     };
     const limit = 'number of execution seats available to each priority level';
