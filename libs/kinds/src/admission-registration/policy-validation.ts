@@ -46,14 +46,8 @@ const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge'];
 const actions = ['Audit', 'Deny', 'Warn'];
 
 export const validatingPolicyValidation = unlessSame<ValidatingAdmissionPolicy>(({ metadata, spec: own }) => {
-  const { validations, auditAnnotations, paramKind, matchConditions, variables } = own ?? {};
-  const expressions = loadExpressions();
-  const { errors, scope } = expressions.validateCommonExpressions({
-    path: spec,
-    paramKind,
-    matchConditions,
-    variables,
-  });
+  const { validations, auditAnnotations, paramKind } = own ?? {};
+  const { errors, scope } = loadExpressions().validateCommonExpressions({ ...own, path: spec });
   const text = 'validations or auditAnnotations must contain at least one item';
   const isEmpty = isUnset(validations) && isUnset(auditAnnotations);
   return [
@@ -151,14 +145,8 @@ function validateApiVersion(apiVersion: string, path: FieldPath): FieldError[] {
 }
 
 export const mutatingPolicyValidation = unlessSame<MutatingAdmissionPolicy>(({ spec: own }) => {
-  const { mutations, paramKind, matchConditions, variables } = own ?? {};
-  const expressions = loadExpressions();
-  const { errors, scope } = expressions.validateCommonExpressions({
-    path: spec,
-    paramKind,
-    matchConditions,
-    variables,
-  });
+  const { mutations, paramKind } = own ?? {};
+  const { errors, scope } = loadExpressions().validateCommonExpressions({ ...own, path: spec });
   return [
     ...optionalOneOf(own?.failurePolicy, failurePolicies, spec.child('failurePolicy')),
     ...validateConstraints(own?.matchConstraints),

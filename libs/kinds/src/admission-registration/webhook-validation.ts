@@ -25,12 +25,7 @@ const webhooks = FieldPath.of('webhooks');
 const reviewVersions = ['v1', 'v1beta1'];
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 
-export const validatingWebhookValidation: Validation<ValidatingWebhookConfiguration> = {
-  validateCreate: (object) => validateWebhooks(object.webhooks),
-  validateUpdate: (object) => validateWebhooks(object.webhooks),
-};
-
-export const mutatingWebhookValidation: Validation<MutatingWebhookConfiguration> = {
+export const webhookValidation: Validation<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
   validateCreate: (object) => validateWebhooks(object.webhooks),
   validateUpdate: (object) => validateWebhooks(object.webhooks),
 };

@@ -5,14 +5,20 @@ import {
   type ValidatingWebhookConfiguration,
   resources,
 } from '#api';
-import { ageColumn, nameColumn, tableOf } from '../common/table';
+import { ageColumn, type Column, nameColumn, tableOf } from '../common/table';
 import { type ResourceStrategy } from '../strategy';
 import { setRuleDefaults, setSelectionDefaults } from './rules';
-import { validatingWebhookValidation } from './webhook-validation';
-import { mutatingWebhookValidation } from './webhook-validation';
+import { webhookValidation } from './webhook-validation';
 
 const HTTPS_PORT = 443;
 const TIMEOUT_SECONDS = 10;
+
+const webhooksColumn: Column<{ webhooks?: unknown[] }> = {
+  name: 'Webhooks',
+  type: 'integer',
+  about: 'Webhooks indicates the number of webhooks registered in this configuration',
+  cell: ({ webhooks = [] }) => webhooks.length,
+};
 
 function setWebhookDefaults(webhook: MutatingWebhook | ValidatingWebhook): void {
   webhook.failurePolicy ??= 'Fail';
@@ -25,7 +31,7 @@ function setWebhookDefaults(webhook: MutatingWebhook | ValidatingWebhook): void 
 
 export const mutatingWebhookConfigurations: ResourceStrategy<MutatingWebhookConfiguration> = {
   resource: resources.mutatingWebhookConfigurations,
-  ...mutatingWebhookValidation,
+  ...webhookValidation,
   setDefaults({ webhooks = [] }) {
     for (const webhook of webhooks) {
       setWebhookDefaults(webhook);
@@ -34,32 +40,14 @@ export const mutatingWebhookConfigurations: ResourceStrategy<MutatingWebhookConf
   },
   generation: 'spec',
   allowUnconditionalUpdate: false,
-  table: tableOf(resources.mutatingWebhookConfigurations, [
-    nameColumn,
-    {
-      name: 'Webhooks',
-      type: 'integer',
-      about: 'Webhooks indicates the number of webhooks registered in this configuration',
-      cell: ({ webhooks = [] }) => webhooks.length,
-    },
-    ageColumn,
-  ]),
+  table: tableOf(resources.mutatingWebhookConfigurations, [nameColumn, webhooksColumn, ageColumn]),
 };
 
 export const validatingWebhookConfigurations: ResourceStrategy<ValidatingWebhookConfiguration> = {
   resource: resources.validatingWebhookConfigurations,
-  ...validatingWebhookValidation,
+  ...webhookValidation,
   setDefaults: ({ webhooks = [] }) => webhooks.forEach(setWebhookDefaults),
   generation: 'spec',
   allowUnconditionalUpdate: false,
-  table: tableOf(resources.validatingWebhookConfigurations, [
-    nameColumn,
-    {
-      name: 'Webhooks',
-      type: 'integer',
-      about: 'Webhooks indicates the number of webhooks registered in this configuration',
-      cell: ({ webhooks = [] }) => webhooks.length,
-    },
-    ageColumn,
-  ]),
+  table: tableOf(resources.validatingWebhookConfigurations, [nameColumn, webhooksColumn, ageColumn]),
 };

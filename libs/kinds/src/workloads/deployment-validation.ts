@@ -19,18 +19,25 @@ const template = spec.child('template');
 // Upstream shares this validation between Deployments and ReplicaSets, and both report the latter's name.
 const rules: TemplateRules = { owner: 'deployment', kind: 'ReplicaSet' };
 
-export const deploymentValidation: Validation<Deployment> = {
-  validateCreate: validateDeployment,
-  validateUpdate: (deployment, old) => [
-    ...validateDeployment(deployment),
-    ...immutable(deployment.spec?.selector, old.spec?.selector, selector),
-  ],
-  warningsOnCreate: ({ metadata, spec: own }) => [
-    ...hostNameWarnings(metadata),
-    ...podTemplateWarnings(own?.template, template),
-  ],
-  warningsOnUpdate: (deployment, old) => newTemplateWarnings(deployment.spec?.template, old.spec?.template, template),
-};
+export const deploymentValidation = replicaValidation<Deployment>(validateDeployment);
+export const replicaSetValidation = replicaValidation<ReplicaSet>(validateReplicaSet);
+
+function replicaValidation<T extends Deployment | ReplicaSet>(
+  validate: (object: DeepReadonly<T>) => FieldError[],
+): Validation<T> {
+  return {
+    validateCreate: validate,
+    validateUpdate: (object, old) => [
+      ...validate(object),
+      ...immutable(object.spec?.selector, old.spec?.selector, selector),
+    ],
+    warningsOnCreate: ({ metadata, spec: own }) => [
+      ...hostNameWarnings(metadata),
+      ...podTemplateWarnings(own?.template, template),
+    ],
+    warningsOnUpdate: (object, old) => newTemplateWarnings(object.spec?.template, old.spec?.template, template),
+  };
+}
 
 function validateDeployment({ spec: own }: DeepReadonly<Deployment>): FieldError[] {
   return [
@@ -76,19 +83,6 @@ function validateDeadline(own: DeepReadonly<DeploymentSpec> | undefined): FieldE
   if (seconds > (own?.minReadySeconds ?? 0)) return errors;
   return [...errors, field.invalid(path, seconds, 'must be greater than minReadySeconds')];
 }
-
-export const replicaSetValidation: Validation<ReplicaSet> = {
-  validateCreate: validateReplicaSet,
-  validateUpdate: (set, old) => [
-    ...validateReplicaSet(set),
-    ...immutable(set.spec?.selector, old.spec?.selector, selector),
-  ],
-  warningsOnCreate: ({ metadata, spec: own }) => [
-    ...hostNameWarnings(metadata),
-    ...podTemplateWarnings(own?.template, template),
-  ],
-  warningsOnUpdate: (set, old) => newTemplateWarnings(set.spec?.template, old.spec?.template, template),
-};
 
 function validateReplicaSet({ spec: own }: DeepReadonly<ReplicaSet>): FieldError[] {
   return [

@@ -1,11 +1,25 @@
-import { type ReplicaSet, resources } from '#api';
-import { ageColumn, nameColumn, tableOf } from '../common/table';
+import { type ReplicaSet, type ReplicationController, resources } from '#api';
+import { ageColumn, type Column, nameColumn, tableOf } from '../common/table';
 import { selectorText } from '../common/text';
 import { setPodTemplateDefaults } from '../pods/pod-defaults';
 import { type ResourceStrategy } from '../strategy';
 import { replicaSetStatus, validateStatus } from './status-validation';
 import { templateColumns } from './template-columns';
 import { replicaSetValidation } from './deployment-validation';
+
+export const replicaColumns: readonly Column<ReplicaSet | ReplicationController>[] = [
+  nameColumn,
+  { name: 'Desired', type: 'integer', about: '.spec.replicas', cell: ({ spec }) => spec?.replicas ?? 0 },
+  { name: 'Current', type: 'integer', about: '.status.replicas', cell: ({ status }) => status?.replicas ?? 0 },
+  {
+    name: 'Ready',
+    type: 'integer',
+    about: '.status.readyReplicas',
+    cell: ({ status }) => status?.readyReplicas ?? 0,
+  },
+  ageColumn,
+  ...templateColumns<ReplicaSet | ReplicationController>(({ spec }) => spec?.template),
+];
 
 export const replicaSets: ResourceStrategy<ReplicaSet> = {
   resource: resources.replicaSets,
@@ -21,17 +35,7 @@ export const replicaSets: ResourceStrategy<ReplicaSet> = {
     status: { validateUpdate: ({ status }, old) => validateStatus(replicaSetStatus, status, old.status) },
   },
   table: tableOf(resources.replicaSets, [
-    nameColumn,
-    { name: 'Desired', type: 'integer', about: '.spec.replicas', cell: ({ spec }) => spec?.replicas ?? 0 },
-    { name: 'Current', type: 'integer', about: '.status.replicas', cell: ({ status }) => status?.replicas ?? 0 },
-    {
-      name: 'Ready',
-      type: 'integer',
-      about: '.status.readyReplicas',
-      cell: ({ status }) => status?.readyReplicas ?? 0,
-    },
-    ageColumn,
-    ...templateColumns<ReplicaSet>(({ spec }) => spec?.template),
+    ...replicaColumns,
     { name: 'Selector', wide: true, about: '.spec.selector', cell: ({ spec }) => selectorText(spec?.selector) },
   ]),
 };

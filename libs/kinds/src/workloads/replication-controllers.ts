@@ -1,10 +1,10 @@
 import { type ReplicationController, resources } from '#api';
-import { ageColumn, nameColumn, tableOf } from '../common/table';
+import { tableOf } from '../common/table';
 import { labelsText } from '../common/text';
 import { setPodTemplateDefaults } from '../pods/pod-defaults';
 import { type ResourceStrategy } from '../strategy';
+import { replicaColumns } from './replica-sets';
 import { replicaSetStatus, validateStatus } from './status-validation';
-import { templateColumns } from './template-columns';
 import { replicationControllerValidation } from './replication-controller-validation';
 
 export const replicationControllers: ResourceStrategy<ReplicationController> = {
@@ -32,17 +32,7 @@ export const replicationControllers: ResourceStrategy<ReplicationController> = {
     status: { validateUpdate: ({ status }, old) => validateStatus(replicaSetStatus, status, old.status) },
   },
   table: tableOf(resources.replicationControllers, [
-    nameColumn,
-    { name: 'Desired', type: 'integer', about: '.spec.replicas', cell: ({ spec }) => spec?.replicas ?? 0 },
-    { name: 'Current', type: 'integer', about: '.status.replicas', cell: ({ status }) => status?.replicas ?? 0 },
-    {
-      name: 'Ready',
-      type: 'integer',
-      about: '.status.readyReplicas',
-      cell: ({ status }) => status?.readyReplicas ?? 0,
-    },
-    ageColumn,
-    ...templateColumns<ReplicationController>(({ spec }) => spec?.template),
+    ...replicaColumns,
     { name: 'Selector', wide: true, about: '.spec.selector', cell: ({ spec }) => labelsText(spec?.selector) },
   ]),
 };
