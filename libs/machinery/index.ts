@@ -189,3 +189,4 @@ export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues
 export { PeriodicTask } from './src/periodic-task';
 export { inBatches } from './src/batches';
 export { LengthPrefixedReader } from './src/length-prefixed-reader';
+export { binarySearch } from './src/binary-search';

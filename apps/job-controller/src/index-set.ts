@@ -1,3 +1,5 @@
+import { binarySearch } from '#machinery';
+
 type Range = readonly [first: number, last: number];
 
 /** A set of completion indexes, in the format of `completedIndexes` and `failedIndexes`: `1,3-5,7`. Immutable. */
@@ -37,14 +39,7 @@ export class IndexSet {
   }
 
   has(index: number): boolean {
-    let low = 0;
-    let high = this.ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.ranges[middle]![1] < index) low = middle + 1;
-      else high = middle;
-    }
-    const range = this.ranges[low];
+    const range = this.ranges[binarySearch(this.ranges, ([, last]) => last >= index)];
     return range !== undefined && range[0] <= index;
   }
 

@@ -1,4 +1,4 @@
-import { type Clock, type Timer } from '#machinery';
+import { binarySearch, type Clock, type Timer } from '#machinery';
 
 interface Scheduled {
   /** The due time in this clock's monotonic time. */
@@ -93,14 +93,10 @@ export class TestClock implements Clock {
 
   /** The index of a timer, or the index at which to insert it. */
   private placeOf({ due, sequence }: Scheduled): number {
-    let low = 0;
-    for (let high = this.scheduled.length; low < high;) {
-      const middle = (low + high) >> 1;
-      const other = this.scheduled[middle]!;
-      if (other.due < due || (other.due === due && other.sequence < sequence)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return binarySearch(
+      this.scheduled,
+      (other) => other.due > due || (other.due === due && other.sequence >= sequence),
+    );
   }
 
   /** Schedules the process's timer for the next due time. */

@@ -1,5 +1,5 @@
 import BTree from 'sorted-btree';
-import { compareText } from '#machinery';
+import { binarySearch, compareText } from '#machinery';
 import { prefixEnd } from './keys';
 import { type UnreadableValue } from './stored-value';
 import { type SimilarObjects, type VersionedObject } from './versioned-object';
@@ -115,14 +115,7 @@ export class ResourceCache {
   /** All events after a revision; undefined if some are no longer kept. */
   eventsAfter(revision: number): readonly CacheEvent[] | undefined {
     if (revision < this.completeAfter) return undefined;
-    let low = 0;
-    let high = this.events.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.events[middle]?.revision ?? 0) > revision) high = middle;
-      else low = middle + 1;
-    }
-    return this.events.slice(low);
+    return this.events.slice(binarySearch(this.events, (event) => event.revision > revision));
   }
 
   subscribe(subscriber: CacheSubscriber): () => void {
