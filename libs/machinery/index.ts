@@ -72,7 +72,7 @@ export { type FieldError } from './src/field-error';
 export { FieldPath } from './src/field-path';
 export { type FieldRequirement, fieldsMatch, parseFieldSelector, tryFieldSelector } from './src/field-selector';
 export { compareText, goQuote, goValue, goConnectErrors, shortEscapes } from './src/go-text';
-export { utf8HeaderValue } from './src/header-value';
+export { utf8HeaderValue, connectionFields } from './src/header-value';
 export { goJsonKind } from './src/go-types';
 export { type IntOrString, scaledValue } from './src/int-or-string';
 export { applyJsonPatch, type JsonPatchResult, jsonPatchSteps } from './src/json-patch';

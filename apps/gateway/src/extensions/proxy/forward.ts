@@ -1,23 +1,14 @@
 import http, { type ClientRequest, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';
 import { pipeline, type Duplex, type Readable } from 'node:stream';
 import { createGunzip, createGzip } from 'node:zlib';
+import { connectionFields } from '#machinery';
 import { type WireRequest } from '../../core/request/api-request';
 import { type StreamResult } from '../../core/request/api-result';
 import { type Backend, maximumHeaderBytes, unreachable } from './backend';
 import { linkRewriter, type Place, rewriteUrl } from './rewrite';
 
 /** Hop-by-hop headers (RFC 9110, section 7.6.1). */
-const hopByHop = new Set([
-  'connection',
-  'keep-alive',
-  'proxy-authenticate',
-  'proxy-authorization',
-  'proxy-connection',
-  'te',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-]);
+const hopByHop = new Set([...connectionFields, 'proxy-authenticate', 'proxy-authorization', 'te', 'trailer']);
 /** Credentials and impersonation headers, which are not forwarded to backends. */
 const confidential = /^(?:authorization|impersonate-.*)$/;
 

@@ -1,19 +1,12 @@
 import { type Http2Session, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import { type Socket } from 'node:net';
 import { PassThrough, type Readable } from 'node:stream';
+import { connectionFields } from '#machinery';
 import { Exchange, type Head } from './exchange';
 import { lingerMs } from './server-limits';
 
 /** Headers that HTTP/2 forbids (RFC 9113, section 8.2.2). Backends of proxies may send them. */
-const connectionHeaders = new Set([
-  'connection',
-  'http2-settings',
-  'keep-alive',
-  'proxy-connection',
-  'te',
-  'transfer-encoding',
-  'upgrade',
-]);
+const connectionHeaders = new Set([...connectionFields, 'http2-settings', 'te']);
 
 /** A request and its response on a stream of HTTP/2. Node's compatibility API would add two more streams to each request. */
 export class Http2Exchange extends Exchange {

@@ -1,3 +1,4 @@
+import { connectionFields } from '#machinery';
 import { type Fields } from '../exchange';
 import { HttpError } from '../http-error';
 import { connectionOptions, parseFields, parseLength } from './fields';
@@ -34,18 +35,14 @@ export function isRequestLine(method: string, target: string, authority: string)
 
 /** Fields that only concern the connection to the client, and are not forwarded. HTTP/2 backends get `te: trailers` from the proxy. */
 const endsHere: ReadonlySet<string> = new Set([
-  'connection',
+  ...connectionFields,
   'content-length',
   'expect',
   'host',
   'http2-settings',
-  'keep-alive',
   'proxy-authorization',
-  'proxy-connection',
   'te',
   'trailer',
-  'transfer-encoding',
-  'upgrade',
 ]);
 
 /**

@@ -1,3 +1,4 @@
+import { connectionFields } from '#machinery';
 import { type Fields } from '../exchange';
 import { HttpError } from '../http-error';
 import { connectionOptions, parseFields, parseLength } from './fields';
@@ -16,14 +17,7 @@ export type BodyFraming = number | 'chunked' | 'until-close';
 
 const statusLine = /^HTTP\/1\.([01]) ([1-9]\d\d)(?: |\r\n|$)/;
 
-const endsHere: ReadonlySet<string> = new Set([
-  'connection',
-  'keep-alive',
-  'proxy-connection',
-  'trailer',
-  'transfer-encoding',
-  'upgrade',
-]);
+const endsHere: ReadonlySet<string> = new Set([...connectionFields, 'trailer']);
 
 /** Parses a response up to its empty line. @param method of the request */
 export function parseResponseHead(head: string, method: string): ResponseHead {

@@ -1,19 +1,16 @@
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
+import { connectionFields } from '#machinery';
 import { type Fields } from '../exchange';
 
 /** Fields of the connection and its framing, which HTTP/2 does not have. */
 const excluded: ReadonlySet<string> = new Set([
-  'connection',
+  ...connectionFields,
   'expect',
   'host',
   'http2-settings',
-  'keep-alive',
   'proxy-authorization',
-  'proxy-connection',
   'te',
   'trailer',
-  'transfer-encoding',
-  'upgrade',
 ]);
 
 /** The fields of a message without pseudo-headers. */
