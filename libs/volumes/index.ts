@@ -6,4 +6,4 @@ export { localPath, type RemovalState } from './src/local-path';
 export { findVolume, hasOtherVolumeMode, isReachableFrom, isVolumeOf, mismatch } from './src/match-volume';
 export { csiDriverOf } from './src/migrated-plugins';
 export { claimNameOf, isClaimOf } from './src/pod-claims';
-export { choosesStorageClass, defaultStorageClass, storageClassOf } from './src/storage-class';
+export { choosesStorageClass, defaultStorageClass, storageClassOf, defaultClassAnnotations } from './src/storage-class';

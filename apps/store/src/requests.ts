@@ -1,4 +1,4 @@
-import { compareResults, compareTargets, etcdserverpb, keyOf, sortOrders, sortTargets } from '#protocols/etcd';
+import { compareResults, compareTargets, type etcdserverpb, keyOf, sortOrders, sortTargets } from '#protocols/etcd';
 import {
   type Compare,
   type DeleteRangeRequest,

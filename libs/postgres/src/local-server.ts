@@ -5,7 +5,7 @@ import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } 
 import { join } from 'node:path';
 import { type Clock, delay } from '#machinery';
 import { type PostgresServer, type ServerAddress } from '#process';
-import { ignoreMissing, SupervisedProcess } from '#process/host';
+import { readOptional, SupervisedProcess } from '#process/host';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { type Account, chooseAccount } from './account';
 import { PostgresError } from './postgres-error';
@@ -195,7 +195,7 @@ export async function endLocalServer(directory: string, clock: Clock): Promise<v
 
 /** Major version of the data. Undefined if there is none. */
 async function majorOf(data: string): Promise<number | undefined> {
-  const text = await readFile(join(data, 'PG_VERSION'), 'utf8').catch(ignoreMissing);
+  const text = await readOptional(join(data, 'PG_VERSION'));
   return text === undefined ? undefined : Number.parseInt(text, 10);
 }
 

@@ -1,7 +1,7 @@
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { readOptional } from '#process/host';
 import { PostgresError } from './postgres-error';
 
 const POLL_MS = 20;
@@ -17,7 +17,7 @@ interface Postmaster {
 
 /** Undefined if the file is missing or incomplete. */
 async function readPostmaster(data: string): Promise<Postmaster | undefined> {
-  const text = (await readFile(join(data, 'postmaster.pid'), 'utf8').catch(ignoreMissing)) ?? '';
+  const text = (await readOptional(join(data, 'postmaster.pid'))) ?? '';
   const lines = text.split('\n');
   const pid = Number(lines[0]);
   return pid > 1 ? { pid, isReady: lines[7]?.trim() === 'ready' } : undefined;

@@ -2,7 +2,7 @@ import { type PersistentVolume, type PersistentVolumeClaim, type StorageClass } 
 import { type DeepReadonly } from '#machinery';
 
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
-const defaultAnnotations = [
+export const defaultClassAnnotations = [
   'storageclass.kubernetes.io/is-default-class',
   'storageclass.beta.kubernetes.io/is-default-class',
 ];
@@ -24,7 +24,7 @@ export function defaultStorageClass(
   const createdAt = ({ metadata }: DeepReadonly<StorageClass>): number => Date.parse(metadata?.creationTimestamp ?? '');
   const nameOf = ({ metadata }: DeepReadonly<StorageClass>): string => metadata?.name ?? '';
   const [newest] = [...classes]
-    .filter(({ metadata }) => defaultAnnotations.some((name) => metadata?.annotations?.[name] === 'true'))
+    .filter(({ metadata }) => defaultClassAnnotations.some((name) => metadata?.annotations?.[name] === 'true'))
     .sort((a, b) => createdAt(b) - createdAt(a) || (nameOf(a) < nameOf(b) ? -1 : 1));
   return newest;
 }

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import { type DataDirectory } from '#cluster';
-import { ignoreMissing } from '#process/host';
+import { readOptional } from '#process/host';
 import { type EngineAddress } from '#runtime';
 
 /** `container.json`: the cluster runs in a container, and its data is in a volume of this engine. */
@@ -15,6 +14,6 @@ export interface ContainerRecord {
 
 /** Undefined if the cluster does not run in a container. */
 export async function readContainerRecord({ containerFile }: DataDirectory): Promise<ContainerRecord | undefined> {
-  const text = await readFile(containerFile, 'utf8').catch(ignoreMissing);
+  const text = await readOptional(containerFile);
   return text === undefined ? undefined : (JSON.parse(text) as ContainerRecord);
 }

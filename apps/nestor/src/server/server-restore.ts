@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { readFile, rm, rmdir } from 'node:fs/promises';
+import { rm, rmdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { resources } from '#api';
 import {
@@ -18,7 +18,7 @@ import {
   version,
 } from '#cluster';
 import { errorMessage, formatTime, ignoring } from '#machinery';
-import { ignoreMissing, removeDirectory } from '#process/host';
+import { readOptional, removeDirectory } from '#process/host';
 import { stagingOf } from '#snapshot';
 import { UserError, withInterruption } from '#terminal';
 import {
@@ -66,7 +66,7 @@ export async function restoreServer(backup: string, options: RestoreOptions): Pr
   await withInterruption(async (signal) => {
     if (!existsSync(directory.serverFile))
       return launchServer(directory, () => stage(directory, backup, options, signal), options.foreground, signal);
-    const text = await readFile(recordFile(directory), 'utf8').catch(ignoreMissing);
+    const text = await readOptional(recordFile(directory));
     const record = JSON.parse(text ?? 'null') as RestoreRecord | null;
     if (record?.url !== backupAt(backup).url)
       throw new UserError(

@@ -23,7 +23,7 @@ import { environmentOf } from './environment';
 import { PodFilesystem } from './pod-filesystem';
 
 /** What the runtime's configuration of a container is made from. */
-interface ContainerSources extends Pick<ContainerInput, 'attempt' | 'round' | 'image'> {
+export interface ContainerSources extends Pick<ContainerInput, 'attempt' | 'round' | 'image'> {
   readonly pod: PodObject;
   readonly container: ContainerSpec;
   readonly ip: string | undefined;

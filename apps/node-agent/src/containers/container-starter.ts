@@ -8,29 +8,25 @@ import { ImageManager, type ImageRequest } from '../images/image-manager';
 import { credentialsFor } from '../images/pull-secrets';
 import { ObjectReader } from '../node/object-reader';
 import { ContainerError } from '../pod-model/errors';
-import { type ContainerSpec, fieldPathOf, type PodObject, uidOf } from '../pod-model/pod-containers';
+import { fieldPathOf, type PodObject, uidOf } from '../pod-model/pod-containers';
 import { ContainerHooks } from '../probes/container-hooks';
 import { RECORDER, RUNTIME } from '../tokens';
 import { setUpImageVolumes } from '../volumes/image-volumes';
 import { type MountedVolume } from '../volumes/volume';
 import { VolumeManager } from '../volumes/volume-manager';
-import { ContainerConfigurator } from './container-configurator';
+import { ContainerConfigurator, type ContainerSources } from './container-configurator';
 
-export interface StartRequest {
-  readonly pod: PodObject;
-  readonly container: ContainerSpec;
+export interface StartRequest extends Pick<ContainerSources, 'pod' | 'container' | 'ip' | 'volumes'> {
   readonly attempt: number;
   /** The number of RestartAllContainers restarts so far, if the pod has such a rule. */
   readonly round: number | undefined;
   readonly sandboxId: string;
   readonly sandbox: SandboxConfig;
-  readonly ip: string | undefined;
   /**
    * ID of the running container whose process namespace an ephemeral container joins. Undefined if it has no target, or
    * the target does not run.
    */
   readonly targetContainerId: string | undefined;
-  readonly volumes: ReadonlyMap<string, MountedVolume>;
   /** Aborted when the pod terminates: nothing is started after that. */
   readonly signal: AbortSignal;
   /** Called when the container runs, before its postStart hook. */

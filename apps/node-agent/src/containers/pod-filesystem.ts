@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing, readOptional } from '#process/host';
 import { type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type PodAddresses } from '../pod-model/downward';
@@ -176,5 +176,5 @@ async function writeShared(file: string, content: string): Promise<void> {
 }
 
 async function readIfThere(file: string): Promise<string> {
-  return (await fs.readFile(file, 'utf8').catch(ignoreMissing)) ?? '';
+  return (await readOptional(file)) ?? '';
 }

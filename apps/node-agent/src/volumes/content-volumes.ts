@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { readOptional } from '#process/host';
 import { writePayload } from './atomic-writer';
 import { applyFsGroup, openToAll } from './fs-group';
 import { configMapFiles, downwardFiles, type Files, projectionFiles, secretFiles, tokenFile } from './payloads';
@@ -119,5 +119,5 @@ function tokenOwner({ pod }: VolumeContext, mode: number): { mode: number; uid?:
 }
 
 async function readToken(context: VolumeContext, file: string): Promise<string | undefined> {
-  return fs.readFile(path.join(volumeDirectory(context, 'kubernetes.io~projected'), file), 'utf8').catch(ignoreMissing);
+  return readOptional(path.join(volumeDirectory(context, 'kubernetes.io~projected'), file));
 }

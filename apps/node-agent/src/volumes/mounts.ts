@@ -1,6 +1,12 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing, mountsBelow as listedMountsBelow, removeDirectory, runProgram } from '#process/host';
+import {
+  ignoreMissing,
+  mountsBelow as listedMountsBelow,
+  readOptional,
+  removeDirectory,
+  runProgram,
+} from '#process/host';
 
 /** Runs mount(8). Requires root. */
 export async function mount(
@@ -21,7 +27,7 @@ export async function mount(
 export async function mountsBelow(directory: string): Promise<string[]> {
   const root = await withoutLinks(directory);
   // Not Linux, so nothing was mounted.
-  const table = (await fs.readFile('/proc/self/mountinfo', 'utf8').catch(ignoreMissing)) ?? '';
+  const table = (await readOptional('/proc/self/mountinfo')) ?? '';
   return listedMountsBelow(table, root);
 }
 

@@ -1,7 +1,7 @@
-import { mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathsIn, peerUrl, type ServerAddress, type ServerDirectory, volumeFolders } from '#cluster';
-import { ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { readOptional, removeDirectory, runProgram } from '#process/host';
 import { type BackupManifest, type Manifest, revisionsPerMs, stagingOf, storeEntry, unpack } from '#snapshot';
 import { restoreSnapshot } from '#store';
 import { type BackupGaps } from './backup-catalog';
@@ -30,7 +30,7 @@ export async function stageBackup(
   const manifest = await readBackup(location, name, key, (archive) => unpack(untilAborted(archive), directory, warn));
   const reports = new Map<string, ServerReport>();
   for (const machine of machinesOf(manifest.backup)) {
-    const text = await readFile(join(unpacked, 'nodes', machine, reportFile), 'utf8').catch(ignoreMissing);
+    const text = await readOptional(join(unpacked, 'nodes', machine, reportFile));
     if (text !== undefined) reports.set(machine, JSON.parse(text) as ServerReport);
   }
   return { ...manifest, ...gapsOf(manifest.backup, reports) };

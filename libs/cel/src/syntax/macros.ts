@@ -1,4 +1,4 @@
-import { makeNode, type Node } from './nodes';
+import { type FoldNode, makeNode, type Node } from './nodes';
 
 /** Reports a misuse of a macro. @returns a node that stands for it */
 type Report = (at: number, message: string) => Node;
@@ -47,12 +47,7 @@ export function expandMacro(
   });
 }
 
-interface Fold {
-  readonly initial: Node;
-  readonly condition: Node;
-  readonly step: Node;
-  readonly result: Node;
-}
+type Fold = Pick<FoldNode, 'initial' | 'condition' | 'step' | 'result'>;
 
 interface Macro {
   /** Number of variables for a number of arguments; 0 if the macro does not take so many. */

@@ -1,7 +1,7 @@
 import { type Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreCodes, ignoreMissing } from '#process/host';
 
 /** The entries of a directory that the user has named, by who created them. */
 export interface DirectoryContents {
@@ -121,9 +121,9 @@ async function hasSign(directory: string, sign: RegExp, depth: number): Promise<
 
 /** What `cluster.json` says about a directory. Earlier versions left it empty if the first start found the disk full. */
 async function identityIn(directory: string): Promise<Identity> {
-  const text = await readFile(join(directory, 'cluster.json'), 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (!['ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'].includes(error.code ?? '')) throw error;
-  });
+  const text = await readFile(join(directory, 'cluster.json'), 'utf8').catch(
+    ignoreCodes('ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES'),
+  );
   if (text === '') return 'empty';
   try {
     const { name, plan } = (JSON.parse(text ?? '{}') ?? {}) as Record<string, unknown>;

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Semaphore } from '#machinery';
-import { ignoreCodes, ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { ignoreCodes, ignoreMissing, readOptional, removeDirectory, runProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { isOwned, ownerSuffix } from '../content/owner';
 import { type ImageLimits } from '../options';
@@ -250,6 +250,6 @@ function isDamage(error: unknown): boolean {
 }
 
 async function readRecord(file: string): Promise<LayerRecord | undefined> {
-  const text = await fs.readFile(file, 'utf8').catch(ignoreMissing);
+  const text = await readOptional(file);
   return text === undefined ? undefined : (JSON.parse(text) as LayerRecord);
 }

@@ -8,19 +8,14 @@ export type EntryType = 'file' | 'hardlink' | 'symlink' | 'character' | 'block' 
 /**
  * An entry's metadata from its header and extended headers. Paths are untrusted, and each of their characters is a byte (latin1).
  */
-export interface TarHeader {
+export interface TarHeader extends Pick<RawHeader, 'mode' | 'uid' | 'gid' | 'major' | 'minor'> {
   readonly path: string;
   readonly linkPath: string;
   readonly type: EntryType;
-  readonly mode: number;
-  readonly uid: number;
-  readonly gid: number;
   /** The size of the file. The archive stores only the extents of a sparse file. */
   readonly size: number;
   /** Seconds since the epoch, with a fraction. */
   readonly mtime: number;
-  readonly major: number;
-  readonly minor: number;
   readonly xattrs: ReadonlyMap<string, Buffer>;
   readonly extents?: readonly Extent[];
 }

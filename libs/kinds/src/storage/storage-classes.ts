@@ -1,13 +1,9 @@
 import { type StorageClass, resources } from '#api';
+import { defaultClassAnnotations } from '#volumes';
 import { ageColumn, nameColumn, tableOf } from '../common/table';
 import { NONE } from '../common/text';
 import { type ResourceStrategy } from '../strategy';
 import { isBuiltInClass, storageClassValidation } from './storage-class-validation';
-
-const DEFAULT_CLASS = [
-  'storageclass.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-];
 
 export const storageClasses: ResourceStrategy<StorageClass> = {
   resource: resources.storageClasses,
@@ -25,7 +21,7 @@ export const storageClasses: ResourceStrategy<StorageClass> = {
     {
       ...nameColumn,
       cell: ({ metadata }) => {
-        const isDefault = DEFAULT_CLASS.some((annotation) => metadata?.annotations?.[annotation] === 'true');
+        const isDefault = defaultClassAnnotations.some((annotation) => metadata?.annotations?.[annotation] === 'true');
         return `${metadata?.name ?? ''}${isDefault ? ' (default)' : ''}`;
       },
     },

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { ignoreMissing, ignoreCodes, tryProgram } from '#process/host';
+import { ignoreCodes, readOptional, tryProgram } from '#process/host';
 import { type ExecOptions } from '../container-runtime';
 import { killTree } from '../process-tree';
 import { type OciProcess } from './oci/spec-types';
@@ -151,6 +151,6 @@ async function unlessGone<T>(value: Promise<T>): Promise<T | undefined> {
 
 /** The process ID that the OCI runtime has written; undefined if it did not start the command. */
 async function readPid(file: string): Promise<number | undefined> {
-  const pid = Number(await readFile(file, 'utf8').catch(ignoreMissing));
+  const pid = Number(await readOptional(file));
   return pid > 1 ? pid : undefined;
 }

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
-import { ignoreMissing } from '#process/host';
+import { readOptional } from '#process/host';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
 import { supportsRecursiveReadOnly } from '../recursive-read-only';
@@ -32,6 +31,6 @@ export async function runtimeInfo(
 
 /** The PRETTY_NAME of os-release(5). */
 async function operatingSystem(): Promise<string> {
-  const text = await readFile('/etc/os-release', 'utf8').catch(ignoreMissing);
+  const text = await readOptional('/etc/os-release');
   return /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(text ?? '')?.[1] ?? 'Linux';
 }

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing, readOptional } from '#process/host';
 
 /** What is needed to unmount a volume after a restart of the agent. */
 export interface VolumeData {
@@ -25,7 +25,7 @@ export function volumeDirectory(podDirectory: string, name: string): string {
 export async function publishedVolumes(podDirectory: string): Promise<ReadonlyMap<string, VolumeData>> {
   const found = new Map<string, VolumeData>();
   for (const directory of await list(path.join(podDirectory, folder))) {
-    const text = await fs.readFile(path.join(directory, file), 'utf8').catch(ignoreMissing);
+    const text = await readOptional(path.join(directory, file));
     if (text !== undefined) found.set(directory, JSON.parse(text) as VolumeData);
   }
   return found;

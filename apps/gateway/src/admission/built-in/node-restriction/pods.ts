@@ -1,6 +1,6 @@
 import { type Node, type Pod } from '#api';
 import { podConfigMapNames, podSecretNames } from '#kinds';
-import { type ApiError, type DeepReadonly, goQuote, notFound } from '#machinery';
+import { type ApiError, type DeepReadonly, goQuote, jsonEquals, notFound } from '#machinery';
 import { mirrorPodAnnotation } from '../../../auth/authz/node/graph-builder';
 import { type AdmissionRequest, refusal } from '../../admission';
 
@@ -78,17 +78,10 @@ export function checkPodStatus(node: string, request: AdmissionRequest): void {
       `node ${goQuote(node)} can only update pod status for pods with spec.nodeName set to itself`,
     );
   }
-  if (!sameLabels(old.metadata?.labels, pod.metadata?.labels)) throw cannot('labels through pod status');
+  if (!jsonEquals(old.metadata?.labels ?? {}, pod.metadata?.labels ?? {})) throw cannot('labels through pod status');
   // The misspelling is upstream's.
   if (claims(old) !== claims(pod)) throw cannot('resource claim statues');
   if (extendedClaim(old) !== extendedClaim(pod)) throw cannot('extended resource claim status');
-}
-
-type Labels = DeepReadonly<Record<string, string>>;
-
-function sameLabels(a: Labels = {}, b: Labels = {}): boolean {
-  const keys = Object.keys(a);
-  return keys.length === Object.keys(b).length && keys.every((key) => a[key] === b[key]);
 }
 
 function claims({ status }: DeepReadonly<Pod>): string {
