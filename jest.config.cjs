@@ -46,7 +46,7 @@ const shared = {
   rootDir: __dirname,
   testEnvironment: '<rootDir>/tools/jest/node-environment.cjs',
   testEnvironmentOptions: { customExportConditions: ['nestor-source', 'node', 'require', 'default'] },
-  setupFilesAfterEnv: ['<rootDir>/tools/jest/seed.cjs'],
+  setupFilesAfterEnv: ['<rootDir>/tools/jest/seed.cjs', '<rootDir>/tools/jest/equal-buffers.cjs'],
   transform: transforms({ lazy: false }),
   // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands.
   // The example of an operator imports the package that is built from libs/operator.

@@ -3,17 +3,18 @@
 //   node scripts/test.mjs [--all | --long [--part <name>]] [--check] [-t <test name>] [<path pattern> …]
 //
 // `--check` also runs the linters, and counts each as a test. Nothing runs twice: the first result counts.
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { delimiter, dirname, join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { printSummary, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const jest = join(root, 'node_modules/jest/bin/jest.js');
+const sharedModules = `--runner=${join(root, 'tools/jest/shared-modules-runner.cjs')}`;
 const preload = join(root, 'tools/jest/optimize-late.cjs');
 
 /** End-to-end suites of `npm test`. They need only Node and npm. */
@@ -29,12 +30,10 @@ const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY =
   /^test\/(server|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
-/** Suites that measure delays, or whose many containers get too little processor time beside other suites. */
-const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/failover\/)/;
+/** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
+const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/failover\/|package\/fresh-clone\.)/;
 /** Suites that mostly wait for a timer. */
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
-/** Suites that run on the Node in NESTOR_TEST_NODE, if that is set. */
-const OTHER_NODE = /^test\/e2e\/main-job-auto\./;
 /** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),
@@ -53,8 +52,8 @@ const CHECKS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 
 /** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one, or half of one. */
 const SLOTS = 2 * Math.max(2, availableParallelism());
-/** jest keeps memory of every suite that it has run, so a new process takes over after this many unit suites. */
-const UNIT_SUITES_PER_JOB = 50;
+/** The unit suites of a job share their modules. Larger jobs load less code, and smaller ones use more processors. */
+const UNIT_SUITES_PER_JOB = 130;
 /** How long jest may take to exit after its report. */
 const EXIT_MS = 20_000;
 
@@ -134,16 +133,8 @@ function slotsOf(path) {
 /** The job that runs an end-to-end suite. */
 function endToEndJob(path) {
   const project = path.endsWith('.long.ts') ? 'long' : 'e2e';
-  const job = { name: path, project, paths: [path], slots: slotsOf(path), isOnline: ONLINE.test(path) };
-  const node = process.env.NESTOR_TEST_NODE;
-  if (node === undefined || !OTHER_NODE.test(path)) return job;
-  const version = execFileSync(node, ['--version'], { encoding: 'utf8' }).trim();
-  return {
-    ...job,
-    name: `${path} on Node ${version}`,
-    node,
-    env: { PATH: dirname(node) + delimiter + process.env.PATH },
-  };
+  const args = QUICK.test(path) ? [sharedModules] : [];
+  return { name: path, project, paths: [path], args, slots: slotsOf(path), isOnline: ONLINE.test(path) };
 }
 
 /** All jobs, the longest kinds first. */
@@ -165,7 +156,13 @@ function planJobs() {
   const unitPaths = suitesOf('unit');
   const unit = Array.from({ length: Math.ceil(unitPaths.length / UNIT_SUITES_PER_JOB) }, (_, index) => {
     const paths = unitPaths.slice(index * UNIT_SUITES_PER_JOB, (index + 1) * UNIT_SUITES_PER_JOB);
-    return { name: `unit tests from ${dirname(paths[0])} (${index + 1})`, project: 'unit', paths, slots: 2 };
+    return {
+      name: `unit tests from ${dirname(paths[0])} (${index + 1})`,
+      project: 'unit',
+      paths,
+      slots: 2,
+      args: [sharedModules],
+    };
   });
   const fuzzers = unitPaths.filter((path) => options.long && path.includes('.fuzz.')).map(fuzzingJob);
   // Delays cannot fail a linter, so they use only the processor time that the tests leave.
@@ -222,14 +219,14 @@ function execute([program, ...args], { env, log, report, limitMs }) {
 
 /** Resolves with a result for each suite of the job, and one for its process if that failed for another reason. */
 async function runJob(job) {
-  const { name, command, project, paths, prefix = [], node = process.execPath, args = [], limitMs = jobLimitMs } = job;
+  const { name, command, project, paths, prefix = [], args = [], limitMs = jobLimitMs } = job;
   const env = { ...(job.isOnline || job.usesDocker ? {} : OFFLINE), ...job.env };
   const base = join(results, name.replace(/[^\w.]+/g, '-'));
   const log = `${base}.log`;
   const report = project === undefined ? undefined : `${base}.json`;
   const filter = options.testNamePattern === undefined ? [] : ['-t', options.testNamePattern];
   const jestOptions = ['--selectProjects', project, '--runInBand', '--json', `--outputFile=${report}`, ...filter];
-  const jestCommand = () => [...prefix, node, jest, ...jestOptions, ...args, '--runTestsByPath', ...paths];
+  const jestCommand = () => [...prefix, process.execPath, jest, ...jestOptions, ...args, '--runTestsByPath', ...paths];
   const start = performance.now();
   const failure = await execute(command ?? jestCommand(), { env, log, report, limitMs });
   const seconds = (performance.now() - start) / 1000;

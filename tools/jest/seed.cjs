@@ -9,14 +9,16 @@ const fuzzSeconds = Number(process.env.NESTOR_FUZZ_SECONDS ?? 0);
 /** fast-check's default is 100. Properties with a `numRuns` of their own keep it. */
 const LONG_RUNS = 1000;
 
-// Only suites that use fast-check load it.
-jest.doMock('fast-check', () => {
-  const fc = jest.requireActual('fast-check');
+function configure(fc) {
   fc.configureGlobal({ seed, ...(process.env.NESTOR_TEST_LONG === 'true' ? { numRuns: LONG_RUNS } : {}) });
   if (fuzzSeconds === 0) return fc;
   const guided = { ...fc, assert: require('./guided-fuzzing.cjs')(fc, fuzzSeconds) };
   return { ...guided, default: guided, __esModule: true };
-});
+}
+
+// In a sandbox, only suites that use fast-check load it.
+if ('doMock' in jest) jest.doMock('fast-check', () => configure(jest.requireActual('fast-check')));
+else configure(require('fast-check'));
 
 // Suites that run at the same time must not draw the same names, so each has its own sequence.
 const suite = relative(__dirname, expect.getState().testPath);
