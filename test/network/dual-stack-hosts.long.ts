@@ -7,6 +7,8 @@ import { describeWith } from '../tools/requirements';
 import { MachinesLab } from './machines-lab';
 
 const NODE_PORT = 30_080;
+/** Endpoints are chosen at random. This many requests miss one of three about once in a million times. */
+const REQUESTS = 37;
 const HOST_PORT = 8090;
 const families = ['IPv4', 'IPv6'] as const;
 const ranges = {
@@ -48,8 +50,8 @@ describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on 
   const servicesWork = async (): Promise<void> => {
     for (const ip of await clusterIps()) {
       for (const host of lab.hosts) {
-        expect(namesIn(await ask(host, [urlOf(ip)], 20))).toEqual(all);
-        expect(namesIn(await lab.getMany(host, urlOf(ip), 20))).toEqual(all);
+        expect(namesIn(await ask(host, [urlOf(ip)], REQUESTS))).toEqual(all);
+        expect(namesIn(await lab.getMany(host, urlOf(ip), REQUESTS))).toEqual(all);
       }
     }
   };
@@ -116,7 +118,7 @@ describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on 
   it('connects pods and Services by both families through VXLAN, where machines have only IPv4 addresses', async () => {
     await podsReachEachOther();
     await servicesWork();
-    expect(namesIn(await ask('host1', ['web6.default.svc.cluster.local'], 20))).toEqual(all);
+    expect(namesIn(await ask('host1', ['web6.default.svc.cluster.local'], REQUESTS))).toEqual(all);
   });
 
   it('applies network policies to both addresses of pods of other machines', async () => {
@@ -153,8 +155,8 @@ describeWith(['dockerd', 'nats', 'root', 'nft', 'ip'], 'a dual-stack cluster on 
   it('serves node ports and host ports at both addresses of every machine', async () => {
     for (const host of lab.hosts) {
       for (const ip of [MachinesLab.ipOf(host), ipv6Of(host)]) {
-        expect(namesIn(await lab.getMany('outside', urlOf(ip, NODE_PORT), 20))).toEqual(all);
-        for (const from of lab.hosts) expect(namesIn(await ask(from, [urlOf(ip, NODE_PORT)], 20))).toEqual(all);
+        expect(namesIn(await lab.getMany('outside', urlOf(ip, NODE_PORT), REQUESTS))).toEqual(all);
+        for (const from of lab.hosts) expect(namesIn(await ask(from, [urlOf(ip, NODE_PORT)], REQUESTS))).toEqual(all);
         expect(namesIn([await lab.get('outside', urlOf(ip, HOST_PORT))])).toEqual([`on-${host}`]);
       }
     }
