@@ -113,7 +113,7 @@ function targetsOfWorkload(object: KubernetesObject): Target[] {
 }
 
 function statusOf(object: KubernetesObject): MapNode['status'] {
-  if (object.kind === 'Pod') return podStatus(object as Pod);
+  if (object.kind === 'Pod') return podStatus(object);
   if (!/^(Deployment|StatefulSet|DaemonSet)$/.test(object.kind ?? '')) return undefined;
   const { spec, status } = object as Workload;
   const ready = status?.readyReplicas ?? status?.numberReady ?? 0;

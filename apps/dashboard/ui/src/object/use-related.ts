@@ -33,7 +33,7 @@ export function useRelated(type: ResourceType, object: KubernetesObject): Relati
   const serviceFeed = useFeed(
     wantsServices && serviceType ? feeds.objects<Service>(serviceType, { namespace }) : undefined,
   );
-  const backends = isIngress ? backendsOf(object as Ingress) : [];
+  const backends = isIngress ? backendsOf(object) : [];
   const services = (serviceFeed?.items ?? []).filter((service) =>
     isIngress ? backends.includes(service.metadata.name ?? '') : reaches(service, labels ?? {}),
   );
