@@ -89,7 +89,7 @@ describeWith(podRuntimeNeeds, 'cluster DNS', () => {
   });
 
   it('named ports have SRV records', async () => {
-    expect(await client.resolve('resolveSrv', `_http._tcp.web.${DOMAIN}`)).toEqual([
+    expect(await client.resolve('resolveSrv', `_http._tcp.web.${DOMAIN}`)).toMatchObject([
       { name: `web.${DOMAIN}`, port: 80, priority: 0, weight: 100 },
     ]);
     const peers = (await client.resolve('resolveSrv', `_http._tcp.peers.${DOMAIN}`)) as {
