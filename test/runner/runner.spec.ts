@@ -8,7 +8,7 @@ let project: string;
 
 beforeEach(() => {
   project = mkdtempSync(join(tmpdir(), 'nestor-runner-'));
-  for (const path of ['scripts', 'tools/jest', 'jest.config.cjs', 'test/tools/patience.ts'])
+  for (const path of ['scripts', 'tools/jest', '.swcrc', 'jest.config.cjs', 'test/tools/patience.ts'])
     cpSync(join(root, path), join(project, path), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'));
 });
@@ -70,4 +70,25 @@ it('counts tests of the long run as skipped, which only there is a failure in CI
     stdout: expect.stringContaining('1 skipped'),
   });
   expect(runTests(files, ['--long', '--part', 'unit'], { CI: 'true' }).stdout).toContain('1 passed, 1 failed');
+});
+
+it('shares modules between unit suites, but neither spies nor the environment', () => {
+  const suite = (body: string): string => `import { users } from './shared'; it('runs', () => { ${body} });`;
+  const { stdout } = runTests({
+    'libs/shared.ts': 'export const users: string[] = [];',
+    'libs/a.spec.ts': suite(`users.push('a'); process.env.LEFT = 'a'; jest.spyOn(Math, 'abs').mockReturnValue(0);`),
+    'libs/b.spec.ts': suite(`expect([users, process.env.LEFT, Math.abs(-1)]).toEqual([['a'], undefined, 1]);`),
+    'libs/c.spec.ts': suite('jest.resetModules(); expect(users).toEqual([]);'),
+  });
+  expect(stdout).toContain('tests: 3 passed, 0 failed');
+});
+
+it('fails unit suites that cannot load, time out, or throw outside of a test', () => {
+  const { stdout } = runTests({
+    'libs/a.spec.ts': `throw new Error('broken');`,
+    'libs/b.spec.ts': `it('hangs', () => new Promise(() => {}), 10);`,
+    'libs/c.spec.ts': `it('throws', () => new Promise((done) => { setImmediate(() => { throw new Error('late'); }); setImmediate(done); }));`,
+    'libs/d.spec.ts': `it('passes', () => {});`,
+  });
+  expect(stdout).toContain('tests: 1 passed, 3 failed');
 });
