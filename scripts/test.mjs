@@ -213,7 +213,10 @@ function execute([program, ...args], { env, log, report, limitMs }) {
       resolve(reason);
     };
     child.once('error', (error) => end(error.message));
-    child.once('exit', (code, signal) => end(killReason ?? (code === 0 ? undefined : `ended with ${code ?? signal}`)));
+    child.once('exit', (code, signal) => {
+      if (code !== 0) return end(killReason ?? `ended with ${code ?? signal}`);
+      return end(report === undefined || existsSync(report) ? killReason : 'jest exited without a report');
+    });
   });
 }
 

@@ -39,6 +39,11 @@ it('fails a suite that leaves a handle open', () => {
   expect([status, stdout]).toEqual([1, expect.stringContaining('a test has left a handle open')]);
 });
 
+it('fails a suite that ends the process with status 0', () => {
+  const { status, stdout } = runTests({ 'libs/a.spec.ts': `it('exits', () => process.reallyExit(0));` });
+  expect([status, stdout]).toEqual([1, expect.stringContaining('jest exited without a report')]);
+});
+
 it('repeats the choices of fast-check and Math.random with the same seed', () => {
   const suite = `import fc from 'fast-check';
     it('draws', () => require('node:fs').writeFileSync('drawn', JSON.stringify([fc.sample(fc.nat(), 5).join(), Math.random()])));`;
