@@ -1,4 +1,5 @@
-import { createServer } from 'node:http';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { rejectMalformedRequest, rememberDeletion } from './malformed-request';
@@ -23,6 +24,22 @@ it('first responds to a DELETE whose body has no length', async () => {
   socket.write('DELETE / HTTP/1.1\r\nHost: a\r\n\r\n{"kind":"DeleteOptions"}');
   expect(await text(socket)).toMatch(/^HTTP\/1.1 200 .*deleted.*HTTP\/1.1 400 /s);
   await new Promise((resolve) => server.close(resolve));
+});
+
+it('waits once for the response to a DELETE, however many errors its connection reports', async () => {
+  const server = createServer().on('request', rememberDeletion).on('clientError', rejectMalformedRequest);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  socket.write('DELETE / HTTP/1.1\r\nHost: a\r\n\r\n{}');
+  const [request] = await Promise.all([once(server, 'request'), once(server, 'clientError')]);
+  const response = request[1] as ServerResponse;
+  const listeners = response.listenerCount('finish');
+  rejectMalformedRequest(new Error('another chunk'), response.socket!);
+  const added = response.listenerCount('finish') - listeners;
+  response.end();
+  await text(socket);
+  await new Promise((resolve) => server.close(resolve));
+  expect(added).toBe(0);
 });
 
 it.each(['POST', 'DELETE'])(

@@ -7,8 +7,8 @@ const lingerMs = 500;
 /** The last DELETE on each connection, with its response. */
 const deletions = new WeakMap<Duplex, { readonly request: IncomingMessage; readonly response: ServerResponse }>();
 
-/** Connections that have their response. Node 24 reports another error for each chunk that still arrives. */
-const lingering = new WeakSet<Duplex>();
+/** Connections that have their response, or wait for it. Node 24 reports another error for each chunk that still arrives. */
+const rejected = new WeakSet<Duplex>();
 
 /**
  * Some clients send a DELETE request with a body but without Content-Length. The server then reads the body as another request, which is
@@ -23,6 +23,8 @@ export function rememberDeletion(request: IncomingMessage, response: ServerRespo
  * response. For the event `clientError` of a server.
  */
 export function rejectMalformedRequest(error: NodeJS.ErrnoException, socket: Duplex): void {
+  if (rejected.has(socket)) return;
+  rejected.add(socket);
   const { request, response } = deletions.get(socket) ?? {};
   // An incomplete DELETE is the malformed request itself.
   const isWaiting = request?.complete === true && response?.writableFinished === false && socket.writable;
@@ -31,13 +33,11 @@ export function rejectMalformedRequest(error: NodeJS.ErrnoException, socket: Dup
 }
 
 function respond({ code }: NodeJS.ErrnoException, socket: Duplex): void {
-  if (lingering.has(socket)) return;
   if (!socket.writable || code === 'ECONNRESET' || code === 'ERR_HTTP_REQUEST_TIMEOUT') return void socket.destroy();
   const status = code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
   const headers = 'Content-Type: text/plain; charset=utf-8\r\nConnection: close';
   // Closing a socket with unread data resets the connection, and the client loses the response.
   socket.removeAllListeners('data').resume();
-  lingering.add(socket);
   const timer = setTimeout(() => socket.destroy(), lingerMs);
   socket.once('close', () => clearTimeout(timer));
   socket.end(`HTTP/1.1 ${status}\r\n${headers}\r\n\r\n${status}`);
