@@ -1,4 +1,3 @@
-import { binarySearch } from './binary-search';
 import { aggregate, field, formatFieldError } from './field-errors';
 import { type FieldError } from './field-error';
 import { type FieldPath } from './field-path';
@@ -82,7 +81,13 @@ export function requirementMatches({ key, operator, values }: LabelRequirement, 
 
 /** A binary search: a selector with thousands of values is matched against every object of a list. */
 function includesSorted(values: readonly string[], value: string): boolean {
-  return values[binarySearch(values, (item) => item >= value)] === value;
+  let [low, high] = [0, values.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((values[middle] ?? '') < value) low = middle + 1;
+    else high = middle;
+  }
+  return values[low] === value;
 }
 
 /** The requirement in the syntax of a `labelSelector` parameter. */

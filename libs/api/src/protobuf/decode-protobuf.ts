@@ -1,7 +1,6 @@
 import {
   ApiError,
   formatTime,
-  getOrCreate,
   type JsonValue,
   maximumValues,
   parseJson,
@@ -213,7 +212,12 @@ function firstString(fields: FieldReader): string {
 }
 
 function targetsOf(schema: StructSchema): ReadonlyMap<number, Target> {
-  return getOrCreate(targetsBySchema, schema, () => compile(schema.name, schema));
+  let targets = targetsBySchema.get(schema);
+  if (targets === undefined) {
+    targets = compile(schema.name, schema);
+    targetsBySchema.set(schema, targets);
+  }
+  return targets;
 }
 
 function compile(definition: string, schema: StructSchema): ReadonlyMap<number, Target> {

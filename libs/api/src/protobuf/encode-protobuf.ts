@@ -1,4 +1,4 @@
-import { encodeJson, getOrCreate, type JsonValue, type ScalarSchema, type Schema, type StructSchema } from '#machinery';
+import { encodeJson, type JsonValue, type ScalarSchema, type Schema, type StructSchema } from '#machinery';
 import { goFieldsOf } from '../go-fields';
 import { type Union, unionOf } from './json-schema-unions';
 import { ReverseWriter } from './reverse-writer';
@@ -42,7 +42,11 @@ export function encodeProtobufMessage(message: object, schema: StructSchema, fie
 }
 
 function writeMessage(writer: ReverseWriter, message: Json, schema: StructSchema): void {
-  const fields = getOrCreate(fieldsBySchema, schema, () => compile(schema.name, schema));
+  let fields = fieldsBySchema.get(schema);
+  if (fields === undefined) {
+    fields = compile(schema.name, schema);
+    fieldsBySchema.set(schema, fields);
+  }
   for (const write of fields) write(writer, message);
 }
 
@@ -138,7 +142,12 @@ function tagWriter(number: number, wireType: number): (writer: ReverseWriter) =>
 const codecs = new WeakMap<Schema, Codec>();
 
 function codecOf(schema: Schema): Codec {
-  return getOrCreate(codecs, schema, () => createCodec(schema));
+  let codec = codecs.get(schema);
+  if (codec === undefined) {
+    codec = createCodec(schema);
+    codecs.set(schema, codec);
+  }
+  return codec;
 }
 
 function createCodec(schema: Schema): Codec {
