@@ -1,18 +1,19 @@
-import { getHeapStatistics } from 'node:v8';
-import { collectGarbage } from './startup-memory';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { transformFileSync } from '@swc/core';
 
-const MB = 2 ** 20;
-// Not the total size: the objects may fit into pages that other suites still use.
-const heapSize = () => getHeapStatistics().used_heap_size;
-
-/** @returns the size of the heap while it contained half a million objects */
-function useMemory(): number {
-  const objects = Array.from({ length: 500_000 }, (_, index) => ({ index, text: `${index}` }));
-  return objects.length > 0 ? heapSize() : 0;
+/** Runs a script after the module, in a process whose heap no other suite uses. */
+function runAlone(script: string): string {
+  const { code } = transformFileSync(join(__dirname, 'startup-memory.ts'));
+  return execFileSync(process.execPath, ['--eval', `${code}\n${script}`], { encoding: 'utf8' });
 }
 
-it('frees the memory of objects that are no longer used', () => {
-  const before = useMemory();
-  collectGarbage();
-  expect(before - heapSize()).toBeGreaterThan(10 * MB);
+it('returns the memory of unused objects to the operating system', () => {
+  const freed = runAlone(`
+    const heapSize = () => process.memoryUsage().heapTotal;
+    const use = () => Array.from({ length: 500_000 }, (_, index) => ({ index, text: String(index) })).length && heapSize();
+    const before = use();
+    collectGarbage();
+    process.stdout.write(String(before - heapSize()));`);
+  expect(Number(freed)).toBeGreaterThan(10 * 2 ** 20);
 });
