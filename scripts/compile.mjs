@@ -19,13 +19,6 @@ function optionsFor(source) {
   return { ...options, module: { ...options.module, lazy } };
 }
 
-/**
- * Node 20 gives the result of `{ ...a, b }` a new hidden class each time if the spread comes first. Such objects take three times
- * the memory, and no inline cache works for them. A leading entry that changes nothing avoids it. swc breaks the line after the
- * brace of a literal, but not of a pattern.
- */
-const withSharedHiddenClasses = (code) => code.replace(/\{(?=\n +\.\.\.)/g, '{ __proto__: Object.prototype,');
-
 async function compile(path) {
   const source = join(root, path);
   const target = join(root, 'dist', path.replace(/\.ts$/, '.js'));
@@ -33,7 +26,7 @@ async function compile(path) {
   if (path.endsWith('.pl')) return copyFileSync(source, target);
   const sourceFileName = withSlashes(relative(dirname(target), source));
   const { code, map } = await transformFile(source, { ...optionsFor(source), swcrc: false, sourceFileName });
-  writeFileSync(target, `${withSharedHiddenClasses(code)}\n//# sourceMappingURL=${basename(target)}.map`);
+  writeFileSync(target, `${code}\n//# sourceMappingURL=${basename(target)}.map`);
   writeFileSync(`${target}.map`, map);
 }
 

@@ -149,6 +149,7 @@ export {
   keyOf,
   objectKey,
   parseKey,
+  withFields,
 } from './src/objects';
 export {
   addQuantities,

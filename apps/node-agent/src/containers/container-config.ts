@@ -1,4 +1,5 @@
 import { type ImageStatus } from '#images';
+import { withFields } from '#machinery';
 import { type HostPort, hostPortsOf } from '#pods';
 import {
   type ContainerConfig,
@@ -121,11 +122,11 @@ type Strings = Readonly<Record<string, string>>;
 
 /** The kubelet's labels, by which a restarted agent finds its sandboxes. */
 function sandboxLabels(pod: PodObject): Strings {
-  return { ...pod.metadata?.labels, ...podLabels(pod) };
+  return withFields(pod.metadata?.labels, podLabels(pod));
 }
 
 function containerLabels(pod: PodObject, container: ContainerSpec): Strings {
-  return { ...podLabels(pod), 'io.kubernetes.container.name': container.name };
+  return withFields(podLabels(pod), { 'io.kubernetes.container.name': container.name });
 }
 
 function containerAnnotations(pod: PodObject, container: ContainerSpec, attempt: number): Strings {

@@ -18,7 +18,6 @@ export function containerStatusOf(
 ): ApiContainerStatus {
   const history = view.containers.filter(({ name }) => name === spec.name);
   const [latest, before] = history;
-  const common = { name: spec.name, image: latest?.image ?? spec.image ?? '', imageID: latest?.imageId ?? '' };
   const isRunning = latest?.state === 'running';
   const health = isRunning ? view.health(latest.id) : { isStarted: false, isReady: false };
   const isRestarting = latest?.state === 'exited' && !isTerminal && isSuperseded(view, latest);
@@ -30,7 +29,9 @@ export function containerStatusOf(
   const isCompletedInit = kind === 'init' && state.terminated?.exitCode === 0;
 
   return {
-    ...common,
+    name: spec.name,
+    image: latest?.image ?? spec.image ?? '',
+    imageID: latest?.imageId ?? '',
     state: startError === undefined ? state : { waiting: { ...startError } },
     lastState: (isWaiting ? (ended(latest) ?? ended(before)) : ended(before)) ?? lostState(latest, previous) ?? {},
     ready: (startError === undefined && isCompletedInit) || (isRunning && health.isReady && kind !== 'init'),

@@ -1,5 +1,5 @@
 import { type PodStatus } from '#api';
-import { type DeepReadonly, formatTime } from '#machinery';
+import { type DeepReadonly, formatTime, withFields } from '#machinery';
 import { qosClassOf } from '#pods';
 import { conditionsOf, initializedVerdict } from './conditions';
 import { containerStatusOf, endedStatuses } from './container-status';
@@ -62,8 +62,8 @@ export function computeStatus(
   const hasSandbox = !view.isMissingVolumes && sandbox !== undefined && (isHostNetwork || sandbox.ip !== undefined);
   const isRestartingAll = view.round === undefined ? undefined : supersededRunning(view).length > 0;
 
-  return {
-    ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
+  const observedGeneration = pod.metadata?.generation;
+  return withFields(observedGeneration === undefined ? {} : { observedGeneration }, {
     phase: isEnding ? (previous?.phase ?? 'Pending') : phase,
     conditions: [
       ...conditionsOf({ pod, phase, init, main, hasSandbox, disruption, isRestartingAll, current }, view.now),
@@ -79,7 +79,7 @@ export function computeStatus(
     ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
     qosClass: qosClassOf(pod),
     ...podResourceStatus(view.pod, view.resize.applied),
-  };
+  });
 }
 
 /** The addresses of both IP families that belong to an IPv4 address. */

@@ -1,5 +1,5 @@
 import { type JsonObject } from '../json-tree';
-import { type DeepReadonly, type KubernetesObject, type ManagedFieldsEntry } from '../objects';
+import { type DeepReadonly, type KubernetesObject, type ManagedFieldsEntry, withFields } from '../objects';
 import { type StructSchema } from '../schema';
 import { zeroStruct } from '../decode';
 import { requestEntityTooLarge } from '../errors';
@@ -73,7 +73,10 @@ export function* updateManagedFields<T extends DeepReadonly<KubernetesObject>>(
 function withCreator<T extends DeepReadonly<KubernetesObject>>(object: T, manager: string, context: WriteContext): T {
   const own = withoutManagedFields(object);
   const fields = createdFields(own, context.schema, context.resetFields);
-  return withManagers(own, isEmptySet(fields) ? undefined : [entryOf({ ...updaterOf(manager, context), fields })]) as T;
+  return withManagers(
+    own,
+    isEmptySet(fields) ? undefined : [entryOf(withFields(updaterOf(manager, context), { fields }))],
+  ) as T;
 }
 
 /** Returns the previous entries if ownership has not changed, so that the object does not differ from the live one. */
@@ -96,7 +99,7 @@ export function withManagers<T extends DeepReadonly<KubernetesObject>>(
 ): T {
   if (object.metadata?.managedFields === entries) return object;
   const { managedFields: _, ...metadata } = object.metadata ?? {};
-  return { ...object, metadata: entries === undefined ? metadata : { ...metadata, managedFields: entries } };
+  return { ...object, metadata: entries === undefined ? metadata : withFields(metadata, { managedFields: entries }) };
 }
 
 /**

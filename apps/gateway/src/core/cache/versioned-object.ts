@@ -6,6 +6,7 @@ import {
   encodeJson,
   freezeShared,
   jsonEquals,
+  withFields,
 } from '#machinery';
 import { type EncodedParts, partBytes } from './encoded-parts';
 
@@ -212,7 +213,8 @@ function atRevision(
   revision: number,
 ): KubernetesObject {
   const { resourceVersion: _dropped, ...own } = metadata;
-  return { kind, apiVersion, metadata: revision > 0 ? { ...own, resourceVersion: String(revision) } : own, ...rest };
+  const current = revision > 0 ? withFields(own, { resourceVersion: String(revision) }) : own;
+  return { kind, apiVersion, metadata: current, ...rest };
 }
 
 /** Offset of the metadata fields; less than the length of `metadataField` if there are none. */

@@ -2,7 +2,7 @@ import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type PodCondition, type PodStatus, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic } from '#controller';
-import { backoffMs, type Clock, type DeepReadonly, findCondition, hasReason, type Timer } from '#machinery';
+import { backoffMs, type Clock, type DeepReadonly, findCondition, hasReason, type Timer, withFields } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type PodObject, podText, uidOf } from '../../pod-model/pod-containers';
 import { CLIENT, CLOCK, LOGGER, RANDOM } from '../../tokens';
@@ -221,7 +221,7 @@ export function statusPatch(wanted: DeepReadonly<PodStatus>, written: DeepReadon
     for (const field of ['reason', 'message'] as const) {
       if (condition[field] === undefined && before?.[field] !== undefined) cleared[field] = null;
     }
-    return { ...condition, ...cleared };
+    return withFields(condition, cleared);
   });
   patch.conditions = [...conditions, ...ended.map((type) => ({ type, $patch: 'delete' }))];
   return patch;
