@@ -36,3 +36,4 @@ export {
 } from './src/parse-kubeconfig';
 export { createKubeconfigClient, KubeconfigConnection } from './src/kubeconfig-connection';
 export { expandGenerateName } from './src/generate-name';
+export { WriteWindow } from './src/write-window';

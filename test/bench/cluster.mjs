@@ -23,8 +23,12 @@ export function report(what, value, goal, unit) {
 export class Cluster {
   home = mkdtempSync(join(tmpdir(), 'nestor-bench-'));
 
-  /** @param env additional environment variables */
-  constructor(args, env = {}) {
+  /**
+   * @param env additional environment variables
+   * @param program the bin/nestor of another version
+   */
+  constructor(args, env = {}, program = nestor) {
+    this.program = program;
     this.args = args;
     this.env = env;
     this.#up();
@@ -33,7 +37,7 @@ export class Cluster {
   #up() {
     this.startedAt = performance.now();
     this.output = '';
-    this.process = spawn(process.execPath, [nestor, 'up', '--data-dir', this.home, '--port', '0', ...this.args], {
+    this.process = spawn(process.execPath, [this.program, 'up', '--data-dir', this.home, '--port', '0', ...this.args], {
       stdio: ['ignore', 'pipe', 'inherit'],
       env: { ...process.env, KUBECONFIG: devNull, ...this.env },
     });
@@ -44,7 +48,7 @@ export class Cluster {
   async restart() {
     this.agent.destroy();
     // Not synchronously: `down` waits for the cluster's process, which remains a zombie until this one has seen its exit.
-    await promisify(execFile)(process.execPath, [nestor, 'down', '--data-dir', this.home], {
+    await promisify(execFile)(process.execPath, [this.program, 'down', '--data-dir', this.home], {
       env: { ...process.env, KUBECONFIG: devNull, ...this.env },
     });
     this.#up();
@@ -128,7 +132,7 @@ export class Cluster {
 
   async purge() {
     this.agent?.destroy();
-    spawnSync(process.execPath, [nestor, 'down', '--purge', '--data-dir', this.home], {
+    spawnSync(process.execPath, [this.program, 'down', '--purge', '--data-dir', this.home], {
       env: { ...process.env, ...this.env },
     });
     rmSync(this.home, { recursive: true, force: true });

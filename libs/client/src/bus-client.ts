@@ -4,6 +4,7 @@ import { type Fence } from './fence';
 import { type RawCall } from './object-client';
 import { type ClosableObjectClient, createTransportClient } from './transport-client';
 import { type Reply, type Transport, TransportError } from './transport';
+import { type WriteWindow } from './write-window';
 
 export interface BusClientOptions {
   readonly bus: Bus;
@@ -19,6 +20,8 @@ export interface BusClientOptions {
   readonly userAgent: string;
   /** The leader's current term, which is sent with writes. */
   readonly fence?: () => Fence | undefined;
+  /** Writes wait for their turn in it, except those of Leases. The time limit of an attempt starts afterwards. */
+  readonly window?: WriteWindow;
   /** Called for each response. */
   readonly onResponse?: (call: RawCall, reply: Reply) => void;
   /** Called for each attempt that got no response. */
@@ -30,9 +33,11 @@ export interface BusCall extends RawCall {
   readonly userAgent: string;
 }
 
+const eventsPath = /\/namespaces\/[^/]+\/events(?:[/?]|$)/;
+
 /** An API client over the bus. `close` does not close the bus. */
 export function createBusClient(options: BusClientOptions): ClosableObjectClient {
-  const { bus, userAgent, deadlineMs = 10_000 } = options;
+  const { bus, userAgent, window, deadlineMs = 10_000 } = options;
   const subject = apiSubject(options.user, options.sender);
   const transport: Transport = {
     async call({ method, path, contentType, body, fence }) {
@@ -44,8 +49,12 @@ export function createBusClient(options: BusClientOptions): ClosableObjectClient
         ...(body === undefined ? {} : { body }),
         ...(fence === undefined ? {} : { fence }),
       };
+      const send = (): Promise<unknown> => bus.request(subject, call, { deadlineMs, isRepeatable: method === 'GET' });
+      const isExempt = window === undefined || method === 'GET' || path.startsWith('/apis/coordination.k8s.io/');
+      // The Events of all simulated nodes are one flow, so that they do not crowd out the writes that pods wait for.
+      const flow = eventsPath.test(path) ? userAgent : subject;
       try {
-        const reply = (await bus.request(subject, call, { deadlineMs, isRepeatable: method === 'GET' })) as Reply;
+        const reply = (await (isExempt ? send() : window.run(flow, send))) as Reply;
         options.onResponse?.(call, reply);
         return reply;
       } catch (error) {

@@ -1,6 +1,6 @@
 import { type Bus } from '#bus';
-import { type ClosableObjectClient, createBusClient, type Fence } from '#client';
-import { type Clock } from '#machinery';
+import { type ClosableObjectClient, createBusClient, type Fence, WriteWindow } from '#client';
+import { type Clock, systemClock } from '#machinery';
 import { Counter, type Registry } from '#telemetry';
 import { RefusedWrites } from './refused-writes';
 
@@ -19,6 +19,8 @@ export class ClientFactory {
   readonly refusedWrites: RefusedWrites;
   private readonly clients = new Map<string, ClosableObjectClient>();
   private readonly responses = new Map<string, ResponseCounts>();
+  /** It shares out the real processor, so it uses real time. */
+  private readonly window = new WriteWindow(systemClock);
 
   constructor(private readonly options: ClientFactoryOptions) {
     this.refusedWrites = new RefusedWrites(options.clock);
@@ -46,6 +48,7 @@ export class ClientFactory {
         ...this.options,
         fence,
         user,
+        window: this.window,
         userAgent: `${agent}/v1.36.2`,
         onResponse: (call, { status, body }) => {
           counts.add(call.method, status);
