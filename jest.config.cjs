@@ -23,8 +23,8 @@ const swc = (parser, transform, lazy) => [
       keepClassNames: true,
     },
     module: { type: 'commonjs', lazy },
-    // In files of their own, which are only read for errors.
-    sourceMaps: true,
+    // Otherwise coverage reports the lines of the compiled code.
+    sourceMaps: 'inline',
   },
 ];
 

@@ -36,7 +36,7 @@ describeWith(['nats'], 'the commands for contributors', () => {
 
   beforeAll(async () => {
     copy = mkdtempSync(join(tmpdir(), 'nestor-nest-'));
-    for (const path of readdirSync(root).filter((name) => /^(apps|libs|\.swcrc|.*\.json)$/.test(name)))
+    for (const path of readdirSync(root).filter((name) => /^(apps|bin|libs|\.swcrc|.*\.json)$/.test(name)))
       cpSync(join(root, path), join(copy, path), { recursive: true });
     symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
     nats = await NatsServer.start();
@@ -49,8 +49,10 @@ describeWith(['nats'], 'the commands for contributors', () => {
   });
 
   test('nest build writes programs that run, and copies the Perl files', async () => {
+    await expect(run(['bin/nestor', 'down'])).rejects.toThrow('Run `npm run build`');
     await run([nest, 'build']);
-    expect((await run(['dist/apps/nestor/main.js', 'version'])).stdout).toMatch(/^nestor \d/);
+    writeFileSync(join(copy, 'dist/commit'), 'of-an-earlier-build');
+    expect((await run(['dist/apps/nestor/main.js', 'version'])).stdout).toMatch(/^nestor \d.*commit unknown/);
     const perl = 'libs/host-network/src/service-proxy/stale-flows.pl';
     expect(read(`dist/${perl}`)).toBe(read(perl));
   });
@@ -114,7 +116,10 @@ describeWith(['nats'], 'the commands for contributors', () => {
   });
 
   test('jest reports the coverage of .ts files', async () => {
-    const args = ['libs/network/src/ipv4.spec', '--selectProjects=unit', '--coverage', '--coverageReporters=text'];
-    expect((await run(['node_modules/jest/bin/jest.js', ...args], root)).stdout).toMatch(/ipv4\.ts +\| +[1-9]/);
+    const args = ['libs/network/src/ipv4.spec', '--selectProjects=unit', '--coverage', '--coverageReporters=text-lcov'];
+    const { stdout } = await run(['node_modules/jest/bin/jest.js', ...args], root);
+    const lines = read('libs/network/src/ipv4.ts').split('\n');
+    expect(stdout).toContain(`FN:${1 + lines.findIndex((line) => line.includes('function parseIpv4('))},parseIpv4\n`);
+    expect(stdout).toMatch(/^FNDA:[1-9]\d*,parseIpv4$/m);
   });
 });
