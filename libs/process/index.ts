@@ -38,3 +38,4 @@ export {
   settingsWith,
   wiring,
 } from './src/settings';
+export { onStopSignal } from './src/stop-signals';

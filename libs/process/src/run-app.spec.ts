@@ -104,6 +104,16 @@ describe('runApps', () => {
     expect(host.exits).toEqual([1]);
   });
 
+  it('counts a Ctrl-C that its parent forwards once', async () => {
+    await run(async ({ add }) => void add(component('slow', () => slow)));
+    host.emit('SIGINT');
+    host.emit('SIGINT');
+    await host.clock.advance(1000);
+    expect(host.exits).toEqual([]);
+    host.emit('SIGINT');
+    expect(host.exits).toEqual([1]);
+  });
+
   it('ends with 1 when the stop takes too long', async () => {
     host.env['SHUTDOWN_TIMEOUT'] = '5s';
     await run(async ({ add }) => void add(component('slow', () => slow)));

@@ -22,6 +22,7 @@ import {
   SettingsError,
   type SettingsTable,
 } from './settings';
+import { REPEATED_SIGNAL_MS } from './stop-signals';
 
 /** The operations of the operating system process that `runApp` uses. Injected, so that tests need no separate process. */
 export interface Host {
@@ -94,6 +95,7 @@ class Life {
   private readonly settings: Settings<typeof processSettings>;
   private hasStarted = false;
   private hasEnded = false;
+  private interruptedAt = -Infinity;
   private starting: Promise<void> = Promise.resolve();
 
   constructor(
@@ -211,6 +213,11 @@ class Life {
   }
 
   private signalled(signal: string): void {
+    if (signal === 'SIGINT') {
+      const now = this.host.clock.monotonic();
+      if (now - this.interruptedAt < REPEATED_SIGNAL_MS) return;
+      this.interruptedAt = now;
+    }
     if (this.stopping.signal.aborted) return this.end(1, `${signal} again: ending at once`);
     this.logger.info({ signal }, 'stopping');
     this.stopping.abort(new Error('process is shutting down'));

@@ -11,6 +11,7 @@ import {
   ownNamespace,
   releaseStartupMemory,
 } from '#cluster';
+import { onStopSignal } from '#process';
 import { RotatingLog } from '#process/host';
 import { createLogger } from '#telemetry';
 import { type OutputOptions, UserError } from '#terminal';
@@ -36,7 +37,7 @@ export async function runForeground(
   if (lock === undefined) return askHolder(directory);
   const stopping = new AbortController();
   const onSignal = (): void => stopping.abort();
-  process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
+  const removeHandlers = onStopSignal(onSignal);
   const log = new RotatingLog(directory.logFile, {
     ...logLimits,
     // Keep running on a full disk: log lines are lost, and the error is printed once.
@@ -68,7 +69,7 @@ export async function runForeground(
     await control?.close();
     await rm(directory.pidFile, { force: true });
     await lock.release();
-    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    removeHandlers();
     await log.end();
   }
   console.log(`Stopped. Containers keep running; ${commandFor(directory, 'up')} manages them again.`);

@@ -46,7 +46,7 @@ export async function withArchive(builder: Builder, name: string, use: (file: st
   const file = join(directory, 'image.tar');
   // Ctrl-C ends the builder, whose failure then removes the file.
   const wait = (): void => undefined;
-  process.once('SIGINT', wait);
+  process.on('SIGINT', wait);
   try {
     if (builder === 'buildah')
       await run(builder, ['push', '--quiet', name, `docker-archive:${file}:${name}`], 'inherit');

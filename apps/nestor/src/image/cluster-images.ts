@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ask, createDataDirectory, type DataDirectory, inspectDirectory } from '#cluster';
 import { type ImageProgress, ImageStore, type ImageStoreOptions, readImageConfig } from '#images';
 import { systemClock } from '#machinery';
-import { withHostMutex } from '#process';
+import { withHostMutex, onStopSignal } from '#process';
 import { Engine, EngineImages, RuntimeError } from '#runtime';
 import { createLogger, type Logger } from '#telemetry';
 import { ProgressLine, UserError } from '#terminal';
@@ -94,7 +94,7 @@ export async function withStore(
   const line = new ProgressLine(systemClock, process.stderr);
   let store: ImageStore | undefined;
   const stop = (): void => void store?.close();
-  process.once('SIGINT', stop).once('SIGTERM', stop);
+  const removeHandlers = onStopSignal(stop);
   try {
     store = await ImageStore.open({
       directory: directory.images,
@@ -110,7 +110,7 @@ export async function withStore(
     throw error instanceof RuntimeError ? new UserError(error.message) : error;
   } finally {
     line.end();
-    process.off('SIGINT', stop).off('SIGTERM', stop);
+    removeHandlers();
     await store?.close();
   }
 }

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { dataDirectory, runtimeCandidates, type RuntimeOption } from '#cluster';
 import { errorMessage, nodeNameOf, systemClock } from '#machinery';
 import { kubeconfig, writeFileAtomically } from '#pki';
-import { hostAddresses, readSettings } from '#process';
+import { hostAddresses, readSettings, onStopSignal } from '#process';
 import { createLogger } from '#telemetry';
 import { UserError } from '#terminal';
 import { nodeAgent } from '../../../components';
@@ -45,7 +45,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
   const servers = [...new Set([...options.server, ...others.filter((url) => url !== '')])];
   const stopping = new AbortController();
   const onSignal = (): void => stopping.abort(new UserError('stopped'));
-  process.once('SIGINT', onSignal).once('SIGTERM', onSignal);
+  const removeHandlers = onStopSignal(onSignal);
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
   let identity: NodeIdentity | undefined;
   let stopServing: (() => Promise<void>) | undefined;
@@ -108,7 +108,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
     const code = await runAgent(program, environment, stopping.signal);
     if (code !== 0) throw new UserError(`the node agent ended with exit code ${code}`);
   } finally {
-    process.off('SIGINT', onSignal).off('SIGTERM', onSignal);
+    removeHandlers();
     await stopServing?.();
     await lock?.release();
     await identity?.stop();

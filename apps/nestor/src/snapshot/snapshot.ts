@@ -18,7 +18,7 @@ import {
 } from '#cluster';
 import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
-import { withHostMutex } from '#process';
+import { withHostMutex, onStopSignal } from '#process';
 import { ignoreCodes } from '#process/host';
 import {
   ArchiveError,
@@ -184,9 +184,8 @@ export async function deleteSnapshots(names: readonly string[]): Promise<void> {
 function exclusively<T>({ restore }: DataDirectory, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   return withHostMutex(restore, async () => {
     const stopping = new AbortController();
-    const stop = (): void => stopping.abort();
-    process.once('SIGINT', stop).once('SIGTERM', stop);
-    return work(stopping.signal).finally(() => process.off('SIGINT', stop).off('SIGTERM', stop));
+    const removeHandlers = onStopSignal(() => stopping.abort());
+    return work(stopping.signal).finally(removeHandlers);
   });
 }
 

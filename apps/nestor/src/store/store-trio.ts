@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { dataDirectory, ensureDataDirectory, StoreMembers, trioMembers } from '#cluster';
+import { onStopSignal } from '#process';
 
 export interface StoreTrioOptions {
   readonly dataDir: string;
@@ -19,8 +20,6 @@ export async function storeTrio({ dataDir, logLevel }: StoreTrioOptions): Promis
   console.log(`Three members in ${directory.trio}, for clients on this machine only:\n`);
   console.log(`  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=${members.endpoints.join(',')}`);
   console.log('  etcdctl endpoint status --write-out table\n\nCtrl-C stops them.');
-  await new Promise<void>((resolve) => {
-    process.once('SIGINT', () => resolve()).once('SIGTERM', () => resolve());
-  });
+  await new Promise<void>(onStopSignal);
   await members.stop();
 }

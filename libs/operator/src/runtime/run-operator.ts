@@ -1,5 +1,6 @@
 import { type Type } from '@nestjs/common';
 import { asError, errorMessage } from '#machinery';
+import { onStopSignal } from '#process';
 import { createLogger } from '#telemetry';
 import { podPorts } from '../manifests/operator-manifests';
 import { definitionOf } from '../operator';
@@ -24,7 +25,7 @@ export async function runOperator(module: Type<unknown>, overrides: StartOptions
       logger.warn('the webhooks are not served outside of a pod; start with --install to register them at 127.0.0.1');
     }
     // Before the start: the first process of a container ignores signals for which it has no handler.
-    const signalled = new Promise((resolve) => process.once('SIGTERM', resolve).once('SIGINT', resolve));
+    const signalled = new Promise<void>(onStopSignal);
     const operator = await startOperator(module, options);
     await signalled;
     await operator.stop();
