@@ -24,6 +24,7 @@ export {
   formatTime,
   systemClock,
   unlessAborted,
+  untilNextPeriod,
   waitAtMost,
   withTimeout,
 } from './src/clock';

@@ -40,19 +40,26 @@ const ANY = '0.0.0.0';
 /** Connects a separate process to the bus and the store. */
 export async function connectGateway(process: Process): Promise<ClusterConnections> {
   const bus = await connectBus(process, { bus: await busIdentity(process) });
-  const store = await connectStore({ ...storeOptions(process), ...serverStoreOptions(process) });
+  let servers = 0;
+  const onServer = serverStoreOptions(process, (count) => (servers = count));
+  const store = await connectStore({ ...storeOptions(process), ...onServer });
   process.add({ name: 'store connection', stop: () => store.close() });
-  return { store, bus, publisherElector: (client) => publisherElector(process, client) };
+  return { store, bus, publisherElector: (client) => publisherElector(process, client, () => servers === 1) };
 }
 
 /** On a server the gateway uses the local member while that runs, so that the failure of another machine does not interrupt its requests. */
-function serverStoreOptions({ settings }: Process): Partial<ConnectStoreOptions> {
+function serverStoreOptions({ settings }: Process, onServers: (count: number) => void): Partial<ConnectStoreOptions> {
   const {
     SERVERS_FILE: file,
     STORE_ENDPOINTS: [own = ''],
   } = settings;
   if (file === undefined) return {};
-  return { prefersFirstEndpoint: true, keepAliveMs: 3_000, readEndpoints: () => readServerUrls(file, own) };
+  const readEndpoints = async (): Promise<string[]> => {
+    const urls = await readServerUrls(file, own);
+    onServers(urls.length);
+    return urls;
+  };
+  return { prefersFirstEndpoint: true, keepAliveMs: 3_000, readEndpoints };
 }
 
 export function storeOptions({ settings, keyPair, clock, random, logger }: Process): ConnectStoreOptions {
@@ -143,7 +150,11 @@ async function busIdentity(process: Process): Promise<BusIdentity | undefined> {
 }
 
 /** The lease is shorter than those of controllers: two publishers do no harm, but a long time without one does. */
-function publisherElector({ settings, clock, random, logger }: Process, client: ObjectClient): LeaderElector {
+function publisherElector(
+  { settings, clock, random, logger }: Process,
+  client: ObjectClient,
+  isAlone: () => boolean,
+): LeaderElector {
   const { LEASE_DURATION: leaseDurationMs } = settings;
   return leaseElector({
     client,
@@ -155,5 +166,6 @@ function publisherElector({ settings, clock, random, logger }: Process, client: 
     leaseDurationMs,
     renewDeadlineMs: (leaseDurationMs * 2) / 3,
     retryPeriodMs: leaseDurationMs / 5,
+    isAlone,
   });
 }

@@ -40,6 +40,13 @@ export class KnownServers {
     for (const listener of this.listeners) listener();
   }
 
+  /** Takes the lists of `source`, now and after each change. @returns a function that ends this */
+  copy(source: KnownServers): () => void {
+    const update = (): void => this.update({ servers: source.brokers, gateways: source.gateways });
+    update();
+    return source.onChange(update);
+  }
+
   /** Asks the gateways for the lists every five seconds. @returns a function that stops asking */
   follow(bus: Bus): () => void {
     const { clock, random, logger } = this.options;

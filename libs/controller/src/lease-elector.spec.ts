@@ -6,12 +6,19 @@ import { leaseElector } from '../index';
 const lease = { namespace: 'kube-system', name: 'scheduler' };
 
 /** A replica that logs when it starts and stops leading. */
-function replica(cluster: FakeCluster, identity: string, log: string[], clock: FakeClock = cluster.clock) {
+function replica(
+  cluster: FakeCluster,
+  identity: string,
+  log: string[],
+  clock: FakeClock = cluster.clock,
+  isAlone = () => false,
+) {
   const elector = leaseElector({
     client: cluster.client,
     lease,
     identity,
     clock,
+    isAlone,
     random: () => 0,
     logger: silentLogger(),
   });
@@ -64,6 +71,12 @@ describe('leaseElector', () => {
       .mockImplementation((resource, key) =>
         log.at(-1) === 'a leads' ? Promise.reject(apiError(504, 'Timeout')) : get(resource, key),
       );
+    const update = cluster.client.update.bind(cluster.client);
+    jest
+      .spyOn(cluster.client, 'update')
+      .mockImplementation((resource, object) =>
+        log.at(-1) === 'a leads' ? Promise.reject(apiError(504, 'Timeout')) : update(resource, object),
+      );
     for (let i = 0; i < 10 && log.length < 3; i++) await tick();
     expect(log.slice(0, 2)).toEqual(['a leads', 'a stops']);
     expect(log).toHaveLength(3);
@@ -86,7 +99,40 @@ describe('leaseElector', () => {
     cluster.clock.jump(3_600_000);
     await settle();
     expect(log).toEqual([]);
-    await cluster.clock.advance(3000);
+    await cluster.clock.advance(1000);
+    expect(log).toEqual(['a leads']);
+    await a.elector.stop();
+  });
+
+  it('renews without reading, and less often while it is alone, but before the lease expires', async () => {
+    const cluster = new FakeCluster();
+    const log: string[] = [];
+    let isAlone = false;
+    const a = replica(cluster, 'a', log, cluster.clock, () => isAlone);
+    await settle();
+    const [get, update] = [jest.spyOn(cluster.client, 'get'), jest.spyOn(cluster.client, 'update')];
+    await cluster.clock.advance(79_000);
+    expect([get.mock.calls.length, update.mock.calls.length]).toEqual([0, 39]);
+    isAlone = true;
+    const b = replica(cluster, 'b', log);
+    await cluster.clock.advance(80_000);
+    expect(update).toHaveBeenCalledTimes(49);
+    // Three attempts fail, which is within the deadline if the skipped periods do not count.
+    update.mockRejectedValue(apiError(504, 'Timeout'));
+    await cluster.clock.advance(6000);
+    update.mockRestore();
+    await cluster.clock.advance(20_000);
+    expect(log).toEqual(['a leads']);
+    await Promise.all([a.elector.stop(), b.elector.stop()]);
+  });
+
+  it('keeps leading when somebody labels the lease', async () => {
+    const cluster = new FakeCluster();
+    const log: string[] = [];
+    const a = replica(cluster, 'a', log);
+    await settle();
+    cluster.edit(resources.leases, 'kube-system/scheduler', (object) => (object.metadata!.labels = { a: 'b' }));
+    await cluster.clock.advance(30_000);
     expect(log).toEqual(['a leads']);
     await a.elector.stop();
   });

@@ -7,6 +7,7 @@ import {
   type ObjectKey,
   delay,
   formatMicroTime,
+  untilNextPeriod,
   waitAtMost,
 } from '#machinery';
 import { type Logger } from '#telemetry';
@@ -28,6 +29,11 @@ export interface LeaseElectorOptions {
   readonly renewDeadlineMs?: number;
   /** Between attempts to acquire or renew. Default 2 s. */
   readonly retryPeriodMs?: number;
+  /**
+   * Whether the cluster has no other replica. The leader then renews only every fourth period, if the Lease lasts that long. The skipped
+   * periods do not count towards `renewDeadlineMs`, so after an outage only the fence protects from an unexpected replica.
+   */
+  readonly isAlone?: () => boolean;
 }
 
 type Lead = Parameters<LeaderElector['run']>[0];
@@ -75,7 +81,7 @@ class LeaseElection {
     const { signal } = this.stopping;
     while (!signal.aborted) {
       if (!(await this.tryAcquireOrRenew())) {
-        await this.pause();
+        await this.pause(this.untilNextAttempt(), signal);
         continue;
       }
       const { lease, identity } = this.options;
@@ -95,12 +101,16 @@ class LeaseElection {
     leading.catch(() => term.abort(new Error('the leader failed')));
     // The deadline counts from the start of the last successful renewal.
     let renewedAt = this.options.clock.monotonic();
+    let isRenewed = true;
     while (!signal.aborted && !isOver) {
-      await this.pause(signal);
+      const pauseMs = untilNextPeriod(this.options.clock, isRenewed ? this.renewalPeriod() : this.periodMs);
+      if (isRenewed && this.options.isAlone?.() === true) renewedAt += Math.max(0, pauseMs - this.periodMs);
+      await this.pause(pauseMs, signal);
       if (signal.aborted) break;
       const startedAt = this.options.clock.monotonic();
       const left = this.deadlineMs - (startedAt - renewedAt);
-      if (await this.within(left, this.tryAcquireOrRenew())) renewedAt = startedAt;
+      isRenewed = await this.within(left, this.tryRenew());
+      if (isRenewed) renewedAt = startedAt;
       else if (
         this.holder() !== this.options.identity ||
         this.options.clock.monotonic() - renewedAt >= this.deadlineMs
@@ -110,6 +120,21 @@ class LeaseElection {
       }
     }
     await leading;
+  }
+
+  /** Writes without reading first, as client-go does: the resourceVersion reveals the changes of others. Never rejects. */
+  private async tryRenew(): Promise<boolean> {
+    const { client, clock, lease, identity, logger } = this.options;
+    // The response to an earlier attempt may have arrived late.
+    if (this.holder() !== identity) return false;
+    try {
+      const spec = { ...this.observed?.spec, renewTime: formatMicroTime(clock.now()) };
+      this.observe(await client.update(resources.leases, { ...this.observed, spec }));
+      return this.holder() === identity;
+    } catch (error) {
+      logger.debug({ err: error, lease: lease.name }, 'lease not renewed; reading it again');
+      return this.tryAcquireOrRenew();
+    }
   }
 
   /** True if this replica holds the lease now. Never rejects. */
@@ -125,7 +150,7 @@ class LeaseElection {
       }
       this.observe(current);
       const isOurs = current.spec?.holderIdentity === identity;
-      if (!isOurs && (current.spec?.holderIdentity ?? '') !== '' && this.isValid(current)) return false;
+      if (!isOurs && (current.spec?.holderIdentity ?? '') !== '' && this.untilExpiry() > 0) return false;
       const spec = this.spec({
         acquireTime: isOurs ? current.spec?.acquireTime : now,
         renewTime: now,
@@ -171,19 +196,30 @@ class LeaseElection {
     this.observed = lease;
   }
 
-  private isValid(lease: DeepReadonly<Lease>): boolean {
-    const durationMs = (lease.spec?.leaseDurationSeconds ?? this.durationMs / 1000) * 1000;
-    return this.options.clock.monotonic() < this.observedAt + durationMs;
+  private untilExpiry(): number {
+    const durationMs = (this.observed?.spec?.leaseDurationSeconds ?? this.durationMs / 1000) * 1000;
+    return this.observedAt + durationMs - this.options.clock.monotonic();
   }
 
   private holder(): string {
     return this.observed?.spec?.holderIdentity ?? '';
   }
 
-  /** Waits for one retry period, with jitter so that replicas do not compete at the same moment. */
-  private pause(signal: AbortSignal = this.stopping.signal): Promise<void> {
+  private renewalPeriod(): number {
+    return this.options.isAlone?.() === true && 5 * this.periodMs <= this.durationMs
+      ? 4 * this.periodMs
+      : this.periodMs;
+  }
+
+  /** A standby reads shortly after the leader's renewal, and when the Lease expires. The jitter keeps standbys from competing at once. */
+  private untilNextAttempt(): number {
     const { clock, random } = this.options;
-    return delay(clock, this.periodMs * (1 + random() * 0.2), signal).catch(() => undefined);
+    const [nextMs, expiryMs] = [untilNextPeriod(clock, this.periodMs, this.periodMs / 4), this.untilExpiry()];
+    return expiryMs > 0 ? Math.min(nextMs, expiryMs + (random() * this.periodMs) / 10) : nextMs;
+  }
+
+  private pause(ms: number, signal: AbortSignal): Promise<void> {
+    return delay(this.options.clock, ms, signal).catch(() => undefined);
   }
 
   /** The promise's result, or false if it takes longer than `ms`. */

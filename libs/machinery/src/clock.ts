@@ -51,6 +51,15 @@ export function delay(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
+/**
+ * Milliseconds until the wall clock is `offsetMs` past a multiple of `periodMs`: between 0.05 and 1.05 periods, since timers may fire early.
+ * Periodic work that uses it runs together, also in different processes, and so shares wake-ups, packets and writes to the disk.
+ */
+export function untilNextPeriod(clock: Clock, periodMs: number, offsetMs = 0): number {
+  const left = periodMs - ((clock.now() + periodMs - offsetMs) % periodMs);
+  return left < periodMs / 20 ? left + periodMs : left;
+}
+
 /** Settles like `work`, or resolves to undefined after `ms`. The work goes on. */
 export function waitAtMost<T>(clock: Clock, ms: number, work: Promise<T>): Promise<T | undefined> {
   let timer: Timer;

@@ -20,6 +20,9 @@ type ElectedProcess = ProcessContext<typeof busSettings & typeof electionSetting
 
 const DEFAULT_NATS = 'nats://127.0.0.1:4222';
 
+/** The lists of the first component with leader election, by the stop signal, which the components of a process share. */
+const polledServers = new WeakMap<AbortSignal, KnownServers>();
+
 /** The identity of a process on the bus. */
 export interface ProcessIdentity {
   /** Credentials of the connection. Absent if the broker does not authenticate clients. */
@@ -39,8 +42,13 @@ interface InformerSettings extends Pick<ProcessIdentity, 'readsAs'> {
 /**
  * Connects to the broker, and waits for it without a limit. Without an identity the broker must be on a loopback address, because it accepts
  * any client. The connection is closed after all other components have stopped and all messages have been sent.
+ * @param polled lists of servers to copy, instead of asking the gateway for them
  */
-export async function connectBus(process: BusProcess, who: Omit<ProcessIdentity, 'readsAs'> = {}): Promise<Bus> {
+export async function connectBus(
+  process: BusProcess,
+  who: Omit<ProcessIdentity, 'readsAs'> = {},
+  polled?: KnownServers,
+): Promise<Bus> {
   const { name, settings, logger, add, signal } = process;
   const { bus: identity, tls = ownTls(process) } = who;
   const known = who.servers?.gateways.length ? who.servers : undefined;
@@ -65,7 +73,7 @@ export async function connectBus(process: BusProcess, who: Omit<ProcessIdentity,
     ...(identity === undefined ? {} : { identity, ...(tls === undefined ? {} : { tls }) }),
   });
   const bus = await untilAborted(connecting, signal);
-  const stopFollowing = known?.follow(bus);
+  const stopFollowing = polled === undefined ? known?.follow(bus) : known?.copy(polled);
   const close = async (): Promise<void> => {
     stopFollowing?.();
     await bus.flush();
@@ -102,7 +110,10 @@ export async function connectElected(
     throw new SettingsError(['RENEW_DEADLINE must be less than LEASE_DURATION, or two could lead at once.']);
   }
   const who = await ownIdentity(process);
-  const bus = await connectBus(process, who);
+  // Asking for the lists also shows the bus whether its gateway responds. Here the requests for the Lease do that.
+  const polled = polledServers.get(process.signal);
+  if (polled === undefined && who.servers?.gateways.length) polledServers.set(process.signal, who.servers);
+  const bus = await connectBus(process, who, polled);
   const elector = leaseElector({
     client: createBusClient({
       bus,
@@ -121,6 +132,7 @@ export async function connectElected(
     leaseDurationMs,
     renewDeadlineMs,
     retryPeriodMs: settings.RETRY_PERIOD,
+    isAlone: () => who.servers?.gateways.length === 1,
   });
   const clients = new ClientFactory({ bus, clock, random, fence: () => elector.fence?.(), ...senderOf(who) });
   const found = dependencies(process, bus, clients, { ...who, projections }, () => elector);
