@@ -6,6 +6,7 @@ export {
   apiSubject,
   base32,
   eventSubject,
+  idleSubject,
   isEventMessage,
   unbase32,
 } from './src/event-message';

@@ -237,6 +237,21 @@ suite('identities on the bus', () => {
     await eventually(works, 15_000);
   });
 
+  it('restore a refused subscription when renewed ones allow it', async () => {
+    let identity = await nats.identity('one', component('one'));
+    const onRenewed = jest.fn((_listener: () => void) => () => undefined);
+    const bus = await nats.open({ user: 'one', credentials: () => identity.credentials(), onRenewed });
+    buses.push(bus);
+    const [onMessage, onGap] = [jest.fn(), jest.fn()];
+    bus.subscribe('news', onMessage, { onGap });
+    await eventually(() => expect(onGap).toHaveBeenCalledTimes(1));
+    identity = await nats.identity('one', everything);
+    onRenewed.mock.calls[0]![0]();
+    await eventually(() => expect(onGap).toHaveBeenCalledTimes(2));
+    bus.publish('news', {});
+    await eventually(() => expect(onMessage).toHaveBeenCalledTimes(1));
+  });
+
   it('are kept in private files and loaded again', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'nestor-bus-'));
     try {

@@ -1,5 +1,6 @@
-import { type Bus, createNatsBus, withFaults } from '#bus';
+import { type Bus, createNatsBus, idleSubject, withFaults } from '#bus';
 import { systemClock } from '#machinery';
+import { eventually } from '../tools/eventually';
 import { busContract } from './bus.contract';
 import { nestAdaptersContract } from './nest-adapters.contract';
 import { NatsServer, hasNatsServer } from './nats-server';
@@ -50,6 +51,18 @@ suite('NATS bus', () => {
     await b.flush();
     expect(await a.request('parts', {}, { deadlineMs: 10_000, isRepeatable: true })).toEqual(payload);
     await Promise.all([a.close(), b.close()]);
+  });
+
+  it('leaves a broker that falls silent after an idle heartbeat', async () => {
+    const first = await NatsServer.start();
+    const failover = { isLocal: () => false, onServersChanged: () => () => undefined };
+    const bus = await createNatsBus({ servers: [first.url, server.url], name: 'idle', failover });
+    const onGap = jest.fn();
+    bus.subscribe(idleSubject, () => first.pause(), { onGap });
+    bus.publish(idleSubject, {});
+    await eventually(() => expect(onGap).toHaveBeenCalled(), 10_000).finally(() =>
+      first.stop().then(() => bus.close()),
+    );
   });
 
   it('reports a gap and works again after a restart of the broker', async () => {

@@ -47,6 +47,10 @@ export class NatsServer {
     this.child?.kill('SIGHUP');
   }
 
+  pause(): void {
+    this.child?.kill('SIGSTOP');
+  }
+
   async stop(): Promise<void> {
     const { child } = this;
     this.child = undefined;

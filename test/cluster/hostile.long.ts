@@ -413,7 +413,9 @@ describeWith(['nats', 'root'], 'a cluster of processes with hostile clients', ()
       const listening = nats.subscribe('nestor.event.>', {
         callback: (_, { subject }) => void subjects.add(subject),
       });
-      // Every stream has a message at least once a second.
+      await nats.flush();
+      // After a change, every stream gets a heartbeat.
+      await cluster.kubectl('create', 'configmap', 'wakes-streams');
       await eventually(() => expect(subjects.size).toBeGreaterThan(20));
       await eventually(() => expect(subjects).toContain(eventSubject('', 'pods')));
       listening.unsubscribe();

@@ -46,6 +46,12 @@ export function eventSubject(group: string, plural: string): string {
 }
 
 /**
+ * Carries empty intervals that hold for every stream except the stream of Leases, which change also in an idle cluster. They name no
+ * resource, so every user of the bus may read them.
+ */
+export const idleSubject = 'nestor.event.idle';
+
+/**
  * Subject for requests to the API: `nestor.api.<base32(sender)>.<base32(user)>`. The sender owns the connection and the user is the identity
  * of the request. They differ in processes that run several controllers.
  */

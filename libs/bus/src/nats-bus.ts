@@ -12,6 +12,7 @@ import { decodeFrozenJson, encodeJson, errorMessage } from '#machinery';
 import { type Logger, silentLogger } from '#telemetry';
 import { BrokerOrder } from './broker-order';
 import { type Bus, BusError, type BusErrorCode, type Payload, type RequestOptions } from './bus';
+import { idleSubject } from './event-message';
 import { type BusIdentity, inboxPrefix, isReplyToSender } from './identity';
 import type * as client from './nats-transport';
 import { SubscriptionQueue } from './subscription-queue';
@@ -54,6 +55,9 @@ export interface BusFailover {
 
 /** A gateway that has responded within this time is only busy, and moving its clients would add to the load. */
 const gatewaySilenceMs = 5_000;
+/** The heartbeat of an idle cluster comes every second, and replaces pings. This wait and two pings make the three seconds of `failover`. */
+const pingAfterIdleMs = 1_100;
+const failoverPingMs = 950;
 
 /** The same limit as for HTTP bodies. It keeps recursive functions on messages from overflowing the stack. */
 const maximumDepth = 1_000;
@@ -85,7 +89,7 @@ export async function createNatsBus(options: NatsBusOptions): Promise<Bus> {
     timeout: 10_000,
     pingInterval: 10_000,
     maxPingOut: 2,
-    ...(failover === undefined ? {} : { pingInterval: 1_000, noRandomize: true }),
+    ...(failover === undefined ? {} : { pingInterval: failoverPingMs, noRandomize: true }),
     // Otherwise the client records two stack traces for each request.
     noAsyncTraces: true,
     ...(tls === undefined ? {} : { tls: tlsOptions(tls) }),
@@ -124,7 +128,8 @@ function tlsOptions(tls: () => BusTls): TlsOptions {
 }
 
 class NatsBus implements Bus {
-  private readonly queues = new Set<SubscriptionQueue>();
+  /** For each subscription, what it does after a reconnect. */
+  private readonly queues = new Map<SubscriptionQueue, () => void>();
   private readonly forgetIdentity: (() => void) | undefined;
   private readonly forgetServers: (() => void) | undefined;
   /** For each request that waits for a response, a function that rejects it. */
@@ -166,18 +171,24 @@ class NatsBus implements Bus {
   subscribe: Bus['subscribe'] = (subject, handler, options = {}) => {
     const queue = new SubscriptionQueue(handler, options, this.logger);
     if (this.connection.isClosed()) return { close: () => queue.close() };
-    const subscription = this.connection.subscribe(subject, {
-      callback: (error, message) => {
-        if (error !== null) {
-          this.logger.error({ err: error, subject }, 'subscription failed');
-          return queue.gap();
-        }
-        const payload = this.decode(message);
-        if (payload === undefined) queue.gap();
-        else queue.push({ subject: message.subject, payload });
-      },
+    const callback = (error: NatsError | null, message: Msg): void => {
+      if (error !== null) {
+        this.logger.error({ err: error, subject }, 'subscription failed');
+        return queue.gap();
+      }
+      if (subject === idleSubject && this.brokers !== undefined)
+        loadClient().postponePing(this.connection, pingAfterIdleMs);
+      const payload = this.decode(message);
+      if (payload === undefined) queue.gap();
+      else queue.push({ subject: message.subject, payload });
+    };
+    let subscription = this.connection.subscribe(subject, { callback });
+    this.queues.set(queue, () => {
+      // The client drops a subscription that the broker has refused. Renewed credentials may allow it.
+      if (subscription.isClosed() && !this.connection.isClosed())
+        subscription = this.connection.subscribe(subject, { callback });
+      queue.gap();
     });
-    this.queues.add(queue);
     return {
       close: () => {
         this.queues.delete(queue);
@@ -315,7 +326,7 @@ class NatsBus implements Bus {
   async close(): Promise<void> {
     this.forgetIdentity?.();
     this.forgetServers?.();
-    for (const queue of this.queues) queue.close();
+    for (const queue of this.queues.keys()) queue.close();
     this.queues.clear();
     if (!this.connection.isClosed()) await this.connection.close();
   }
@@ -341,7 +352,7 @@ class NatsBus implements Bus {
         this.isConnected = true;
         this.prepareForLoss();
         this.logger.info({ server: status.data }, 'reconnected to NATS');
-        for (const queue of this.queues) queue.gap();
+        for (const resume of this.queues.values()) resume();
       }
     }
   }

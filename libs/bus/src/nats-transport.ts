@@ -50,6 +50,17 @@ export function replaceServers(connection: NatsConnection, urls: readonly string
   for (const url of urls) servers.addServer(url);
 }
 
+/** Treats all pings as answered, and sends the next one after `ms`. The client has no public method for that. */
+export function postponePing(connection: NatsConnection, ms: number): void {
+  const { heartbeats } = (connection as NatsConnectionImpl).protocol;
+  const { timer, interval } = heartbeats;
+  // The client has given the connection up.
+  if (timer === undefined) return;
+  heartbeats.interval = ms;
+  heartbeats.start();
+  heartbeats.interval = interval;
+}
+
 /** `connect` of the NATS client, with that transport. */
 export function connect(options: ConnectionOptions): Promise<NatsConnection> {
   setTransportFactory({ factory: () => new AbortableTransport(), dnsResolveFn: nodeResolveHost });

@@ -4,6 +4,7 @@ import { BusInformer, type BusInformerOptions } from './bus-informer';
 import { type Informer, type InformerFactory } from './informer';
 import { NodePodsInformer, nodeOfSelector } from './node-pods-informer';
 import { objectDigest } from './object-digest';
+import { StreamMonitor } from './stream-monitor';
 
 interface ObjectDump {
   readonly resourceVersion: string;
@@ -28,13 +29,14 @@ export interface BusInformerFactory extends InformerFactory {
 
 /** Informers that follow the bus. Callers that ask for the same resource and selector share one informer. */
 export function createInformerFactory(options: BusInformerOptions): BusInformerFactory {
-  return createFactory(options, new Map());
+  return createFactory(options, new Map(), new StreamMonitor(options.bus, options.clock));
 }
 
 /** @param shared informers of another factory, which this one uses if they are complete, and does not stop */
 function createFactory(
   options: BusInformerOptions,
   shared: ReadonlyMap<string, BusInformer<KubernetesObject>>,
+  monitor: StreamMonitor,
 ): BusInformerFactory {
   const informers = new Map<string, BusInformer<KubernetesObject>>();
   let isStopped = false;
@@ -54,14 +56,14 @@ function createFactory(
       if (node !== undefined && pods?.isPartial === false) {
         return new NodePodsInformer(pods, node) as unknown as Informer<T>;
       }
-      const informer = new BusInformer<T>(resource, fieldSelector, options);
+      const informer = new BusInformer<T>(resource, fieldSelector, options, monitor);
       informers.set(key, informer as unknown as BusInformer<KubernetesObject>);
       return informer;
     },
     async synced(revision = 0) {
       await Promise.all([...informers.values()].map((informer) => informer.waitFor(revision)));
     },
-    temporary: (projections = []) => createFactory({ ...options, projections }, informers),
+    temporary: (projections = []) => createFactory({ ...options, projections }, informers, monitor),
     unsynced: () => [...informers].filter(([, informer]) => !informer.hasSynced()).map(([key]) => key),
     dump: () => Object.fromEntries([...informers].map(([key, informer]) => [key, dumpOf(informer)])),
     async stop() {

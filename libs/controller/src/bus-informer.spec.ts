@@ -1,6 +1,14 @@
 import fc from 'fast-check';
 import { type ConfigMap, resources } from '#api';
-import { type Bus, type EventMessage, type ObjectEvent, createInProcessBus, eventSubject, withFaults } from '#bus';
+import {
+  type Bus,
+  type EventMessage,
+  type ObjectEvent,
+  createInProcessBus,
+  eventSubject,
+  idleSubject,
+  withFaults,
+} from '#bus';
 import { type ObjectClient, type RawCall } from '#client';
 import { type DeepReadonly, expired } from '#machinery';
 import { silentLogger } from '#telemetry';
@@ -118,6 +126,34 @@ describe('BusInformer', () => {
     const model = new Model(bus);
     return { clock, bus, model };
   };
+
+  it('follows idle intervals without requests, and replays if one reveals a lost change', async () => {
+    const { clock, bus, model } = setUp();
+    const { factory, informer } = open(bus, model, clock);
+    for (let second = 0; second < 20; second++) {
+      model.skip();
+      bus.publish(idleSubject, { prev: 10, rev: model.revision, events: [] });
+      await clock.advance(1000);
+    }
+    expect([informer.revision(), model.replays]).toEqual([30, 0]);
+    model.set('lost');
+    bus.publish(idleSubject, { prev: model.revision, rev: model.revision, events: [] });
+    await clock.advance(1);
+    expect(contents(informer.lister.list())).toEqual(model.state);
+    await factory.stop();
+    expect(clock.pending).toBe(0);
+  });
+
+  it('does not apply idle intervals to Leases', async () => {
+    const { clock, bus, model } = setUp();
+    const { factory, informer } = open(bus, model, clock);
+    const leases = factory.informer(resources.leases);
+    await factory.synced();
+    bus.publish(idleSubject, { prev: 10, rev: 11, events: [] });
+    await informer.waitFor(11);
+    expect(leases.revision()).toBe(10);
+    await factory.stop();
+  });
 
   it('leaves out managedFields on request', async () => {
     const { clock, bus, model } = setUp();

@@ -1,4 +1,4 @@
-import { type Resource, formatGroupVersion } from '#api';
+import { type Resource, formatGroupVersion, resources } from '#api';
 import {
   type Bus,
   type BusSubscription,
@@ -15,7 +15,6 @@ import {
   type DeepReadonly,
   type KubernetesObject,
   type Stored,
-  type Timer,
   deepFreeze,
   delay,
   hasReason,
@@ -27,6 +26,7 @@ import { type CacheChange, ObjectCache } from './object-cache';
 import { nodeOfSelector } from './node-pods-informer';
 import { fieldFilter } from './object-filter';
 import { type Projection } from './projection';
+import { staleMs, type StreamMonitor } from './stream-monitor';
 
 export interface BusInformerOptions {
   readonly bus: Bus;
@@ -43,8 +43,6 @@ export interface BusInformerOptions {
   readonly projections?: readonly Projection[];
 }
 
-/** Streams carry an interval every second, if only an empty one. After this silence the informer assumes that it has missed some. */
-const staleMs = 5000;
 const firstDelayMs = 20;
 const longestDelayMs = 5000;
 /** About 15 s of attempts. Fewer failures are normal while gateways start. */
@@ -66,13 +64,13 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   private isSynced = false;
   private hasGap = false;
   private heardAt: number;
-  private watchdog: Timer | undefined;
   private recovering: Promise<void> | undefined;
 
   constructor(
     readonly resource: Resource<T>,
     private readonly fieldSelector: string,
     private readonly options: BusInformerOptions,
+    private readonly monitor: StreamMonitor,
   ) {
     this.lister = this.cache = new ObjectCache<T>((error) =>
       options.logger.error({ err: error }, 'informer handler failed'),
@@ -86,7 +84,7 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
       { onGap: () => this.gap() },
     );
     this.recover();
-    this.watch();
+    monitor.add(this);
   }
 
   /** Whether the cache has only some fields of each object. */
@@ -119,9 +117,22 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   async stop(): Promise<void> {
     this.stopping.abort(new Error('informer stopped'));
     this.subscription.close();
-    this.watchdog?.cancel();
+    this.monitor.remove(this);
     for (const { reject } of this.waiters.splice(0)) reject(new Error('informer stopped'));
     await this.recovering;
+  }
+
+  receiveIdle(interval: EventMessage): void {
+    const { group, plural } = resources.leases;
+    if (this.resource.plural !== plural || this.resource.group !== group) this.receive(interval);
+  }
+
+  checkSilence(now: number): number {
+    if (now - this.heardAt >= staleMs) {
+      this.heardAt = now;
+      this.gap();
+    }
+    return this.heardAt + staleMs;
   }
 
   private receive(message: Payload): void {
@@ -138,16 +149,6 @@ export class BusInformer<T extends KubernetesObject> implements Informer<T> {
   private gap(): void {
     this.hasGap = true;
     this.recover();
-  }
-
-  private watch(): void {
-    const { clock } = this.options;
-    const silence = clock.monotonic() - this.heardAt;
-    if (silence >= staleMs) {
-      this.heardAt = clock.monotonic();
-      this.gap();
-    }
-    this.watchdog = clock.setTimer(Math.max(1, staleMs - (clock.monotonic() - this.heardAt)), () => this.watch());
   }
 
   private recover(): void {

@@ -79,7 +79,10 @@ export async function startGateways(
     advertise,
     port = 0,
     ...options
-  }: Pick<GatewayDependencies, 'publisherElector'> & { readonly advertise?: string; readonly port?: number } = {},
+  }: Pick<GatewayDependencies, 'publisherElector' | 'clock'> & {
+    readonly advertise?: string;
+    readonly port?: number;
+  } = {},
 ): Promise<Gateways> {
   const store = createMemoryStore({ clock: systemClock, logger: silentLogger() });
   const bus = createInProcessBus({ clock: systemClock, random: Math.random });
@@ -120,7 +123,11 @@ async function startOne(
   keys: Keys,
   store: KeyValueStore,
   bus: Bus,
-  { config, publisherElector }: Pick<GatewayDependencies, 'publisherElector'> & { config?: Partial<GatewayConfig> },
+  {
+    config,
+    publisherElector,
+    clock,
+  }: Pick<GatewayDependencies, 'publisherElector' | 'clock'> & { config?: Partial<GatewayConfig> },
 ): Promise<OneGateway> {
   const issuer = 'https://kubernetes.default.svc.cluster.local';
   const gateway = await createGateway(
@@ -135,7 +142,7 @@ async function startOne(
       tokens: [{ token: 'admin', user: 'admin', uid: '1', groups: ['system:masters'] }],
       ...config,
     },
-    { store, bus, logger: silentLogger(), ...(publisherElector === undefined ? {} : { publisherElector }) },
+    { store, bus, clock, logger: silentLogger(), ...(publisherElector === undefined ? {} : { publisherElector }) },
   );
   const dispatcher = new Agent({ connect: { ca: keys.ca.certificatePem } });
   return {

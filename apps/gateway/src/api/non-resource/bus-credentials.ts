@@ -1,4 +1,4 @@
-import { base32, eventSubject, inboxPrefix, requestSubjects } from '#bus';
+import { base32, eventSubject, idleSubject, inboxPrefix, requestSubjects } from '#bus';
 import { logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
@@ -114,7 +114,7 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
   return {
     ...(receivesLogs ? { respondsWithinMs: 60_000 } : {}),
     publish,
-    subscribe: [`${inboxPrefix(user.name)}.>`, ...new Set(streams)],
+    subscribe: [`${inboxPrefix(user.name)}.>`, idleSubject, ...new Set(streams)],
   };
 }
 

@@ -1,14 +1,17 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { resources } from '#api';
 import { appendTo, backoffMs, type Clock, errorMessage, getOrCreate, type Timer } from '#machinery';
 import { type KeyValueStore, StoreError, type Watch, type WatchBatch, WatchHandlerError } from '#store';
 import { type Logger } from '#telemetry';
 import { CLOCK, LOGGER, STORE } from '../tokens';
+import { resourceKeyPrefix } from './keys';
 import { OwnWrites } from './own-writes';
 import { type CacheEvent, type CacheLimits, ResourceCache } from './resource-cache';
 import { decodeValue, type StoredValue, UnreadableValue } from './stored-value';
 import { type SimilarObjects, type VersionedObject } from './versioned-object';
 
 const root = '/registry/';
+const leasePrefix = resourceKeyPrefix(resources.leases.group, resources.leases.plural);
 /** Key with which API servers coordinate compaction. Same name as upstream's, so that both can share a store. */
 export const compactionKey = 'compact_rev_key';
 /**
@@ -44,6 +47,7 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
   private stopped = false;
   private reached = 0;
   private compacted = 0;
+  private lastChange = 0;
 
   constructor(
     @Inject(STORE) private readonly store: KeyValueStore,
@@ -54,6 +58,11 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
   /** The store revision of all caches. */
   get revision(): number {
     return this.reached;
+  }
+
+  /** No objects except Leases have changed after this revision. */
+  get idleSince(): number {
+    return this.lastChange;
   }
 
   /** Revisions before this one have been compacted, or are about to be. */
@@ -143,6 +152,7 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
     }
     if (this.stopped) return;
     this.reached = Math.max(this.reached, revision);
+    this.lastChange = this.reached;
     for (const cache of this.caches.values()) cache.clear(this.reached);
     for (const { prefix, object } of loaded) {
       if (object instanceof UnreadableValue) this.cache(prefix).putUnreadable(object);
@@ -193,6 +203,7 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
       if (kv.key === compactionKey) this.forget(Number(Buffer.from(kv.value).toString()));
       const prefix = resourcePrefix(kv.key);
       if (prefix === undefined) continue;
+      if (prefix !== leasePrefix) this.lastChange = kv.modRevision;
       const cache = this.cache(prefix);
       const event = type === 'put' ? this.put(cache, kv) : cache.remove(kv.key, kv.modRevision);
       if (event === undefined) continue;

@@ -1,10 +1,12 @@
 import fc from 'fast-check';
 import { resources } from '#api';
+import { type EventMessage, eventSubject, idleSubject } from '#bus';
 import { createBusClient } from '#client';
 import { createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
 import { silentLogger } from '#telemetry';
-import { type Harness, startHarness } from '../../testing/harness';
+import { FakeClock } from '#testing';
+import { type Harness, startGateways, startHarness } from '../../testing/harness';
 
 const path = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const names = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 4 });
@@ -38,5 +40,44 @@ describe('a stream of events without subscribers', () => {
       await toggle(['last']);
     });
     await fc.assert(property, { numRuns: 20 });
+  });
+});
+
+describe('heartbeats', () => {
+  it('go to every stream after a change or a new leader, and are shared while Leases are only renewed', async () => {
+    const clock = new FakeClock();
+    const set = await startGateways(1, { clock });
+    const gateway = set.gateways[0]!;
+    const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
+    const heard = new Map<string, EventMessage>();
+    set.bus.subscribe('nestor.event.>', ({ subject, payload }) => void heard.set(subject, payload as EventMessage));
+    const writeAndBeat = async (method: string, to: string, body: object): Promise<number> => {
+      const written = await gateway.call(method, to, { body });
+      // A list waits for the cache.
+      await gateway.call('GET', leases);
+      heard.clear();
+      await clock.advance(1000);
+      return Number(written.body.metadata.resourceVersion);
+    };
+    const hold = (holderIdentity: string, after: number): Promise<number> =>
+      writeAndBeat('PUT', `${leases}/a`, {
+        metadata: { name: 'a', resourceVersion: String(after) },
+        spec: { holderIdentity, leaseDurationSeconds: after },
+      });
+    try {
+      const created = await writeAndBeat('POST', leases, { metadata: { name: 'a' }, spec: { holderIdentity: 'one' } });
+      const renewed = await hold('one', created);
+      expect([...heard.keys()]).toEqual([idleSubject, eventSubject('coordination.k8s.io', 'leases')]);
+      expect(heard.get(idleSubject)).toEqual({ prev: created, rev: renewed, events: [] });
+      const acquired = await hold('two', renewed);
+      expect(heard.get(eventSubject('', 'pods'))).toEqual({ prev: created, rev: acquired, events: [] });
+      const changed = await writeAndBeat('POST', path, { metadata: { name: 'a' }, value: 1 });
+      expect(heard.get(eventSubject('', 'pods'))).toEqual({ prev: acquired, rev: changed, events: [] });
+      expect(heard.has(idleSubject)).toBe(false);
+    } finally {
+      // The stop waits for timers.
+      const ticks = setInterval(() => void clock.advance(100), 1);
+      await set.stop().finally(() => clearInterval(ticks));
+    }
   });
 });

@@ -5,7 +5,7 @@ import {
   type OnApplicationBootstrap,
   type OnApplicationShutdown,
 } from '@nestjs/common';
-import { resources } from '#api';
+import { type Lease, resources } from '#api';
 import {
   type Bus,
   type BusSubscription,
@@ -13,10 +13,11 @@ import {
   type ObjectEvent,
   base32,
   eventSubject,
+  idleSubject,
   isEventMessage,
 } from '#bus';
 import { type LeaderElector, Supervisor } from '#controller';
-import { appendTo, type Clock, delay } from '#machinery';
+import { appendTo, type Clock, delay, untilNextPeriod } from '#machinery';
 import { CacheFeed } from '../../core/cache/cache-feed';
 import { type CacheEvent } from '../../core/cache/resource-cache';
 import { ResourceTable } from '../../core/resources/resource-table';
@@ -27,6 +28,7 @@ import { publishedObject } from './published-object';
 /** Interval between heartbeats: empty intervals that show that no event was lost. */
 const heartbeatMs = 1000;
 const everyEvent = 'nestor.event.>';
+const leaseSubject = eventSubject(resources.leases.group, resources.leases.plural);
 /** Larger intervals are announced without their events. Informers then request a replay, which comes in parts. */
 const maximumBytes = 512 << 10;
 
@@ -57,6 +59,8 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   private readonly heard = new Map<string, number>();
   private listening: BusSubscription | undefined;
   private empty: EventMessage = { prev: 0, rev: 0, events: [] };
+  /** Revision of the last heartbeat on every stream. Undefined if the next heartbeat must go to every stream. */
+  private lastFullBeat: number | undefined;
   private isStopped = false;
   private publishing: Promise<void> = Promise.resolve();
 
@@ -96,7 +100,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     try {
       this.takeOver();
       for (;;) {
-        await delay(this.clock, heartbeatMs, signal).catch(() => undefined);
+        await delay(this.clock, untilNextPeriod(this.clock, heartbeatMs), signal).catch(() => undefined);
         if (signal.aborted) return;
         this.beat();
       }
@@ -130,6 +134,7 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
     }
     // Streams opened later start at the current revision.
     this.heard.clear();
+    this.lastFullBeat = undefined;
   }
 
   /** Node agents read the views only to apply NetworkPolicies. */
@@ -174,6 +179,8 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
         this.send(stream, published);
         if (isPods && published !== undefined) this.publishToNodes(published);
         if (isPolicies) this.followTable();
+        // A new leader waits until its informers have reached its term, and informers of version 0.1.0 do not read `idleSubject`.
+        if (stream.subject === leaseSubject && events.some(changesHolder)) this.lastFullBeat = undefined;
       },
       // The next interval starts at the caches' current revision. Informers detect the gap and request a replay.
       onReset: () => {
@@ -186,7 +193,10 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private open(subject: string): Stream {
-    return { subject, prev: Math.min(this.heard.get(subject) ?? this.feed.revision, this.feed.revision) };
+    const subjects = subject === leaseSubject ? [subject] : [subject, idleSubject];
+    const ends = subjects.flatMap((one) => this.heard.get(one) ?? []);
+    const { revision } = this.feed;
+    return { subject, prev: ends.length === 0 ? revision : Math.min(Math.max(...ends), revision) };
   }
 
   /**
@@ -200,6 +210,13 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
   }
 
   private beat(): void {
+    const { revision, idleSince } = this.feed;
+    if (this.lastFullBeat !== undefined && idleSince <= this.lastFullBeat) {
+      this.bus.publish(idleSubject, this.emptyInterval(this.lastFullBeat, revision));
+      for (const { stream } of this.streams) if (stream.subject === leaseSubject) this.send(stream, []);
+      return;
+    }
+    this.lastFullBeat = revision;
     for (const { stream } of this.streams) this.send(stream, []);
     this.followNodes();
     for (const stream of this.nodeStreams.values()) this.send(stream, []);
@@ -256,6 +273,11 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
       this.send(stream, list);
     }
   }
+}
+
+function changesHolder({ object, previous }: CacheEvent): boolean {
+  const [before, after] = [previous?.object as Lease | undefined, object.object as Lease];
+  return before?.spec?.holderIdentity !== after.spec?.holderIdentity;
 }
 
 function nodeOf({ event }: SizedEvent): string {

@@ -1,0 +1,48 @@
+import { type Bus, type BusSubscription, type EventMessage, idleSubject, isEventMessage } from '#bus';
+import { type Clock, type Timer } from '#machinery';
+
+/** Each stream gets an interval every second, if only an empty one. After this silence a reader assumes that it has missed some. */
+export const staleMs = 5000;
+
+interface StreamReader {
+  /** Takes an interval in which only Leases have changed. */
+  receiveIdle(interval: EventMessage): void;
+  /** Recovers if the stream was silent for `staleMs`. @returns the monotonic time at which the next check is due */
+  checkSilence(now: number): number;
+}
+
+/** Follows `idleSubject` and detects silence for all informers of a connection, with one subscription and one timer. */
+export class StreamMonitor {
+  private readonly readers = new Set<StreamReader>();
+  private subscription: BusSubscription | undefined;
+  private timer: Timer | undefined;
+
+  constructor(
+    private readonly bus: Bus,
+    private readonly clock: Clock,
+  ) {}
+
+  add(reader: StreamReader): void {
+    this.readers.add(reader);
+    if (this.readers.size > 1) return;
+    // A lost message needs no replay, because the next interval includes it.
+    this.subscription = this.bus.subscribe(idleSubject, ({ payload }) => {
+      if (!isEventMessage(payload) || payload.events.length > 0) return;
+      for (const one of this.readers) one.receiveIdle(payload);
+    });
+    this.check();
+  }
+
+  remove(reader: StreamReader): void {
+    if (!this.readers.delete(reader) || this.readers.size > 0) return;
+    this.subscription?.close();
+    this.timer?.cancel();
+  }
+
+  private check(): void {
+    const now = this.clock.monotonic();
+    let next = Infinity;
+    for (const reader of this.readers) next = Math.min(next, reader.checkSilence(now));
+    this.timer = this.clock.setTimer(Math.max(1, next - now), () => this.check());
+  }
+}
