@@ -8,15 +8,28 @@ const misnamed = ['nodejs_active_handles_total', 'nodejs_active_requests_total',
 
 const handleGauges: Metric[] = [];
 let registry: Registry | undefined;
+let isSamplingLag = false;
 
 /**
  * The metrics that all components of this process share: `process_*`, `nodejs_*` and `kubernetes_build_info`. Measuring begins with the first
  * call.
  */
 export function processMetrics(): Registry {
+  const metrics = ensureRegistry();
+  if (isSamplingLag) return metrics;
+  isSamplingLag = true;
+  for (const { name } of metrics.getMetricsAsArray())
+    if (name.startsWith('nodejs_eventloop_lag')) metrics.removeSingleMetric(name);
+  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  (require('prom-client/lib/metrics/eventLoopLag') as (to: Registry) => void)(metrics);
+  return metrics;
+}
+
+function ensureRegistry(): Registry {
   if (registry !== undefined) return registry;
   registry = new Registry();
-  collectDefaultMetrics({ register: registry });
+  // Sampling the lag of the event loop wakes the process 100 times a second, so it waits for the first reader. prom-client has no switch for it.
+  collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: 2 ** 31 - 1 });
   for (const name of misnamed) {
     const gauge = registry.getSingleMetric(name);
     if (gauge !== undefined) handleGauges.push(gauge);
@@ -44,7 +57,7 @@ export function processMetrics(): Registry {
 
 /** Adds the metrics of the process that only the health port has. */
 export function addHandleGauges(to: Registry): void {
-  processMetrics();
+  ensureRegistry();
   for (const gauge of handleGauges) to.registerMetric(gauge);
 }
 
