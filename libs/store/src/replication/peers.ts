@@ -18,6 +18,8 @@ import { type Replicator } from './replicator';
 const SNAPSHOT_STALL_MS = 60_000;
 /** After this many election timeouts without a leader, a member asks the others whether it was removed. */
 const ELECTIONS_WITHOUT_LEADER = 5;
+/** A leader without peers sends no heartbeats. Its ticks only end requests that have timed out, so they are this much further apart. */
+const LONE_TICK_FACTOR = 10;
 
 export interface PeersOptions {
   readonly transport: PeerTransport;
@@ -44,6 +46,7 @@ export interface PeersOptions {
  */
 export class Peers implements PeerHandler {
   private timer: Timer | undefined;
+  private hasPeers = true;
   private isStopped = false;
   private isReceiving = false;
   private received: ReceivedSnapshot | undefined;
@@ -77,6 +80,9 @@ export class Peers implements PeerHandler {
     for (const member of members.values()) all.set(member.id, member);
     all.delete(identity.memberId);
     transport.setPeers([...all.values()].map(({ id, peerUrls }) => ({ id, urls: peerUrls })));
+    const isFirstPeer = !this.hasPeers && all.size > 0;
+    this.hasPeers = all.size > 0;
+    if (isFirstPeer && !this.isStopped) this.schedule();
   }
 
   send(messages: readonly Message[]): void {
@@ -195,12 +201,13 @@ export class Peers implements PeerHandler {
     }
   }
 
-  private schedule(): void {
-    this.timer = this.options.clock.setTimer(this.options.tickMs, () => {
+  private schedule(ticks = 1): void {
+    this.timer?.cancel();
+    this.timer = this.options.clock.setTimer(ticks * this.options.tickMs, () => {
       if (this.isStopped) return;
       this.options.replicator().tick();
       this.checkMembership();
-      this.schedule();
+      this.schedule(this.hasPeers || this.options.replicator().leader === 0n ? 1 : LONE_TICK_FACTOR);
     });
   }
 
