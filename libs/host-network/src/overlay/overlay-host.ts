@@ -19,6 +19,8 @@ export interface OverlayHost {
    * tries the rest again. Resolves to false if the pods' bridge, which the runtime creates, does not exist yet: the caller has to call again.
    */
   apply(plan: OverlayPlan): Promise<boolean>;
+  /** A text that changes when the pods' bridge gets its address. Reading it starts no program. */
+  routingTable(): Promise<string>;
 }
 
 export interface OverlayHostOptions {
@@ -94,6 +96,10 @@ class LinuxOverlayHost implements OverlayHost {
     const isComplete = plan.routes.length === 0 || (await this.proxyArpForRemotePods(interfaces));
     if (errors.length > 0) throw new Error(errors.join('\n'));
     return isComplete;
+  }
+
+  routingTable(): Promise<string> {
+    return this.files.read('/proc/net/route');
   }
 
   private async state(interfaces: readonly Interface[]): Promise<OverlayState> {

@@ -31,6 +31,8 @@ export async function createOverlay(options: OverlayOptions, deps: OverlayDepend
   const nodes = informers.informer(resources.nodes);
   const queue = new WorkQueue({ clock, random, baseDelayMs: BASE_DELAY_MS, maxDelayMs: MAX_DELAY_MS });
   let applied = { plan: '', at: -Infinity };
+  /** While the bridge is missing: the routing table before the last attempt. */
+  let withoutBridge: string | undefined;
   const reconciler = {
     async reconcile() {
       // With an incomplete cache, other hosts would seem to be removed. `waitFor` below enqueues again after the sync.
@@ -39,11 +41,15 @@ export async function createOverlay(options: OverlayOptions, deps: OverlayDepend
       const text = JSON.stringify(plan);
       // Most node updates are heartbeats.
       const age = clock.monotonic() - applied.at;
-      if (text === applied.plan && age < VERIFY_MS) return { requeueAfterMs: VERIFY_MS - age };
+      if (text === applied.plan && age < VERIFY_MS) {
+        if (withoutBridge === undefined) return { requeueAfterMs: VERIFY_MS - age };
+        if (withoutBridge === (await host.routingTable())) return { requeueAfterMs: INCOMPLETE_MS };
+      }
       applied = { plan: '', at: -Infinity };
-      if (!(await host.apply(plan))) return { requeueAfterMs: INCOMPLETE_MS };
+      const table = await host.routingTable();
+      withoutBridge = (await host.apply(plan)) ? undefined : table;
       applied = { plan: text, at: clock.monotonic() };
-      return { requeueAfterMs: VERIFY_MS };
+      return { requeueAfterMs: withoutBridge === undefined ? VERIFY_MS : INCOMPLETE_MS };
     },
   };
   const enqueue = (): void => queue.add(KEY);
