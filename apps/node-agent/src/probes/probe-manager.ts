@@ -164,7 +164,11 @@ export class ProbeManager implements OnModuleDestroy {
     }
     if (probing.isOver) return;
     const elapsed = this.clock.monotonic() - startedAt;
-    this.schedule(tracked, probing, Math.max(0, settings.periodMs - elapsed));
+    const delayMs = Math.max(0, settings.periodMs - elapsed);
+    // Passing probes move to the nearest full second, where they share one wake-up. Commands are too costly to start together.
+    const shiftMs =
+      outcome === 'success' && probe.exec === undefined ? 500 - ((this.clock.now() + delayMs + 500) % 1000) : 0;
+    this.schedule(tracked, probing, Math.max(0, delayMs + shiftMs));
   }
 
   /** Probes liveness and readiness at once instead of one period after the start. */

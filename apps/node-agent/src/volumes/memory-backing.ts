@@ -1,3 +1,6 @@
+import fs from 'node:fs/promises';
+import path from 'node:path';
+import { ignoreMissing } from '#process/host';
 import { type Logger } from '#telemetry';
 import { isMountPoint, mount } from './mounts';
 
@@ -20,7 +23,7 @@ export class MemoryBacking {
    * directory.
    */
   async ensure(directory: string): Promise<void> {
-    if (this.isRefused || (await isMountPoint(directory))) return;
+    if (this.isRefused || (await hasOwnDevice(directory)) || (await isMountPoint(directory))) return;
     try {
       await this.mountTmpfs(directory);
     } catch (error) {
@@ -28,4 +31,10 @@ export class MemoryBacking {
       this.logger.warn({ err: error }, 'cannot mount a tmpfs: secrets of pods are stored on disk');
     }
   }
+}
+
+/** Recognizes a mounted tmpfs without the table of mounts, which grows with the number of pods. */
+async function hasOwnDevice(directory: string): Promise<boolean> {
+  const own = await fs.lstat(directory).catch(ignoreMissing);
+  return own !== undefined && own.dev !== (await fs.stat(path.dirname(directory))).dev;
 }

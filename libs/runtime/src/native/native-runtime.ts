@@ -55,6 +55,7 @@ import { runtimeInfo } from './runtime-info';
 /** The kubelet's `containerLogMonitorInterval`. */
 const rotationMs = 10_000;
 const networkRepairMs = 30_000;
+const versionMs = 60_000;
 
 /**
  * Runs pods without a container engine. crun, runc or Nestor's launcher creates containers, and a supervisor
@@ -67,6 +68,7 @@ export class NativeRuntime implements ContainerRuntime {
   private readonly layout: Layout;
   private readonly hub: EventHub;
   private opening: Promise<NativeServices> | undefined;
+  private version: { readonly text: string; readonly readAt: number } | undefined;
   private readonly tasks: PeriodicTask[] = [];
   private isClosed = false;
   /** Containers whose `exited` event has not been published yet. */
@@ -87,7 +89,7 @@ export class NativeRuntime implements ContainerRuntime {
 
   async info(): Promise<RuntimeInfo> {
     const { runtime, host, cni } = await this.services();
-    const program = { name: runtime.name, version: await runtime.version() };
+    const program = { name: runtime.name, version: await this.recentVersion(runtime) };
     const { rootless, images } = this.options;
     const info = await runtimeInfo(program, host, rootless?.problem);
     return { ...info, limits: [...(info.limits ?? []), await cni.condition()], imageDirectory: images.directory };
@@ -400,6 +402,14 @@ export class NativeRuntime implements ContainerRuntime {
     if (state !== 'exited' || !this.running.delete(id)) return;
     if (reason === 'OOMKilled') this.hub.emit('oom', id, record.sandbox.pod.uid);
     this.hub.emit('exited', id, record.sandbox.pod.uid);
+  }
+
+  /** Node agents call `info` every few seconds, and reading the version starts a program. */
+  private async recentVersion(runtime: NativeServices['runtime']): Promise<string> {
+    const now = this.options.clock.monotonic();
+    if (this.version === undefined || now - this.version.readAt >= versionMs)
+      this.version = { text: await runtime.version(), readAt: now };
+    return this.version.text;
   }
 
   private repeat(pauseMs: number, work: () => Promise<void>): void {

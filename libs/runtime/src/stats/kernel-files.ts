@@ -1,9 +1,18 @@
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ignoreCodes } from '#process/host';
+
+const readsPerTurn = 64;
+let reads = 0;
+let turn = Promise.resolve();
 
 /** The content of a file of the kernel; undefined: it does not exist, or is not accessible. */
 export async function readKernelFile(file: string): Promise<string | undefined> {
-  return readFile(file, 'utf8').catch(ignoreCodes('ENOENT', 'ESRCH', 'EACCES', 'ENODEV', 'EOPNOTSUPP'));
+  // These files need no disk, and five calls in the thread pool cost more than the read. The turns keep many reads from blocking the process.
+  if (++reads % readsPerTurn === 0) turn = turn.then(() => nextTurn());
+  return turn
+    .then(() => readFileSync(file, 'utf8'))
+    .catch(ignoreCodes('ENOENT', 'ESRCH', 'EACCES', 'ENODEV', 'EOPNOTSUPP'));
 }
 
 /** The value of a line `name value`; 0 if there is none. */
