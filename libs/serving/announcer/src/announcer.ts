@@ -133,6 +133,7 @@ class Announcer {
       namespace: NAMESPACE,
       labelSelector: `endpointslice.kubernetes.io/managed-by=${this.replica.managedBy}`,
     });
+    if (slices.every(({ metadata }) => metadata?.name === this.replica.name)) return this.seen.clear();
     const { items: leases } = await client.list<Lease>(resources.leases, { namespace: NAMESPACE });
     const now = clock.monotonic();
     const names = slices.map(({ metadata }) => metadata?.name ?? '');
