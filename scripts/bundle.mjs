@@ -37,8 +37,8 @@ const patches = [
   // Nestor does not use Nest's logger, whose date format would load 3 MB of locale data at every start.
   {
     files: /\/@nestjs\/common\/services\/(console-)?logger\.service\.js$/,
-    find: /new Intl\.DateTimeFormat\([^)]*\)/g,
-    replacement: '{ format: (time) => $&.format(time) }',
+    find: 'new Intl.DateTimeFormat(',
+    replacement: '((...args) => ({ format: (time) => new Intl.DateTimeFormat(...args).format(time) }))(',
   },
   // At the first response, V8 would optimize undici's HTTP parser for 0.3 s, and a command cannot exit until that has ended.
   {

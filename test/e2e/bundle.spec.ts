@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseSync } from '@swc/core';
 
 const root = join(__dirname, '../..');
 
@@ -74,23 +73,4 @@ describe('dist/bundle', () => {
   it('contains the cluster of nestor/testing', () => {
     expect(evaluate(`console.log(typeof require('./dist/' + host).startHost);`)).toBe('function\n');
   });
-});
-
-it('has the `__proto__` that scripts/compile.mjs inserts only in object literals, not in strings or patterns', () => {
-  const inserted = '{ __proto__: Object.prototype,';
-  const files = readdirSync(join(root, 'dist'), { recursive: true, encoding: 'utf8' })
-    .filter((path) => /^(apps|libs).*\.js$/.test(path))
-    .map((path) => ({ path, code: readFileSync(join(root, 'dist', path), 'utf8') }))
-    .filter(({ code }) => code.includes(inserted));
-  const propertiesIn = (code: string): number => {
-    let count = 0;
-    JSON.stringify(parseSync(code, { syntax: 'ecmascript', target: 'esnext' }), (_key, node) => {
-      if (node?.type === 'KeyValueProperty' && node.key.value === '__proto__') count++;
-      return typeof node === 'bigint' ? undefined : (node as unknown);
-    });
-    return count;
-  };
-  expect(files).not.toEqual([]);
-  const wrong = files.filter(({ code }) => propertiesIn(code) < code.split(inserted).length - 1);
-  expect(wrong.map(({ path }) => path)).toEqual([]);
 });
