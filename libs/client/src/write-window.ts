@@ -6,7 +6,7 @@ const SIZE = 64;
 const HOLD_MS = 500;
 
 /**
- * Limits the writes that the clients of a process have in flight, so that a burst waits here and not in the gateway, in front of users'
+ * Limits the writes that a group of clients has in flight, so that a burst waits here and not in the gateway, in front of users'
  * requests. Flows take turns, and the writes of a flow start in order. The queues hold only what callers are waiting for.
  */
 export class WriteWindow {
