@@ -1,11 +1,16 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { addHandleGauges, Registry, renderMetrics } from '../index';
 
 it('samples the lag of the event loop once the metrics have been read', async () => {
   const registry = new Registry();
   addHandleGauges(registry);
   await renderMetrics(registry);
-  // A sample needs two turns of the event loop that are 10 ms apart.
-  for (let turn = 0; turn < 4; turn++) await sleep(11);
-  expect(await renderMetrics(registry)).toMatch(/^nodejs_eventloop_lag_mean_seconds \d/m);
+  // Each scrape resets the samples, so allow more turns of the event loop between scrapes until one has a sample.
+  const sampled = /^nodejs_eventloop_lag_mean_seconds \d/m;
+  let text = '';
+  for (let turns = 1000; turns < 2_000_000 && !sampled.test(text); turns *= 2) {
+    for (let turn = 0; turn < turns; turn++) await nextTurn();
+    text = await renderMetrics(registry);
+  }
+  expect(text).toMatch(sampled);
 });
