@@ -55,7 +55,10 @@ export interface BusFailover {
 
 /** A gateway that has responded within this time is only busy, and moving its clients would add to the load. */
 const gatewaySilenceMs = 5_000;
-/** The heartbeat of an idle cluster comes every second, and replaces pings. This wait and two pings make the three seconds of `failover`. */
+/**
+ * A heartbeat on `idleSubject` shows that the broker is alive, so it postpones the next ping by this long. With two unanswered
+ * pings after that, a dead broker is detected in three seconds.
+ */
 const pingAfterIdleMs = 1_100;
 const failoverPingMs = 950;
 
@@ -128,7 +131,7 @@ function tlsOptions(tls: () => BusTls): TlsOptions {
 }
 
 class NatsBus implements Bus {
-  /** For each subscription, what it does after a reconnect. */
+  /** Each subscription's queue, with the callback that resubscribes if necessary and reports a gap after a reconnect. */
   private readonly queues = new Map<SubscriptionQueue, () => void>();
   private readonly forgetIdentity: (() => void) | undefined;
   private readonly forgetServers: (() => void) | undefined;

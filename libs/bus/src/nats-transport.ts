@@ -54,7 +54,7 @@ export function replaceServers(connection: NatsConnection, urls: readonly string
 export function postponePing(connection: NatsConnection, ms: number): void {
   const { heartbeats } = (connection as NatsConnectionImpl).protocol;
   const { timer, interval } = heartbeats;
-  // The client has given the connection up.
+  // The NATS client has stopped pinging because it is disconnected. Do not restart its timer.
   if (timer === undefined) return;
   heartbeats.interval = ms;
   heartbeats.start();

@@ -20,7 +20,7 @@ export interface BusClientOptions {
   readonly userAgent: string;
   /** The leader's current term, which is sent with writes. */
   readonly fence?: () => Fence | undefined;
-  /** Writes wait for their turn in it, except those of Leases. The time limit of an attempt starts afterwards. */
+  /** Limits concurrent writes, except writes of Leases. Waiting in it does not count towards `deadlineMs`. */
   readonly window?: WriteWindow;
   /** Called for each response. */
   readonly onResponse?: (call: RawCall, reply: Reply) => void;

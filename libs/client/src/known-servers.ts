@@ -40,7 +40,7 @@ export class KnownServers {
     for (const listener of this.listeners) listener();
   }
 
-  /** Takes the lists of `source`, now and after each change. @returns a function that ends this */
+  /** Copies the broker and gateway URLs of `source`, now and after each change. @returns a function that stops copying */
   copy(source: KnownServers): () => void {
     const update = (): void => this.update({ servers: source.brokers, gateways: source.gateways });
     update();

@@ -1,17 +1,17 @@
 import { appendTo, type Clock } from '#machinery';
 
-/** Enough to share a sync of the store's log, and few enough that the gateway has served them within tens of milliseconds. */
+/** Writes in flight: enough to share an fsync of the store's log, and few enough to be served in tens of milliseconds. */
 const SIZE = 64;
-/** A write that takes longer waits for something other than the processor, such as a webhook. It gives up its place. */
+/** After this long a write no longer counts towards the limit, so that a slow webhook does not block other writes. */
 const HOLD_MS = 500;
 
 /**
  * Limits the writes that a group of clients has in flight, so that a burst waits here and not in the gateway, in front of users'
- * requests. Flows take turns, and the writes of a flow start in order. The queues hold only what callers are waiting for.
+ * requests. A flow is a group of writes, usually from one identity. Flows are served round-robin, each in FIFO order.
  */
 export class WriteWindow {
   private inFlight = 0;
-  /** By flow, in the order of their turns. No queue is empty. */
+  /** Callbacks that start the waiting writes of each flow. The map's order is the round-robin order. Empty queues are removed. */
   private readonly waiting = new Map<string, (() => void)[]>();
 
   constructor(

@@ -40,7 +40,8 @@ type Lead = Parameters<LeaderElector['run']>[0];
 
 /**
  * client-go's leader election on a Lease. Expiry is measured on this replica's monotonic clock from the last change it observed, so clock
- * skew and clock jumps are harmless. A leader that cannot renew the Lease stops before another replica may start.
+ * skew and clock jumps are harmless. A leader that cannot renew the Lease stops before another replica may start, except while
+ * `isAlone` is true.
  */
 export function leaseElector(options: LeaseElectorOptions): LeaderElector {
   const elector = new LeaseElection(options);
@@ -122,10 +123,10 @@ class LeaseElection {
     await leading;
   }
 
-  /** Writes without reading first, as client-go does: the resourceVersion reveals the changes of others. Never rejects. */
+  /** Updates the Lease without a GET, as client-go does. If that fails, reads it and tries again. Never rejects. */
   private async tryRenew(): Promise<boolean> {
     const { client, clock, lease, identity, logger } = this.options;
-    // The response to an earlier attempt may have arrived late.
+    // A read that timed out may have completed since, and found another holder. Do not renew the Lease for that holder.
     if (this.holder() !== identity) return false;
     try {
       const spec = { ...this.observed?.spec, renewTime: formatMicroTime(clock.now()) };
@@ -211,7 +212,10 @@ class LeaseElection {
       : this.periodMs;
   }
 
-  /** A standby reads shortly after the leader's renewal, and when the Lease expires. The jitter keeps standbys from competing at once. */
+  /**
+   * Milliseconds until a standby replica reads the Lease again: shortly after the leader's next renewal, or when the Lease expires
+   * if that is sooner. Jitter keeps standbys from trying to acquire it at the same time.
+   */
   private untilNextAttempt(): number {
     const { clock, random } = this.options;
     const [nextMs, expiryMs] = [untilNextPeriod(clock, this.periodMs, this.periodMs / 4), this.untilExpiry()];

@@ -1,13 +1,16 @@
 import { type Bus, type BusSubscription, type EventMessage, idleSubject, isEventMessage } from '#bus';
 import { type Clock, type Timer } from '#machinery';
 
-/** Each stream gets an interval every second, if only an empty one. After this silence a reader assumes that it has missed some. */
+/** Informers get a heartbeat every second. After this long without a message, they assume that events were lost. */
 export const staleMs = 5000;
 
 interface StreamReader {
-  /** Takes an interval in which only Leases have changed. */
+  /** Handles a heartbeat from `idleSubject`: in its range of revisions, only Leases have changed. */
   receiveIdle(interval: EventMessage): void;
-  /** Recovers if the stream was silent for `staleMs`. @returns the monotonic time at which the next check is due */
+  /**
+   * Requests a replay of missed events if no message has arrived for `staleMs`.
+   * @returns the monotonic time at which to call this again
+   */
   checkSilence(now: number): number;
 }
 
@@ -25,7 +28,7 @@ export class StreamMonitor {
   add(reader: StreamReader): void {
     this.readers.add(reader);
     if (this.readers.size > 1) return;
-    // A lost message needs no replay, because the next interval includes it.
+    // A lost heartbeat needs no replay, because the next one covers its revisions too.
     this.subscription = this.bus.subscribe(idleSubject, ({ payload }) => {
       if (!isEventMessage(payload) || payload.events.length > 0) return;
       for (const one of this.readers) one.receiveIdle(payload);

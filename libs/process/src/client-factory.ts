@@ -19,7 +19,7 @@ export class ClientFactory {
   readonly refusedWrites: RefusedWrites;
   private readonly clients = new Map<string, ClosableObjectClient>();
   private readonly responses = new Map<string, ResponseCounts>();
-  /** It shares out the real processor, so it uses real time. */
+  /** Uses real time, so that hanging writes do not block all others while a test has stopped the clock. */
   private readonly window = new WriteWindow(systemClock);
 
   constructor(private readonly options: ClientFactoryOptions) {

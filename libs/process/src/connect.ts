@@ -20,7 +20,10 @@ type ElectedProcess = ProcessContext<typeof busSettings & typeof electionSetting
 
 const DEFAULT_NATS = 'nats://127.0.0.1:4222';
 
-/** The lists of the first component with leader election, by the stop signal, which the components of a process share. */
+/**
+ * The server URLs that a process's first leader-elected component polls, and the others copy. The key is the process's stop
+ * signal.
+ */
 const polledServers = new WeakMap<AbortSignal, KnownServers>();
 
 /** The identity of a process on the bus. */
@@ -110,7 +113,8 @@ export async function connectElected(
     throw new SettingsError(['RENEW_DEADLINE must be less than LEASE_DURATION, or two could lead at once.']);
   }
   const who = await ownIdentity(process);
-  // Asking for the lists also shows the bus whether its gateway responds. Here the requests for the Lease do that.
+  // Polling also detects an unresponsive gateway. Components with leader election can skip it, because their Lease requests do the
+  // same.
   const polled = polledServers.get(process.signal);
   if (polled === undefined && who.servers?.gateways.length) polledServers.set(process.signal, who.servers);
   const bus = await connectBus(process, who, polled);

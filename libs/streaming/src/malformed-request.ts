@@ -7,7 +7,7 @@ const lingerMs = 500;
 /** The last DELETE on each connection, with its response. */
 const deletions = new WeakMap<Duplex, { readonly request: IncomingMessage; readonly response: ServerResponse }>();
 
-/** Connections that have their response, or wait for it. Node 24 reports another error for each chunk that still arrives. */
+/** Sockets whose parse error is already being handled. Node 24 emits `clientError` again for each further chunk. */
 const rejected = new WeakSet<Duplex>();
 
 /**

@@ -20,7 +20,7 @@ export function processMetrics(): Registry {
   isSamplingLag = true;
   for (const { name } of metrics.getMetricsAsArray())
     if (name.startsWith('nodejs_eventloop_lag')) metrics.removeSingleMetric(name);
-  // eslint-disable-next-line @typescript-eslint/no-require-imports
+  // eslint-disable-next-line @typescript-eslint/no-require-imports -- prom-client has no types for this module
   (require('prom-client/lib/metrics/eventLoopLag') as (to: Registry) => void)(metrics);
   return metrics;
 }

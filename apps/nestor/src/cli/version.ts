@@ -9,7 +9,7 @@ export function printVersion({ output }: OutputOptions): void {
   const { version: node, platform, arch } = process;
   // scripts/prepare.mjs writes it, if the sources are a git checkout.
   const file = join(packageRoot, 'dist/commit');
-  // Only the Nest CLI leaves this map. It does not update the commit.
+  // This source map exists only after `nest build` or `nest start`, which leave `dist/commit` outdated.
   const isRebuilt = existsSync(join(packageRoot, 'dist/apps/nestor/main.js.map'));
   const commit = existsSync(file) && !isRebuilt ? readFileSync(file, 'utf8').trim() : 'unknown';
   if (output === 'json') printJson({ version, commit, kubernetes: kubernetesVersion, node, platform, arch });

@@ -165,7 +165,8 @@ export class ProbeManager implements OnModuleDestroy {
     if (probing.isOver) return;
     const elapsed = this.clock.monotonic() - startedAt;
     const delayMs = Math.max(0, settings.periodMs - elapsed);
-    // Passing probes move to the nearest full second, where they share one wake-up. Commands are too costly to start together.
+    // After a success, align the next probe to a full second, so that probes share one wake-up. Exec probes stay spread out,
+    // because each starts a process.
     const shiftMs =
       outcome === 'success' && probe.exec === undefined ? 500 - ((this.clock.now() + delayMs + 500) % 1000) : 0;
     this.schedule(tracked, probing, Math.max(0, delayMs + shiftMs));

@@ -8,7 +8,8 @@ let turn = Promise.resolve();
 
 /** The content of a file of the kernel; undefined: it does not exist, or is not accessible. */
 export async function readKernelFile(file: string): Promise<string | undefined> {
-  // These files need no disk, and five calls in the thread pool cost more than the read. The turns keep many reads from blocking the process.
+  // Files in /proc and /sys need no disk, so a synchronous read is cheaper than the thread pool. Yield to the event loop after
+  // each batch of reads.
   if (++reads % readsPerTurn === 0) turn = turn.then(() => nextTurn());
   return turn
     .then(() => readFileSync(file, 'utf8'))

@@ -60,7 +60,7 @@ export class CacheFeed implements OnModuleInit, OnApplicationShutdown {
     return this.reached;
   }
 
-  /** No objects except Leases have changed after this revision. */
+  /** The revision of the last change to an object other than a Lease, or of the last reload of the caches. */
   get idleSince(): number {
     return this.lastChange;
   }

@@ -179,7 +179,8 @@ export class EventPublisher implements OnApplicationBootstrap, BeforeApplication
         this.send(stream, published);
         if (isPods && published !== undefined) this.publishToNodes(published);
         if (isPolicies) this.followTable();
-        // A new leader waits until its informers have reached its term, and informers of version 0.1.0 do not read `idleSubject`.
+        // A newly elected controller waits until its informers reach the revision of its Lease. Informers of version 0.1.0 do not
+        // read `idleSubject`, so send the next heartbeat on every stream.
         if (stream.subject === leaseSubject && events.some(changesHolder)) this.lastFullBeat = undefined;
       },
       // The next interval starts at the caches' current revision. Informers detect the gap and request a replay.
