@@ -53,26 +53,24 @@ export function requireBoundedGrowth(patched: unknown, former: unknown): void {
 /** The number of values, and the largest number of keys in an object or objects in a list. @throws RequestEntityTooLarge if it is nested too deeply */
 export function sizeOf(root: unknown): { readonly values: number; readonly entries: number } {
   const size = { values: 0, entries: 0 };
-  addSize(size, root, 0, 1);
+  const visit = (value: unknown, depth: number, weight: number): void => {
+    size.values += weight;
+    if (typeof value !== 'object' || value === null) return;
+    if (depth >= maximumDepth) throw requestEntityTooLarge(`limit is ${maximumDepth} levels of nesting`);
+    let entries = 0;
+    if (Array.isArray(value)) {
+      for (const item of value) {
+        if (isObject(item)) entries++;
+        visit(item, depth + 1, weight);
+      }
+    } else {
+      for (const key in value) {
+        entries++;
+        visit((value as Record<string, unknown>)[key], depth + 1, key === fieldSetKey ? fieldSetWeight : weight);
+      }
+    }
+    if (weight === 1 && entries > size.entries) size.entries = entries;
+  };
+  visit(root, 0, 1);
   return size;
-}
-
-/** As a closure in `sizeOf`, this takes several times as long on Node 24. */
-function addSize(size: { values: number; entries: number }, value: unknown, depth: number, weight: number): void {
-  size.values += weight;
-  if (typeof value !== 'object' || value === null) return;
-  if (depth >= maximumDepth) throw requestEntityTooLarge(`limit is ${maximumDepth} levels of nesting`);
-  let entries = 0;
-  if (Array.isArray(value)) {
-    for (const item of value) {
-      if (isObject(item)) entries++;
-      addSize(size, item, depth + 1, weight);
-    }
-  } else {
-    for (const key in value) {
-      entries++;
-      addSize(size, (value as Record<string, unknown>)[key], depth + 1, key === fieldSetKey ? fieldSetWeight : weight);
-    }
-  }
-  if (weight === 1 && entries > size.entries) size.entries = entries;
 }
