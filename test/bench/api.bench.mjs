@@ -2,6 +2,7 @@
 // docs/performance.md, which describes the method.
 //
 //   KUBE_APISERVER         path of a kube-apiserver to compare with; needs etcd in the PATH
+//   BENCH_REFERENCE        the bin/nestor of another version to compare with instead
 //   BENCH_OBJECTS          pods and ConfigMaps to store; the other numbers of requests follow it
 //   BENCH_HTTP2            `true` sends concurrent requests on one connection of HTTP/2, as Go clients do
 //   BENCH_GATEWAY_WORKERS  additional processes of Nestor that serve the API
@@ -12,7 +13,7 @@ import { rounds } from './api/sample.mjs';
 import { startNestor, startUpstream } from './api/servers.mjs';
 import { startWebhook } from './api/webhook.mjs';
 
-const { KUBE_APISERVER, BENCH_OBJECTS = '10000', BENCH_GATEWAY_WORKERS = '0' } = process.env;
+const { KUBE_APISERVER, BENCH_REFERENCE, BENCH_OBJECTS = '10000', BENCH_GATEWAY_WORKERS = '0' } = process.env;
 const objects = Number(BENCH_OBJECTS);
 if (!Number.isInteger(objects / 100) || objects < 500) {
   process.stderr.write(`BENCH_OBJECTS is ${BENCH_OBJECTS}, but must be a multiple of 100, and at least 500\n`);
@@ -34,7 +35,8 @@ const webhook = await startWebhook();
 const servers = [];
 try {
   servers.push(await startNestor(Number(BENCH_GATEWAY_WORKERS)));
-  if (KUBE_APISERVER !== undefined) servers.push(await startUpstream(KUBE_APISERVER));
+  if (BENCH_REFERENCE !== undefined) servers.push(await startNestor(Number(BENCH_GATEWAY_WORKERS), BENCH_REFERENCE));
+  else if (KUBE_APISERVER !== undefined) servers.push(await startUpstream(KUBE_APISERVER));
   for (const server of servers) server.token = await setUpClient(server, webhook);
   const results = [];
   for (const measure of measuresFor(objects)) {

@@ -17,15 +17,19 @@ import { loopbackCertificate } from './certificate.mjs';
 
 const childrenOf = (pid) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
 
-/** `nestor up` with a simulated node. @param workers additional processes that serve the API */
-export async function startNestor(workers) {
-  const cluster = new Cluster(['--runtime', 'fake', '--gateway-workers', String(workers)]);
+/**
+ * `nestor up` with a simulated node.
+ * @param workers additional processes that serve the API
+ * @param program the bin/nestor of another version
+ */
+export async function startNestor(workers, program) {
+  const cluster = new Cluster(['--runtime', 'fake', '--gateway-workers', String(workers)], {}, program);
   await cluster.ready();
   const { pid } = cluster.process;
   if (workers > 0) await cluster.until(async () => (await processes(cluster)) === workers + 1);
   const pids = [pid, ...childrenOf(pid)];
   return {
-    name: 'Nestor',
+    name: program === undefined ? 'Nestor' : 'reference',
     url: cluster.server,
     secureContext: createSecureContext({ ca: cluster.agent.options.ca }),
     call: (method, path, body) => cluster.call(method, path, body),
