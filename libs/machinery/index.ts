@@ -188,6 +188,7 @@ export { readAtMost } from './src/read-at-most';
 export { KeyedMutex, Semaphore } from './src/semaphore';
 export { backoffMs } from './src/backoff';
 export { maximumValues, requireBoundedGrowth, requireWithinLimits, tooManyValues } from './src/body-limits';
+export { inTimeSlice } from './src/time-slice';
 export { PeriodicTask } from './src/periodic-task';
 export { inBatches } from './src/batches';
 export { LengthPrefixedReader } from './src/length-prefixed-reader';

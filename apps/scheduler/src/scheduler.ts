@@ -20,8 +20,8 @@ import { type QueuedPod, SchedulingQueue } from './scheduling-queue';
 import { CONFIGURATION, DEPENDENCIES } from './tokens';
 import { BindingCancelled, VolumeBinder } from './volume-binder';
 
-/** How long scheduling may occupy the event loop at a time. The store writes the bindings of that time together, so longer is cheaper. */
-const SLICE_MS = 20;
+/** How long scheduling may occupy the event loop at a time. Users' requests, and the writes that evict preempted pods, wait meanwhile. */
+const SLICE_MS = 5;
 /** Maximum number of concurrent bindings. Scheduling pauses at the limit. */
 const MAX_BINDINGS = 256;
 

@@ -2,7 +2,7 @@ import { type DynamicModule, type INestApplicationContext, type Type } from '@ne
 import { type AbstractHttpAdapter, DiscoveryService, NestFactory } from '@nestjs/core';
 import type { CustomTransportStrategy, MicroserviceOptions } from '@nestjs/microservices';
 import { type Resource } from '#api';
-import { type KubernetesObject, asError, unlessAborted, waitAtMost } from '#machinery';
+import { type KubernetesObject, asError, unlessAborted, waitAtMost, inTimeSlice } from '#machinery';
 import { type RunningComponent } from '#telemetry';
 import { type ControllerDependencies } from './dependencies';
 import { type Informer, type InformerFactory } from './informer';
@@ -135,7 +135,11 @@ class ControlLoop {
     const logger = this.dependencies.logger.child({ controller: name });
     const limit = { name, timeoutMs, clock, logger, metrics, exists: (key: string) => this.binding.exists(key) };
     const timeouts = timeoutMs === Infinity ? undefined : new ReconcileTimeouts(limit, signal);
-    await runReconciler({ reconciler, queue, workers, logger, quietRetries, timeouts }, signal);
+    const sliced: KeyReconciler = {
+      reconcile: (key, term) =>
+        inTimeSlice(clock, () => (signal.aborted ? Promise.resolve() : reconciler.reconcile(key, term))),
+    };
+    await runReconciler({ reconciler: sliced, queue, workers, logger, quietRetries, timeouts }, signal);
     this.close();
   }
 

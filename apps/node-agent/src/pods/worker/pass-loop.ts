@@ -1,4 +1,4 @@
-import { type Clock, type Timer } from '#machinery';
+import { type Clock, inTimeSlice, type Timer } from '#machinery';
 
 /** Runs the passes of one pod. They never overlap: any number of events during a pass cause one more. */
 export class PassLoop {
@@ -36,7 +36,7 @@ export class PassLoop {
 
   private async run(): Promise<void> {
     this.state = 'running';
-    await this.pass();
+    await inTimeSlice(this.clock, () => (this.isStopped ? Promise.resolve() : this.pass()));
     this.afterPass();
   }
 
