@@ -13,7 +13,7 @@ import { ManagedProcess } from './managed-process';
 
 const nestor = [process.execPath, join(__dirname, '../../bin/nestor')] as const;
 
-/** All messages on the bus during eight idle heartbeats in a row. A single server renews the Lease of each controller once in that time. */
+/** All messages on the bus during eight idle heartbeats in a row. A single server renews the shared Lease of the controllers once in that time. */
 async function recordIdleMessages(pki: string, url: string): Promise<Message[]> {
   const read = (name: string): string => readFileSync(join(pki, 'gateway', name), 'utf8');
   const { publicKey, seed } = await createBusKey();
@@ -74,6 +74,7 @@ describeWith(['nats'], 'nestor run', () => {
         NODE_AGENT__LISTEN_ADDRESS: '0.0.0.0:0',
         // As on a single server, where the file does not exist either.
         SERVERS_FILE: join(directory, 'servers.json'),
+        SHARED_ELECTION: 'true',
         NODE_NAME: 'box',
         RUNTIME: 'fake',
         DATA_DIR: join(directory, 'node'),
@@ -103,14 +104,16 @@ describeWith(['nats'], 'nestor run', () => {
     expect((await all.get('/metrics/scheduler')).text).toContain('scheduler_schedule_attempts_total');
     expect((await all.get('/readyz?verbose')).text).toContain('[+]job-controller-informer-sync ok');
 
+    // A controller renews its own Lease once more after its last write.
+    await recordIdleMessages(pki, `tls://127.0.0.1:${nats}`);
     const idle = await recordIdleMessages(pki, `tls://127.0.0.1:${nats}`);
     const payloads = idle.map(({ payload }) => payload as { method?: string; rev?: number; events?: unknown[] });
     const revisions = payloads.flatMap(({ rev }) => rev ?? []);
     expect(payloads.filter(({ events }) => events?.length === 0)).toHaveLength(16);
     // The limits allow for a second round of renewals, since a busy machine skips heartbeats.
-    expect(revisions.at(-1)! - revisions[0]!).toBeLessThanOrEqual(2 * names.length + 10);
+    expect(revisions.at(-1)! - revisions[0]!).toBeLessThanOrEqual(10);
     expect(payloads.filter(({ method }) => method === 'GET').length).toBeLessThanOrEqual(24);
-    expect(idle.length).toBeLessThanOrEqual(120);
+    expect(idle.length).toBeLessThanOrEqual(70);
     expect(await all.stop()).toBe(0);
   });
 });

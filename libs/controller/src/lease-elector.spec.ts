@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { silentLogger } from '#telemetry';
 import { FakeClock, FakeCluster, apiError, settle } from '#testing';
-import { leaseElector } from '../index';
+import { ElectionGroup, leaseElector } from '../index';
 
 const lease = { namespace: 'kube-system', name: 'scheduler' };
 
@@ -182,5 +182,98 @@ describe('leaseElector', () => {
     expect(since).toBe(Number(cluster.get(resources.leases, 'kube-system/scheduler')?.metadata?.resourceVersion));
     expect(since).toBeGreaterThan(0);
     await elector.stop();
+  });
+});
+
+describe('in an ElectionGroup', () => {
+  /** A process with several controllers. `leading` has the names of those that lead. */
+  function startGroup(cluster: FakeCluster, identity: string, names: string[]) {
+    const network = { isUp: true, requests: 0 };
+    const client = new Proxy(cluster.client, {
+      get:
+        (target, method: 'get') =>
+        (...args: Parameters<typeof target.get>) => {
+          network.requests++;
+          return network.isUp ? target[method](...args) : Promise.reject(apiError(504, 'Timeout'));
+        },
+    });
+    const options = { client, identity, clock: cluster.clock, random: () => 0, logger: silentLogger() };
+    const group = new ElectionGroup(leaseElector({ ...options, lease: { ...lease, name: 'shared' } }));
+    const leading = new Set<string>();
+    const electors = names.map((name) => {
+      const elector = leaseElector({ ...options, lease: { ...lease, name }, group });
+      void elector.run(async (signal) => {
+        leading.add(name);
+        await new Promise((resolve) => signal.addEventListener('abort', resolve));
+        leading.delete(name);
+      });
+      return elector;
+    });
+    const stop = () => Promise.all(electors.map((one) => one.stop())).then(() => group.stop());
+    return { network, leading, stop, write: () => electors[0]!.fence!() };
+  }
+
+  it.each([1, 20])('sends one request a period from each idle process with %i controllers', async (count) => {
+    const cluster = new FakeCluster();
+    const names = Array.from({ length: count }, (_, index) => `controller-${index}`);
+    const both = ['a', 'b'].map((identity) => startGroup(cluster, identity, names));
+    await settle();
+    for (const { network } of both) network.requests = 0;
+    await cluster.clock.advance(60_000);
+    expect(both.map(({ leading, network }) => [leading.size, network.requests])).toEqual([
+      [count, 30],
+      [0, 30],
+    ]);
+    await Promise.all(both.map(({ stop }) => stop()));
+    expect(cluster.clock.pending).toBe(0);
+  });
+
+  it('stops all controllers of a process that is cut off, and starts those of another when one Lease has expired', async () => {
+    const cluster = new FakeCluster();
+    const a = startGroup(cluster, 'a', ['scheduler', 'jobs']);
+    await settle();
+    const b = startGroup(cluster, 'b', ['scheduler', 'jobs']);
+    for (const [lost, next] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      await cluster.clock.advance(30_000);
+      lost.network.isUp = false;
+      await cluster.clock.advance(12_000);
+      expect([lost.leading.size, next.leading.size]).toEqual([0, 0]);
+      await cluster.clock.advance(4000);
+      expect(next.leading.size).toBe(2);
+      expect(next.write()!.transitions).toBe(lost.write()!.transitions + 1);
+      lost.network.isUp = true;
+    }
+  });
+
+  it('starts a new term if another replica has led and stopped unnoticed', async () => {
+    const cluster = new FakeCluster();
+    const a = startGroup(cluster, 'a', ['scheduler']);
+    await settle();
+    const old = replica(cluster, 'old', []);
+    await cluster.clock.advance(20_000);
+    await old.elector.stop();
+    expect(a.write()!.transitions).toBe(0);
+    await cluster.clock.advance(2000);
+    const { holderIdentity, leaseTransitions } = holder(cluster)!;
+    expect(a.write()).toMatchObject({ holder: holderIdentity, transitions: leaseTransitions });
+  });
+
+  it('gives way to a replica outside the group, and takes over when that stops', async () => {
+    const cluster = new FakeCluster();
+    const a = startGroup(cluster, 'a', ['scheduler']);
+    await settle();
+    const old = replica(cluster, 'old', []);
+    await cluster.clock.advance(20_000);
+    expect(a.write()!.holder).not.toBe(holder(cluster)!.holderIdentity);
+    await cluster.clock.advance(2000);
+    expect(a.leading.size).toBe(0);
+    await cluster.clock.advance(60_000);
+    expect(holder(cluster)).toMatchObject({ holderIdentity: 'old', leaseTransitions: 1 });
+    await old.elector.stop();
+    await cluster.clock.advance(2000);
+    expect(a.leading.size).toBe(1);
   });
 });

@@ -7,11 +7,13 @@ import {
   type ObjectKey,
   delay,
   formatMicroTime,
+  unlessAborted,
   untilNextPeriod,
   waitAtMost,
 } from '#machinery';
 import { type Logger } from '#telemetry';
 import { deepEqualSemantic } from './deep-equal';
+import { type ElectionGroup } from './election-group';
 import { type LeaderElector } from './leader-elector';
 
 export interface LeaseElectorOptions {
@@ -34,17 +36,26 @@ export interface LeaseElectorOptions {
    * periods do not count towards `renewDeadlineMs`, so after an outage only the fence protects from an unexpected replica.
    */
   readonly isAlone?: () => boolean;
+  /**
+   * This replica competes only while the group leads, and then takes the Lease from the group's previous leader at once. It renews the
+   * Lease only after it has written. A replica outside the group can therefore take over, and only the fence stops this one's next write.
+   */
+  readonly group?: ElectionGroup;
 }
+
+/** The end of the holder's identity, if it is in a group. */
+const GROUP_SUFFIX = '_grouped';
 
 type Lead = Parameters<LeaderElector['run']>[0];
 
 /**
  * client-go's leader election on a Lease. Expiry is measured on this replica's monotonic clock from the last change it observed, so clock
  * skew and clock jumps are harmless. A leader that cannot renew the Lease stops before another replica may start, except while
- * `isAlone` is true.
+ * `isAlone` is true, or in a `group`.
  */
 export function leaseElector(options: LeaseElectorOptions): LeaderElector {
-  const elector = new LeaseElection(options);
+  const identity = options.group === undefined ? options.identity : options.identity + GROUP_SUFFIX;
+  const elector = new LeaseElection({ ...options, identity });
   return { run: (lead) => elector.run(lead), stop: () => elector.stop(), fence: () => elector.fence() };
 }
 
@@ -57,6 +68,8 @@ class LeaseElection {
   private observedAt = 0;
   private term: Fence | undefined;
   private running: Promise<void> | undefined;
+  /** Called before each write of the controller. */
+  private onWrite: (() => void) | undefined;
 
   constructor(private readonly options: LeaseElectorOptions) {
     this.durationMs = options.leaseDurationMs ?? 15_000;
@@ -66,10 +79,13 @@ class LeaseElection {
 
   run(lead: Lead): Promise<void> {
     if (this.running !== undefined) return Promise.reject(new Error('this elector runs already'));
-    return (this.running = this.compete(lead));
+    const compete = (signal: AbortSignal): Promise<void> => this.compete(lead, signal);
+    const { signal } = this.stopping;
+    return (this.running = this.options.group?.inEachTerm(signal, compete) ?? compete(signal));
   }
 
   fence(): Fence | undefined {
+    this.onWrite?.();
     return this.term;
   }
 
@@ -78,8 +94,7 @@ class LeaseElection {
     await this.running?.catch(() => undefined);
   }
 
-  private async compete(lead: Lead): Promise<void> {
-    const { signal } = this.stopping;
+  private async compete(lead: Lead, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       if (!(await this.tryAcquireOrRenew())) {
         await this.pause(this.untilNextAttempt(), signal);
@@ -88,15 +103,16 @@ class LeaseElection {
       const { lease, identity } = this.options;
       this.term = { lease, holder: identity, transitions: this.observed?.spec?.leaseTransitions ?? 0 };
       this.options.logger.info({ lease: lease.name, identity }, 'became leader');
-      await this.leadOnce(lead);
-      await this.release();
+      await this.leadOnce(lead, signal);
+      // If the group has lost its Lease, the API is probably unreachable, and the group's next leader needs no release.
+      if (!signal.aborted || this.stopping.signal.aborted) await this.release();
     }
   }
 
   /** Runs `lead` while the lease is renewed; returns when it has ended. */
-  private async leadOnce(lead: Lead): Promise<void> {
+  private async leadOnce(lead: Lead, ended: AbortSignal): Promise<void> {
     const term = new AbortController();
-    const signal = AbortSignal.any([term.signal, this.stopping.signal]);
+    const signal = AbortSignal.any([term.signal, ended]);
     let isOver = false;
     const leading = lead(signal, Number(this.observed?.metadata?.resourceVersion ?? 0)).finally(() => (isOver = true));
     leading.catch(() => term.abort(new Error('the leader failed')));
@@ -104,6 +120,10 @@ class LeaseElection {
     let renewedAt = this.options.clock.monotonic();
     let isRenewed = true;
     while (!signal.aborted && !isOver) {
+      if (isRenewed && this.options.group !== undefined) {
+        await this.nextWrite(signal);
+        renewedAt = this.options.clock.monotonic();
+      }
       const pauseMs = untilNextPeriod(this.options.clock, isRenewed ? this.renewalPeriod() : this.periodMs);
       if (isRenewed && this.options.isAlone?.() === true) renewedAt += Math.max(0, pauseMs - this.periodMs);
       await this.pause(pauseMs, signal);
@@ -112,8 +132,10 @@ class LeaseElection {
       const left = this.deadlineMs - (startedAt - renewedAt);
       isRenewed = await this.within(left, this.tryRenew());
       if (isRenewed) renewedAt = startedAt;
-      else if (
+      if (
         this.holder() !== this.options.identity ||
+        // The renewal has acquired the Lease anew, after another holder. The store would refuse all writes of the old term.
+        (this.observed?.spec?.leaseTransitions ?? 0) !== this.term?.transitions ||
         this.options.clock.monotonic() - renewedAt >= this.deadlineMs
       ) {
         this.options.logger.warn({ lease: this.options.lease.name }, 'lost leadership');
@@ -121,6 +143,12 @@ class LeaseElection {
       }
     }
     await leading;
+  }
+
+  /** Also resolves when the signal aborts. */
+  private async nextWrite(signal: AbortSignal): Promise<void> {
+    await unlessAborted(signal, () => new Promise<void>((resolve) => (this.onWrite = resolve))).catch(() => undefined);
+    this.onWrite = undefined;
   }
 
   /** Updates the Lease without a GET, as client-go does. If that fails, reads it and tries again. Never rejects. */
@@ -151,7 +179,8 @@ class LeaseElection {
       }
       this.observe(current);
       const isOurs = current.spec?.holderIdentity === identity;
-      if (!isOurs && (current.spec?.holderIdentity ?? '') !== '' && this.untilExpiry() > 0) return false;
+      const isFree = this.holder() === '' || (this.options.group !== undefined && this.holder().endsWith(GROUP_SUFFIX));
+      if (!isOurs && !isFree && this.untilExpiry() > 0) return false;
       const spec = this.spec({
         acquireTime: isOurs ? current.spec?.acquireTime : now,
         renewTime: now,

@@ -58,6 +58,11 @@ export const electionSettings = wiring({
     help: 'how long a leader keeps leading without a renewal; less than LEASE_DURATION',
   },
   RETRY_PERIOD: { kind: 'duration', default: '2s', help: 'time between attempts to acquire or renew the lease' },
+  SHARED_ELECTION: {
+    kind: 'bool',
+    default: 'false',
+    help: 'elect one leader for all components of the process that set this; each replica must run the same components',
+  },
 });
 
 /** Settings of every component that `electedComponent` declares. */

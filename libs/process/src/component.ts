@@ -80,6 +80,9 @@ export function busPermissions(components: readonly Declaration[]): (user: strin
   return (user) => permissions.get(user);
 }
 
+/** The Lease in kube-system of the components with SHARED_ELECTION. */
+export const sharedLease = 'nestor-controllers';
+
 /** The roles that the components declare, and the roles for their leases. */
 export function declaredRoles(components: readonly Declaration[]): DeclaredRole[] {
   const leases = components
@@ -92,6 +95,7 @@ export function declaredRoles(components: readonly Declaration[]): DeclaredRole[
       rules: [
         rbac.rule('create', 'coordination.k8s.io', 'leases'),
         rbac.rule('get update', 'coordination.k8s.io', 'leases', name),
+        rbac.rule('get update', 'coordination.k8s.io', 'leases', sharedLease),
       ],
     }));
   return [...components.flatMap(({ roles = [] }) => roles), ...leases];

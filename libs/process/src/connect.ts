@@ -3,11 +3,18 @@ import { hostname } from 'node:os';
 import { pid } from 'node:process';
 import { type Bus, type BusFailover, type BusIdentity, type BusTls, createNatsBus } from '#bus';
 import { createBusClient, type KnownServers, obtainBusIdentity } from '#client';
-import { alwaysLeader, createInformerFactory, type LeaderElector, leaseElector, type Projection } from '#controller';
+import {
+  alwaysLeader,
+  createInformerFactory,
+  ElectionGroup,
+  type LeaderElector,
+  leaseElector,
+  type Projection,
+} from '#controller';
 import { Registry, renderMetrics } from '#telemetry';
 import { ClientFactory } from './client-factory';
-import { type busSettings, type electionSettings, type natsSettings } from './common-settings';
-import { processUser } from './component';
+import { type busSettings, type controllerSettings, type natsSettings } from './common-settings';
+import { processUser, sharedLease } from './component';
 import { ComponentDependencies } from './component-dependencies';
 import { hostAddresses } from './host-addresses';
 import { type ProcessContext } from './process-context';
@@ -16,7 +23,7 @@ import { SettingsError } from './settings';
 
 type BusProcess = ProcessContext<typeof natsSettings>;
 type Process = ProcessContext<typeof busSettings>;
-type ElectedProcess = ProcessContext<typeof busSettings & typeof electionSettings>;
+type ElectedProcess = ProcessContext<typeof controllerSettings>;
 
 const DEFAULT_NATS = 'nats://127.0.0.1:4222';
 
@@ -25,6 +32,8 @@ const DEFAULT_NATS = 'nats://127.0.0.1:4222';
  * signal.
  */
 const polledServers = new WeakMap<AbortSignal, KnownServers>();
+/** By the process's stop signal. A group uses the connection and the timings of its first component, which stops last. */
+const electionGroups = new WeakMap<AbortSignal, ElectionGroup>();
 
 /** The identity of a process on the bus. */
 export interface ProcessIdentity {
@@ -114,11 +123,11 @@ export async function connectElected(
   }
   const who = await ownIdentity(process);
   // Polling also detects an unresponsive gateway. Components with leader election can skip it, because their Lease requests do the
-  // same.
+  // same while they write.
   const polled = polledServers.get(process.signal);
   if (polled === undefined && who.servers?.gateways.length) polledServers.set(process.signal, who.servers);
   const bus = await connectBus(process, who, polled);
-  const elector = leaseElector({
+  const options = {
     client: createBusClient({
       bus,
       user,
@@ -128,7 +137,6 @@ export async function connectElected(
       userAgent: `${name}/v1.36.2`,
       deadlineMs: renewDeadlineMs / 2,
     }),
-    lease: { namespace: 'kube-system', name },
     identity: `${hostname()}_${randomUUID()}`,
     clock,
     random,
@@ -137,7 +145,14 @@ export async function connectElected(
     renewDeadlineMs,
     retryPeriodMs: settings.RETRY_PERIOD,
     isAlone: () => who.servers?.gateways.length === 1,
-  });
+  };
+  const namespace = 'kube-system';
+  if (settings.SHARED_ELECTION && !electionGroups.has(process.signal)) {
+    const shared = leaseElector({ ...options, lease: { namespace, name: sharedLease } });
+    electionGroups.set(process.signal, process.add(new ElectionGroup(shared)));
+  }
+  const group = settings.SHARED_ELECTION ? electionGroups.get(process.signal) : undefined;
+  const elector = leaseElector({ ...options, lease: { namespace, name }, group });
   const clients = new ClientFactory({ bus, clock, random, fence: () => elector.fence?.(), ...senderOf(who) });
   const found = dependencies(process, bus, clients, { ...who, projections }, () => elector);
   reportMetrics(process, who, found);

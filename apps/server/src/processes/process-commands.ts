@@ -8,15 +8,18 @@ import {
   serverPorts,
   storeUrl,
 } from '#cluster';
-import { processSettings } from '#process';
+import { electionSettings, processSettings } from '#process';
 import { components, electedComponents } from '../../../components';
 import { type LocalServer } from '../machine/local-server';
 import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Another server's controllers work within 15 s. */
-const electionTimings: Variables = { LEASE_DURATION: '10s', RENEW_DEADLINE: '7s' };
+/** Another server's controllers work within 15 s. A controller with its own timings needs its own election. */
+function electionDefaults(given: Variables): Variables {
+  const hasOwnTimings = Object.keys(electionSettings).some((setting) => setting in given);
+  return { LEASE_DURATION: '10s', RENEW_DEADLINE: '7s', SHARED_ELECTION: String(!hasOwnTimings) };
+}
 
 /** The command that starts one of a server's processes. @param servers all servers, this one first */
 export function commandOf(
@@ -36,8 +39,8 @@ export function commandOf(
   const wiring = wiringOf(server, servers);
   const variables = names.flatMap((component) => {
     const prefix = component.toUpperCase().replaceAll('-', '_');
-    const election = name === 'controllers' && component !== 'dns' ? electionTimings : {};
-    const own = { ...election, ...wiring[component], ...config.environmentOf(component) };
+    const given = { ...wiring[component], ...config.environmentOf(component) };
+    const own = { ...(name === 'controllers' && component !== 'dns' ? electionDefaults(given) : {}), ...given };
     return Object.entries(own).map(([setting, text]) => [`${prefix}__${setting}`, text] as const);
   });
   return {
