@@ -18,4 +18,10 @@ export { clusterSchema } from './src/config/json-schema';
 export { keys, type Value } from './src/config/keys';
 export { readValues } from './src/config/read-values';
 export { type ConfigFlags, resolveConfig, type ResolvedConfig } from './src/config/resolve-config';
-export { planConfig, readSavedConfig, type RestoredConfig, writeConfig } from './src/config/saved-config';
+export {
+  createDecryptor,
+  planConfig,
+  readSavedConfig,
+  type RestoredConfig,
+  writeConfig,
+} from './src/config/saved-config';

@@ -9,10 +9,11 @@ export { type BackupState, dueAt, scheduleOf, timesOf } from './src/backup/backu
 export { listClusterVolumes } from './src/backup/cluster-volumes';
 export { decrypt } from './src/backup/encryption';
 export { exportVolumes } from './src/backup/export-volumes';
-export { type LocationOptions, readKey, withLocation } from './src/backup/open-location';
+export { type LocationOptions, locationOptionsOf, readKey, withLocation } from './src/backup/open-location';
+export { readBackup } from './src/backup/read-backup';
 export { heldFolder } from './src/backup/restored-volumes';
 export { installBackup, stageBackup, type StagedBackup } from './src/backup/stage-backup';
-export { takeBackup } from './src/backup/take-backup';
+export { takeBackup, takeStoreBackup } from './src/backup/take-backup';
 export { writeToParent } from './src/backup/volume-command';
 export { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from './src/backup/volume-source';
 export { packFlaws, workerSource } from './src/backup/worker-source';
@@ -29,6 +30,9 @@ export { JoinClient } from './src/membership/join-client';
 export { type JoinToken, parseJoinToken } from './src/membership/join-token';
 export { Members, type ServerMember } from './src/membership/members';
 export { restoredServerAnnotation } from './src/membership/protocol';
+export { type BackupReader } from './src/partial-restore/backup-contents';
+export { type Part } from './src/partial-restore/plan';
+export { restorePart } from './src/partial-restore/restore-part';
 export { type ServerStatus } from './src/processes/server-status';
 export {
   RESTART_CODE,

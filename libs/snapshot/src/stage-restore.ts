@@ -67,11 +67,15 @@ export async function stageRestore(
   }
 }
 
-/** Unpacks an archive into the staging folders of the directory, which must exist. */
+/**
+ * Unpacks an archive into the staging folders of the directory, which must exist.
+ * @param trees the folders of the volumes and layers to unpack. Default: all
+ */
 export async function unpack(
   source: AsyncIterable<Buffer>,
   directory: DataDirectory,
   warn: (message: string) => void,
+  trees?: ReadonlySet<string>,
 ): Promise<Manifest> {
   const { unpacked, scratch } = stagingOf(directory);
   const writer = new LayerWriter(unpacked, new SpecialFiles(scratch), 'create', 'tree');
@@ -83,7 +87,7 @@ export async function unpack(
     const manifest = await readArchive(source, async ({ header, content }) => {
       const tree = treeOf(header.path);
       if (tree === undefined) return writer.add({ header: { ...header, ...user, mtime: Date.now() / 1000 }, content });
-      if (present.has(tree)) return;
+      if (present.has(tree) || trees?.has(tree) === false) return;
       if (!canChown(header) && header.uid !== user.uid) withoutOwner++;
       await writer.add({ header, content });
     });

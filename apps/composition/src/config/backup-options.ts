@@ -29,4 +29,15 @@ export const backupOptions = {
     help: 'nestor server: file with the access key for S3, in the format of ~/.aws/credentials',
   },
   backupS3CaFile: { kind: 'path', optional: true, help: 'nestor server: CA certificate of the S3 server' },
+  storeBackupSchedule: {
+    kind: 'string',
+    default: '0 */12 * * *',
+    help: 'nestor server: times at which each server saves the store and the keys on its own disk, or off; a change needs a restart',
+  },
+  storeBackupRetention: {
+    kind: 'integer',
+    bounds: [1, 10_000],
+    default: '5',
+    help: 'nestor server: number of backups of the store that each server keeps',
+  },
 } as const satisfies SettingsTable;

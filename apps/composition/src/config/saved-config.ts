@@ -118,3 +118,11 @@ function parse(text: string, path: string): ConfigFile {
     throw error instanceof SettingsError ? new UserError(error.problems.join('\n'), { cause: error }) : error;
   }
 }
+
+/** A function that decrypts the values of a saved store, with the keys that were saved beside it. */
+export async function createDecryptor({ files }: SavedConfig): Promise<(key: string, value: Uint8Array) => Uint8Array> {
+  const configuration = files['components.gateway.ENCRYPTION_PROVIDER_CONFIG'];
+  if (configuration === undefined) return (_, value) => value;
+  const { decryptWith } = await import('../../../gateway/src/storage/encryption/index.js');
+  return decryptWith(Buffer.from(configuration, 'base64').toString());
+}

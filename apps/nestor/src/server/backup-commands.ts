@@ -16,7 +16,9 @@ export function addBackupCommands(
   dataDir: () => Option,
 ): void {
   const commands = () => import('./server-backup.js');
-  const backup = server.command('backup').description('take, list and read backups of the cluster');
+  const backup = server
+    .command('backup')
+    .description('take and list backups of the cluster, and restore parts of them');
   backup
     .command('create', { isDefault: true })
     .description('back up the store, keys, settings and local volumes to backupLocation of cluster.yaml')
@@ -24,7 +26,8 @@ export function addBackupCommands(
     .addOption(outputOption())
     .allowExcessArguments()
     .hook('preAction', (create) => {
-      if (create.args.length > 0) backup.error(`error: unknown command '${create.args[0]}'; use create, list or read`);
+      if (create.args.length > 0)
+        backup.error(`error: unknown command '${create.args[0]}'; use create, list, read, restore or store`);
     })
     .action(lazyCommand(async () => (await commands()).createBackup));
   withS3Options(backup.command('list'))
@@ -39,6 +42,24 @@ export function addBackupCommands(
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('--key-file <file>', 'file with the key of an encrypted backup')
     .action(lazyCommand(async () => (await commands()).printBackup));
+  withS3Options(backup.command('restore'))
+    .description("restore a namespace, a claim or a machine's volumes into the running cluster")
+    .argument('<backup>', 'a file, or s3://bucket/prefix/name')
+    .option('-n, --namespace <name>', 'restore this namespace, with the data of its claims')
+    .option('--claim <namespace/name>', 'restore this PersistentVolumeClaim, with its data')
+    .option('--node <name>', "restore this machine's volumes")
+    .option('--as <name>', 'give the namespace or the claim another name')
+    .option('--to-node <name>', 'put the volumes on this machine')
+    .option('--overwrite', 'replace objects that exist; the previous volume of a claim is retained', false)
+    .option('--dry-run', 'check the backup, and only print what would be restored', false)
+    .option('--key-file <file>', 'file with the key of an encrypted backup (default: backupKeyFile)')
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await import('./restore-part.js')).restoreFromBackup));
+  backup
+    .command('store')
+    .description("back up the store, keys and settings to this server's disk, without volumes")
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await commands()).createStoreBackup));
   backup
     .command('scheduled', { hidden: true })
     .addOption(dataDir())

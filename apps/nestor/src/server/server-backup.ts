@@ -32,6 +32,7 @@ import {
   readLocalServer,
   scheduleOf,
   takeBackup,
+  takeStoreBackup,
   withLocation,
   workerSource,
   writeToParent,
@@ -60,6 +61,13 @@ export async function backUp(server: LocalServer): Promise<BackupSummary> {
   if (server.config.options.backupKeyFile === undefined)
     warn('it is not encrypted, and has all Secrets and keys; set backupKeyFile in cluster.yaml to encrypt backups');
   return summary;
+}
+
+/** `nestor server backup store`. */
+export async function createStoreBackup({ dataDir }: ServerOptions): Promise<void> {
+  const server = await readLocalServer(dataDir);
+  const summary = await withInterruption((signal) => takeStoreBackup(server, { say: console.log, signal }));
+  console.log(`Verified ${summary.url}: ${bytes(summary.bytes)}, without the data of volumes.`);
 }
 
 /** Started by the supervisor, which closes standard output to end it. */

@@ -63,6 +63,7 @@ async function planServer(directory: ServerDirectory, options: InitOptions): Pro
   const { config } = resolved;
   checkSupportedKeys(config);
   timesOf(config, options.config ?? directory.configFile, Date.now());
+  timesOf(config, options.config ?? directory.configFile, Date.now(), 'storeBackupSchedule');
   await readKey(config.options.backupKeyFile);
   const agent = config.environmentOf('node-agent');
   const name = options.nodeName ?? agent['NODE_NAME'];

@@ -16,6 +16,8 @@ export interface BackupState {
   readonly unverified?: readonly string[];
 }
 
+type ScheduleKey = 'backupSchedule' | 'storeBackupSchedule';
+
 export interface Schedule {
   readonly times: CronSchedule;
   /** The schedule counts from this time until there is a backup. */
@@ -34,23 +36,28 @@ export async function writeState(store: KeyValueStore, server: LocalServer, stat
   await store.put({ key: storeKeyOf(server, 'backups'), value: Buffer.from(JSON.stringify(state)) });
 }
 
-/** Undefined if this server takes no scheduled backups. @throws UserError if `backupSchedule` is invalid */
-export async function scheduleOf({ directory, config }: LocalServer): Promise<Schedule | undefined> {
+/** Undefined if this server takes no scheduled backups. @throws UserError if the schedule is invalid */
+export async function scheduleOf({ directory, config }: LocalServer, key?: ScheduleKey): Promise<Schedule | undefined> {
   const { mtimeMs: since } = await stat(directory.configFile);
-  const times = timesOf(config, directory.configFile, since);
+  const times = timesOf(config, directory.configFile, since, key);
   return times && { times, since };
 }
 
-/** @param source names the settings in the error. @throws UserError if `backupSchedule` is invalid */
-export function timesOf({ options }: ClusterConfig, source: string, since: number): CronSchedule | undefined {
-  const { backupLocation, backupSchedule = backupLocation === undefined ? 'off' : '0 3 * * *' } = options;
-  if (backupSchedule === 'off') return undefined;
+/** @param source names the settings in the error. @throws UserError if the schedule is invalid */
+export function timesOf(
+  { options }: ClusterConfig,
+  source: string,
+  since: number,
+  key: ScheduleKey = 'backupSchedule',
+): CronSchedule | undefined {
+  const text = options[key] ?? (options.backupLocation === undefined ? 'off' : '0 3 * * *');
+  if (text === 'off') return undefined;
   try {
-    const times = parseCronSchedule(backupSchedule);
+    const times = parseCronSchedule(text);
     if (nextRun(times, since, localZone) === undefined) throw new Error('no day matches it');
     return times;
   } catch (error) {
-    throw new UserError(`backupSchedule in ${source} is invalid: ${errorMessage(error)}`);
+    throw new UserError(`${key} in ${source} is invalid: ${errorMessage(error)}`);
   }
 }
 

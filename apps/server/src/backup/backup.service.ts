@@ -92,7 +92,7 @@ export class BackupService implements OnApplicationBootstrap {
     throw new UserError(`cannot ask the other servers which volumes are bound to this one: ${problems.join('; ')}`);
   }
 
-  private receiver(): Receiver {
+  receiver(): Receiver {
     const { directory, self } = this.local;
     const { signal } = this.lifetime;
     const { logger } = this;
@@ -106,7 +106,8 @@ export class BackupService implements OnApplicationBootstrap {
     const { state, isRunning } = await this.readStore();
     const { lines, problems, details } = describeState(state, schedule, isRunning, systemClock.now());
     const awaited = (await awaitedMachines(directory)).map(
-      (name) => `restored volumes wait for the machine ${name}; join it with --node-name ${name}`,
+      (name) =>
+        `restored volumes wait for the machine ${name}; join it with --node-name ${name}, or repeat an interrupted restore`,
     );
     const failures = [...this.holders].flatMap(([holder, problem]) =>
       problem === undefined ? [] : `cannot receive restored volumes from ${holder}: ${problem}`,

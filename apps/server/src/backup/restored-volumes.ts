@@ -2,6 +2,7 @@ import { mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ServerDirectory } from '#cluster';
 import { LayerWriter, readTar, SpecialFiles } from '#images/tar';
+import { Semaphore } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { exists, ignoreMissing, removeDirectory, runProgram } from '#process/host';
 import { type LocalVolume, volumeRecord } from '#snapshot';
@@ -56,8 +57,15 @@ async function writeRecords(
   }
 }
 
+/** One transfer runs at a time, because all use the same staging folder. */
+export const transfers = new Semaphore(1);
+
 /** Moves the volumes here. The holder deletes its copies only when all are on this disk. An interrupted call can be repeated. */
-export async function receiveVolumes(receiver: Receiver, holder: string): Promise<void> {
+export function receiveVolumes(receiver: Receiver, holder: string): Promise<void> {
+  return transfers.run(() => receive(receiver, holder));
+}
+
+async function receive(receiver: Receiver, holder: string): Promise<void> {
   const { tls, name: node, nodes, received, signal, logger } = receiver;
   const volumes = await askWithTls<HeldVolume[]>(tls, holder, 'backup/held', { node }, { signal });
   if (volumes.length === 0) return;

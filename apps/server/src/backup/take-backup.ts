@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { readKnownServers, type ServerAddress, storeAddressOf, version } from '#cluster';
@@ -29,6 +30,7 @@ import {
 } from './backup-catalog';
 import { type BackupState, readState, writeState } from './backup-state';
 import { type ClusterVolume, listClusterVolumes, listWorkers } from './cluster-volumes';
+import { DirectoryLocation } from './directory-location';
 import { encrypt } from './encryption';
 import { type BackupLocation, type WriteChunk } from './location';
 import { locationOptionsOf, readKey, withLocation } from './open-location';
@@ -43,6 +45,7 @@ export interface BackupRequest {
   readonly signal: AbortSignal;
   /** Asked under the lock, since another server may just have taken the backup. */
   readonly isWanted?: (state: BackupState) => boolean;
+  readonly skipsVolumes?: boolean;
 }
 
 /**
@@ -91,6 +94,25 @@ export function takeBackup(server: LocalServer, request: BackupRequest): Promise
   });
 }
 
+/** In the data directory, so that a server that leaves keeps no keys. */
+export function storeBackups({ directory }: LocalServer): BackupLocation {
+  return new DirectoryLocation(join(directory.server, 'store-backups'));
+}
+
+/** Writes a backup without the data of volumes to this server's disk. It pauses no pod, and runs no hook. @throws UserError */
+export function takeStoreBackup(server: LocalServer, request: BackupRequest): Promise<BackupSummary> {
+  const { backupKeyFile, storeBackupRetention } = server.config.options;
+  return withClusterLock(server, `store backup of ${server.self.name}`, async () => {
+    const location = storeBackups(server);
+    const createdAt = new Date(systemClock.now()).toISOString();
+    const name = backupName(server.cluster.name, createdAt, backupKeyFile !== undefined);
+    const summary = await writeVerified(server, location, { name, createdAt }, { ...request, skipsVolumes: true });
+    // No older backup here has the missing volumes either, so none is to be kept for them.
+    await applyRetention(location, { ...summary, missingVolumes: [] }, storeBackupRetention, request.say);
+    return summary;
+  });
+}
+
 async function deleteUnverified(
   location: BackupLocation,
   names: readonly string[],
@@ -121,7 +143,7 @@ async function writeVerified(
       bytes += chunk.length;
       return write(chunk);
     };
-    const produce = (target: WriteChunk): Promise<void> => writeArchive(server, createdAt, target, signal);
+    const produce = (target: WriteChunk): Promise<void> => writeArchive(server, createdAt, target, request);
     return key === undefined ? produce(counted) : encrypt(key, counted, produce);
   });
   say('Reading it back');
@@ -160,7 +182,7 @@ async function writeArchive(
   server: LocalServer,
   createdAt: string,
   write: WriteChunk,
-  signal: AbortSignal,
+  { signal, skipsVolumes }: BackupRequest,
 ): Promise<void> {
   const { directory, self, cluster } = server;
   const { name: _, ...ranges } = cluster;
@@ -188,7 +210,11 @@ async function writeArchive(
   for (const machine of [...servers, ...workers]) {
     const open = servers.includes(machine) ? openServer : openWorker;
     await archive.add(
-      entriesOf(machine.name, volumesOf(machine), signal, (ended) => open(server, machine, volumesOf(machine), ended)),
+      skipsVolumes
+        ? entriesOfSkipped(machine.name, volumesOf(machine), [])
+        : entriesOf(machine.name, volumesOf(machine), signal, (ended) =>
+            open(server, machine, volumesOf(machine), ended),
+          ),
     );
   }
   await archive.end();
@@ -222,8 +248,8 @@ function openWorker(
 }
 
 /** The records make pods wait after a restore, instead of starting with empty volumes. */
-function entriesOfSkipped(node: string, volumes: readonly ClusterVolume[], error: unknown): Buffer[] {
-  const report = { saved: [], skipped: volumes.map(({ name }) => name), problems: [errorMessage(error)], notes: [] };
+function entriesOfSkipped(node: string, volumes: readonly ClusterVolume[], problems: string[]): Buffer[] {
+  const report = { saved: [], skipped: volumes.map(({ name }) => name), problems, notes: [] };
   return [...packNodeFolders(node), ...volumes.flatMap(packVolumeRecord), ...packReport(node, report)];
 }
 
@@ -240,7 +266,7 @@ async function* entriesOf(
     entries = await open(AbortSignal.any([signal, ended.signal]));
   } catch (error) {
     signal.throwIfAborted();
-    return yield* entriesOfSkipped(name, volumes, error);
+    return yield* entriesOfSkipped(name, volumes, [errorMessage(error)]);
   }
   try {
     yield* entries as AsyncIterable<Buffer>;

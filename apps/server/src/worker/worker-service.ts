@@ -10,7 +10,8 @@ import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { createHttpsApplication, listen } from '../api/https-application';
 import { CallerSignal, Operation } from '../api/operation';
-import { expectVolumes, receiveVolumes } from '../backup/restored-volumes';
+import { RECEIVER, RestoreController } from '../backup/restore.controller';
+import { expectVolumes, type Receiver, receiveVolumes } from '../backup/restored-volumes';
 import { streamFromCommand } from '../backup/volume-command';
 import { type CopyRequest, listVolumes, type LocalNode } from '../backup/volume-source';
 import { LOGGER } from '../machine/local-server';
@@ -45,12 +46,13 @@ class WorkerController {
   }
 }
 
-@Module({ controllers: [WorkerController] })
+@Module({ controllers: [WorkerController, RestoreController] })
 class WorkerModule {
   static forRoot(worker: Worker): DynamicModule {
     const providers = [
       { provide: WORKER, useValue: worker },
       { provide: LOGGER, useValue: worker.logger },
+      { provide: RECEIVER, useValue: () => receiverOf(worker, 'restored-part') },
     ];
     return { module: WorkerModule, global: true, providers, exports: [LOGGER] };
   }
@@ -74,15 +76,15 @@ export async function serveVolumes(worker: Worker): Promise<() => Promise<void>>
  * A new worker asks all servers. The folder `incoming` stays until each has responded, so that the next start asks again.
  * @throws UserError if no server tells a new worker which volumes are bound to it: its pods could get empty ones
  */
-async function fetchRestoredVolumes({ directory, node, servers, logger, signal }: Worker): Promise<void> {
+async function fetchRestoredVolumes(worker: Worker): Promise<void> {
+  const { directory, servers, logger } = worker;
   const received = join(directory.restore, 'incoming');
   let isNew = hasOnlyVolumes(directory.nodes);
   if (!isNew && !existsSync(received)) return;
   await mkdir(received, { recursive: true, mode: 0o700 });
-  const tls = tlsOf(directory, 'client.pem');
   let isComplete = true;
   for (const holder of servers) {
-    const receiver = { tls, name: node.name, nodes: directory.nodes, received: join(received, holder), logger, signal };
+    const receiver = receiverOf(worker, holder);
     try {
       if (isNew) await expectVolumes(receiver, holder);
       isNew = false;
@@ -99,6 +101,12 @@ async function fetchRestoredVolumes({ directory, node, servers, logger, signal }
       `no server responds on port ${serverPorts.supervisor}, which --backups needs; open it, or omit the flag`,
     );
   if (isComplete) await removeDirectory(directory.restore);
+}
+
+/** @param source names the folder that notes which volumes have arrived */
+function receiverOf({ directory, node, logger, signal }: Worker, source: string): Receiver {
+  const received = join(directory.restore, 'incoming', source);
+  return { tls: tlsOf(directory, 'client.pem'), name: node.name, nodes: directory.nodes, received, logger, signal };
 }
 
 /** The node agent keeps a certificate and its key in one file. */

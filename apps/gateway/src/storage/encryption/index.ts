@@ -40,3 +40,9 @@ export async function createEncryption(
     stop: () => watcher.stop(),
   };
 }
+
+/** For values outside a running store, such as those of a backup. @param configuration the text of an EncryptionConfiguration */
+export function decryptWith(configuration: string): (key: string, value: Uint8Array) => Uint8Array {
+  const encryption = new Encryption(parseEncryptionConfiguration(configuration));
+  return (key, value) => encryption.decrypt(key, value).value;
+}

@@ -1,0 +1,84 @@
+import { addAbortSignal, Readable } from 'node:stream';
+import { isDns1123Label, isDns1123Subdomain } from '#machinery';
+import { countOf, terminalText, UserError, withInterruption } from '#terminal';
+import {
+  type BackupReader,
+  locationOptionsOf,
+  type LocationOptions,
+  type Part,
+  readBackup,
+  readKey,
+  readLocalServer,
+  restorePart,
+  withLocation,
+} from '../../../server';
+import { backupAt } from './server-backup';
+
+interface RestorePartOptions extends Omit<LocationOptions, 'location'> {
+  readonly dataDir: string;
+  readonly keyFile?: string;
+  readonly namespace?: string;
+  readonly claim?: string;
+  readonly node?: string;
+  readonly as?: string;
+  readonly toNode?: string;
+  readonly overwrite: boolean;
+  readonly dryRun: boolean;
+}
+
+/** `nestor server backup restore`. */
+export async function restoreFromBackup(backup: string, options: RestorePartOptions): Promise<void> {
+  const part = parsePart(options);
+  const server = await readLocalServer(options.dataDir);
+  const { url, location, name } = backupAt(backup);
+  const key = await readKey(
+    options.keyFile ?? (name.endsWith('.enc') ? server.config.options.backupKeyFile : undefined),
+  );
+  console.log(`Reading ${url}`);
+  const { actions, problems } = await withInterruption((signal) =>
+    withLocation({ ...locationOptionsOf(server), ...options, location, signal }, (opened) => {
+      const read: BackupReader = (use) =>
+        readBackup(opened, name, key, (archive) => use(addAbortSignal(signal, Readable.from(archive))));
+      return restorePart(server, { ...options, part, read, signal, say: console.log });
+    }),
+  );
+  if (actions.includes('keep') && !options.overwrite)
+    console.log('Objects that exist are kept. --overwrite replaces them.');
+  if (options.dryRun) console.log('This was a dry run. Nothing was changed.');
+  if (problems.length > 0)
+    throw new UserError(`not everything can be restored:\n  ${problems.map(terminalText).join('\n  ')}`);
+  const changes = actions.filter((action) => action !== 'keep' && action !== 'skip');
+  if (!options.dryRun) console.log(`Restored ${countOf(changes.length, 'object')}.`);
+}
+
+function parsePart({ namespace, claim, node, as }: RestorePartOptions): Part {
+  if (node !== undefined) {
+    if ((namespace ?? claim) !== undefined)
+      throw new UserError('--node cannot be combined with --namespace or --claim');
+    if (as !== undefined)
+      throw new UserError(`to restore the volumes onto another machine, use --to-node ${as} --overwrite`);
+    return { node: checked(node, isDns1123Subdomain) };
+  }
+  if (claim !== undefined) {
+    const original = parseClaim(claim, namespace ?? 'default');
+    if (namespace !== undefined && original.namespace !== namespace)
+      throw new UserError(`the claim ${claim} is not in the namespace ${namespace}; --as names the copy`);
+    return { claim: original, as: parseClaim(as ?? claim, original.namespace) };
+  }
+  if (namespace === undefined)
+    throw new UserError(
+      'choose a part with --namespace, --claim or --node; nestor server restore restores a whole cluster',
+    );
+  return { namespace: checked(namespace, isDns1123Label), as: checked(as ?? namespace, isDns1123Label) };
+}
+
+function parseClaim(text: string, defaultNamespace: string): { namespace: string; name: string } {
+  const [, namespace = defaultNamespace, name = ''] = /^(?:(.*)\/)?(.*)$/.exec(text) ?? [];
+  return { namespace: checked(namespace, isDns1123Label), name: checked(name, isDns1123Subdomain) };
+}
+
+function checked(name: string, validate: (name: string) => readonly string[]): string {
+  const [problem] = validate(name);
+  if (problem !== undefined) throw new UserError(`${JSON.stringify(name)} is not a valid name: ${problem}`);
+  return name;
+}

@@ -1,0 +1,73 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { decodeJson, type KubernetesObject, systemClock } from '#machinery';
+import { type BackupManifest, type Manifest, readArchive, storeEntry, treeOf } from '#snapshot';
+import { openStore, restoreSnapshot } from '#store';
+import { createDecryptor } from '../../../composition';
+import { reportFile, type ServerReport } from '../backup/read-backup';
+
+/** Opens the backup for `read`, each time from its start. */
+export type BackupReader = (
+  read: (archive: AsyncIterable<Buffer>) => Promise<Manifest>,
+) => Promise<Manifest & { readonly backup: BackupManifest }>;
+
+export interface SavedObject {
+  /** Group and plural, as in the keys of the store: `core/pods`, `apps/deployments`. */
+  readonly resource: string;
+  readonly object: KubernetesObject;
+}
+
+export interface SavedVolume {
+  readonly name: string;
+  readonly node: string;
+  /** Its folder in the archive. */
+  readonly tree: string;
+  /** The disk space that it needs. Undefined if the backup lacks its data. */
+  readonly bytes: number | undefined;
+  /** Whether it lacks files, or may be inconsistent. */
+  readonly isPartial: boolean;
+}
+
+export interface BackupContents {
+  readonly createdAt: string;
+  readonly objects: readonly SavedObject[];
+  readonly volumes: readonly SavedVolume[];
+}
+
+const BLOCK_BYTES = 4096;
+
+/**
+ * Verifies the whole backup, and reads all Namespaces, claims and PersistentVolumes, and the other objects of `namespace`.
+ * @param scratch an empty folder
+ */
+export async function readContents(read: BackupReader, scratch: string, namespace?: string): Promise<BackupContents> {
+  const file = join(scratch, storeEntry);
+  const sizes = new Map<string, number>();
+  const reports = new Map<string, ServerReport>();
+  const { backup, config, createdAt } = await read((archive) =>
+    readArchive(archive, async ({ header: { path, size }, content }) => {
+      const tree = treeOf(path);
+      const [, node = '', name] = path.split('/');
+      if (tree !== undefined) sizes.set(tree, (sizes.get(tree) ?? 0) + Math.max(size, BLOCK_BYTES));
+      else if (path === storeEntry) await writeFile(file, content);
+      else if (name === reportFile) reports.set(node, (await json(content)) as ServerReport);
+    }),
+  );
+  const volumes = backup.volumes.map(({ name, node }) => {
+    const tree = `nodes/${node}/local-volumes/${name}`;
+    return { name, node, tree, bytes: sizes.get(tree), isPartial: reports.get(node)?.partial?.includes(name) === true };
+  });
+
+  const decrypt = await createDecryptor(config);
+  const directory = join(scratch, 'store');
+  await restoreSnapshot({ file, directory, revisionBump: 0 });
+  const store = await openStore({ directory, clock: systemClock });
+  const { kvs } = await store.range({ key: '/registry/', rangeEnd: '/registry0' }).finally(() => store.close());
+  const objects = kvs.flatMap(({ key, value }) => {
+    const [, resource = '', inNamespace = ''] = /^\/registry\/([^/]+\/[^/]+)\/(?:([^/]+)\/)?/.exec(key) ?? [];
+    if (inNamespace !== namespace && !/^core\/(namespaces|persistentvolume(claim)?s)$/.test(resource)) return [];
+    return { resource, object: decodeJson(Buffer.from(decrypt(key, value)).toString()) as KubernetesObject };
+  });
+  return { createdAt, objects, volumes };
+}

@@ -1,0 +1,191 @@
+import { randomUUID } from 'node:crypto';
+import { posix } from 'node:path';
+import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { type DeepReadonly, delay, errorMessage, ignoring, systemClock } from '#machinery';
+import { bytes, UserError } from '#terminal';
+import { type ClusterVolume } from '../backup/cluster-volumes';
+import { type BackupContents, type SavedVolume } from './backup-contents';
+import { type Machine, type Machines } from './machines';
+import { type ClaimName, type Step } from './plan';
+
+/** On a restored PersistentVolume: the backup, the original volume, the claim and the machine. A repeated run finds its volume by it. */
+const sourceAnnotation = 'backup.nestor.dev/restored-from';
+const WAIT_MS = 60_000;
+
+/** Data of the backup that goes to a machine. */
+export interface Transfer {
+  readonly volume: SavedVolume;
+  readonly machine: Machine;
+  /** The existing volume whose directory is missing. Without it, the claim gets a new volume. */
+  readonly into?: ClusterVolume;
+}
+
+export type ClaimStep = Step & { readonly transfer?: Transfer };
+
+/** Restores the data of claims. It never changes files that exist: a claim that is replaced gets a new volume, and its old one is retained. */
+export class ClaimRestorer {
+  constructor(
+    private readonly client: ObjectClient,
+    private readonly machines: Machines,
+    private readonly contents: BackupContents,
+    private readonly currentVolumes: readonly ClusterVolume[],
+  ) {}
+
+  /** Decides what happens to the data of a claim, and changes nothing. @throws UserError */
+  async plan(step: Step, toNode: string | undefined): Promise<ClaimStep> {
+    if (step.action === 'skip') return step;
+    const savedName = boundVolume(step.saved.object);
+    const volume = this.contents.volumes.find(({ name }) => name === savedName);
+    if (volume?.bytes === undefined) {
+      const problem = savedName && `the backup has no data of its volume ${savedName}`;
+      if (step.action === 'create')
+        return { ...step, problem: problem && `${problem}, so the claim waits for that volume` };
+      return step.action === 'replace' ? { ...step, action: 'keep', problem } : { ...step, note: problem };
+    }
+    const withData = (transfer: Transfer): ClaimStep => ({
+      ...step,
+      transfer,
+      note: `${bytes(volume.bytes ?? 0)} to ${transfer.machine.name}`,
+      problem: volume.isPartial ? 'the backup has an incomplete copy of its volume' : undefined,
+    });
+    const into = this.currentVolumes.find(({ name }) => name === boundVolume(step.existing));
+    if (into !== undefined && (toNode ?? into.node) === into.node) {
+      try {
+        const machine = await this.machines.find(into.node);
+        if (!machine.volumes.includes(into.name)) return { ...withData({ volume, machine, into }), action: 'fill' };
+      } catch (error) {
+        if (step.action === 'replace') throw error;
+        return { ...step, problem: errorMessage(error) };
+      }
+    }
+    if (step.action === 'keep') return step;
+    if (step.action === 'replace') await this.checkUnused(claimName(step));
+    return withData({ volume, machine: await this.machines.find(toNode ?? into?.node ?? volume.node) });
+  }
+
+  /**
+   * Delivers the data in the directory `source`, and deletes the claim if it is to be replaced.
+   * @returns the step that is left to do for the claim
+   */
+  async restore(step: Step, transfer: Transfer, source: string, say: (line: string) => void): Promise<Step> {
+    const { machine, into } = transfer;
+    if (into !== undefined) {
+      await this.machines.deliver(machine, into, source);
+      return step;
+    }
+    const claim = claimName(step);
+    const original = this.contents.objects.find(
+      ({ resource, object }) => resource === 'core/persistentvolumes' && object.metadata?.name === transfer.volume.name,
+    )?.object as PersistentVolume;
+    const name = await this.reserveVolume(claim, original, machine);
+    if (!machine.volumes.includes(name))
+      await this.machines.deliver(machine, { name, path: posix.join(machine.folder, name) }, source);
+    await this.patchVolume(name, {
+      metadata: { finalizers: original.metadata?.finalizers },
+      spec: { claimRef: claim },
+    });
+    if (step.action === 'replace') await this.deleteClaim(step, name, say);
+    const { spec } = step.manifest as PersistentVolumeClaim;
+    const manifest: PersistentVolumeClaim = { ...step.manifest, spec: { ...spec, volumeName: name } };
+    return { ...step, action: 'create', manifest };
+  }
+
+  /** @param step a result of `restore` */
+  waitUntilBound(step: Step): Promise<void> {
+    const volume = boundVolume(step.manifest);
+    return this.waitFor(
+      claimName(step),
+      `is not bound to the restored volume ${volume}`,
+      (found) => found?.status?.phase === 'Bound' && found.spec?.volumeName === volume,
+    );
+  }
+
+  /** Creates a volume that nothing can bind while it lacks its data, or finds the one of an interrupted run. @returns its name */
+  private async reserveVolume(claim: ClaimName, original: PersistentVolume, machine: Machine): Promise<string> {
+    const source = `${this.contents.createdAt} ${original.metadata?.name} ${claim.namespace}/${claim.name} ${machine.name}`;
+    const { items } = await this.client.list(resources.persistentVolumes);
+    const earlier = items.find(
+      ({ metadata, spec }) =>
+        metadata?.annotations?.[sourceAnnotation] === source && spec?.claimRef !== undefined && !spec.claimRef.uid,
+    );
+    if (earlier?.metadata?.name !== undefined) return earlier.metadata.name;
+    const name = `pvc-${randomUUID()}`;
+    const onMachine = { key: 'kubernetes.io/hostname', operator: 'In', values: [machine.name] };
+    await this.client.create(resources.persistentVolumes, {
+      metadata: {
+        name,
+        labels: original.metadata?.labels,
+        annotations: { ...original.metadata?.annotations, [sourceAnnotation]: source },
+      },
+      spec: {
+        ...original.spec,
+        claimRef: { namespace: 'kube-system', name: 'unfinished-restore' },
+        local: { path: posix.join(machine.folder, name) },
+        nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onMachine] }] } },
+      },
+    });
+    return name;
+  }
+
+  private async deleteClaim(step: Step, restoredVolume: string, say: (line: string) => void): Promise<void> {
+    const claim = claimName(step);
+    // Reading the backup may have taken long, so the plan can be outdated.
+    const current = await this.readClaim(claim);
+    const [uid, old] = [current?.metadata?.uid, current?.spec?.volumeName];
+    // A claim without a volume binds the restored one by itself.
+    if (old === undefined || old === restoredVolume) return;
+    await this.checkUnused(claim);
+    const volume = await ignoring(
+      this.client.get(resources.persistentVolumes, { namespace: '', name: old }),
+      'NotFound',
+    );
+    if (volume?.spec?.claimRef?.uid === uid) {
+      await this.patchVolume(old, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
+      say(`The previous data of ${claim.namespace}/${claim.name} stays in the PersistentVolume ${old}.`);
+    }
+    await ignoring(this.client.delete(resources.persistentVolumeClaims, claim, { preconditions: { uid } }), 'NotFound');
+    await this.waitFor(claim, 'is still being deleted', (found) => found?.metadata?.uid !== uid);
+  }
+
+  private readClaim(claim: ClaimName): Promise<DeepReadonly<PersistentVolumeClaim> | undefined> {
+    return ignoring(this.client.get(resources.persistentVolumeClaims, claim), 'NotFound');
+  }
+
+  private async waitFor(
+    claim: ClaimName,
+    problem: string,
+    isDone: (found?: DeepReadonly<PersistentVolumeClaim>) => boolean,
+  ): Promise<void> {
+    const deadline = systemClock.monotonic() + WAIT_MS;
+    while (!isDone(await this.readClaim(claim))) {
+      if (systemClock.monotonic() > deadline)
+        throw new UserError(
+          `the claim ${claim.name} ${problem} after ${WAIT_MS / 1000} s; see kubectl describe pvc -n ${claim.namespace} ${claim.name}`,
+        );
+      await delay(systemClock, 100);
+    }
+  }
+
+  /** Pods that are not scheduled do not keep a claim from being deleted. */
+  private async checkUnused({ namespace, name }: ClaimName): Promise<void> {
+    const { items } = await this.client.list(resources.pods, { namespace, fieldSelector: 'spec.nodeName!=' });
+    const user = items.find(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
+    if (user !== undefined)
+      throw new UserError(
+        `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; scale its workload to 0 or delete it, or restore a copy with --as`,
+      );
+  }
+
+  private async patchVolume(name: string, patch: PersistentVolume): Promise<void> {
+    await this.client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', patch);
+  }
+}
+
+function boundVolume(claim: PersistentVolumeClaim | undefined): string | undefined {
+  return claim?.spec?.volumeName;
+}
+
+function claimName({ manifest: { metadata } }: Step): ClaimName {
+  return { namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' };
+}

@@ -1,0 +1,125 @@
+import {
+  type Job,
+  type PersistentVolumeClaim,
+  type Pod,
+  type ReplicaSet,
+  type RoleBinding,
+  type Secret,
+  type Service,
+  type ServiceAccount,
+} from '#api';
+import { controllerOf, isConditionTrue, type KubernetesObject } from '#machinery';
+import { volumeAnnotations } from '#volumes';
+import { type SavedObject } from './backup-contents';
+
+export const CLAIMS = 'core/persistentvolumeclaims';
+
+/** Whether the cluster creates the object by itself, or it describes only a moment. Such objects are left out without a message. */
+export function isDerived({ resource, object }: SavedObject): boolean {
+  const { name, labels = {} } = object.metadata ?? {};
+  if (
+    ['core/pods', 'batch/jobs', 'discovery.k8s.io/endpointslices', 'resource.k8s.io/resourceclaims'].includes(resource)
+  )
+    return controllerOf(object) !== undefined;
+  if (resource === CLAIMS) return controllerOf(object)?.kind === 'Pod';
+  if (resource === 'core/endpoints') return 'endpoints.kubernetes.io/managed-by' in labels;
+  if (resource === 'core/configmaps') return name === 'kube-root-ca.crt';
+  return ['core/events', 'events.k8s.io/events', 'coordination.k8s.io/leases'].includes(resource);
+}
+
+/** Whether `existing` is just the empty default ServiceAccount of a new namespace, while the saved one has settings. */
+export function isPlaceholder(existing: KubernetesObject, { resource, object }: SavedObject): boolean {
+  const hasSettings = ({
+    metadata,
+    imagePullSecrets,
+    secrets,
+    automountServiceAccountToken,
+  }: ServiceAccount): boolean =>
+    (metadata?.labels ?? metadata?.annotations ?? imagePullSecrets ?? secrets ?? automountServiceAccountToken) !==
+    undefined;
+  const { name, uid } = existing.metadata ?? {};
+  const isNewDefault = resource === 'core/serviceaccounts' && name === 'default' && uid !== object.metadata?.uid;
+  return isNewDefault && !hasSettings(existing) && hasSettings(object);
+}
+
+/** @param isCopy whether the object goes to another namespace */
+export function reasonToSkip({ resource, object }: SavedObject, isCopy: boolean): string | undefined {
+  // A deleted claim stays in use, and has current data, for as long as its pod runs.
+  if (object.metadata?.deletionTimestamp !== undefined && ![CLAIMS, 'core/namespaces'].includes(resource))
+    return 'it was being deleted';
+  const hasFinished =
+    (resource === 'core/pods' && ['Succeeded', 'Failed'].includes((object as Pod).status?.phase ?? '')) ||
+    (resource === 'batch/jobs' && ['Complete', 'Failed'].some((type) => isConditionTrue((object as Job).status, type)));
+  if (hasFinished) return 'it has finished, and would run again';
+  if (!isCopy) return undefined;
+  if (resource === 'networking.k8s.io/ingresses' || resource.startsWith('gateway.networking.k8s.io/'))
+    return 'the copy could get the traffic of the original';
+  if (resource === 'core/secrets' && (object as Secret).type === 'helm.sh/release.v1')
+    return 'Helm would change the original through this release';
+  return undefined;
+}
+
+/**
+ * Objects are created in this order, so that what pods and operators use exists before they start. An operator that misses its Secret
+ * would generate a new password. Quotas are last, because a new quota refuses objects until its usage is counted.
+ */
+export function creationRank({ resource }: SavedObject): number {
+  if (resource === 'core/resourcequotas') return 100;
+  return [
+    /^core\/namespaces$/,
+    /^core\/serviceaccounts$/,
+    /^core\/(?!pods|replicationcontrollers)|^(rbac\.authorization|networking)\.k8s\.io\//,
+    /^apps\/(replicasets|controllerrevisions)$/,
+    /^(core|apps|batch)\//,
+    /./,
+  ].findIndex((pattern) => pattern.test(resource));
+}
+
+/** The body that creates the object again in `namespace`: without its status, its owners, and what the cluster had assigned to it. */
+export function toManifest({ resource, object }: SavedObject, namespace: string): KubernetesObject {
+  const { status: _, metadata: { name, labels, annotations } = {}, ...rest } = structuredClone(object) as Pod;
+  const place = resource === 'core/namespaces' ? { name: namespace } : { name, namespace };
+  const manifest = { ...rest, metadata: { ...place, labels, annotations } };
+  cleaners[resource]?.(manifest as never, object);
+  return manifest;
+}
+
+function removeKeys(map: Record<string, unknown> | undefined, ...keys: string[]): void {
+  for (const key of keys) delete map?.[key];
+}
+
+const cleaners: Readonly<Record<string, (manifest: never, original: KubernetesObject) => void>> = {
+  'core/pods'({ spec }: Pod) {
+    delete spec?.nodeName;
+    delete spec?.ephemeralContainers;
+  },
+  'core/services'({ metadata, spec = {} }: Service, original) {
+    if (spec.clusterIP !== 'None') spec.clusterIP = spec.clusterIPs = undefined;
+    if (metadata?.namespace === original.metadata?.namespace) return;
+    spec.healthCheckNodePort = spec.loadBalancerIP = spec.externalIPs = undefined;
+    for (const port of spec.ports ?? []) delete port.nodePort;
+  },
+  'core/secrets'(secret: Secret) {
+    if (secret.type !== 'kubernetes.io/service-account-token') return;
+    removeKeys(secret.data, 'token', 'namespace', 'ca.crt');
+    removeKeys(secret.metadata?.annotations, 'kubernetes.io/service-account.uid');
+  },
+  // It keeps `volumeName`, so that a claim whose data is not restored waits, instead of getting an empty volume.
+  [CLAIMS]({ metadata }: PersistentVolumeClaim) {
+    removeKeys(metadata?.annotations, ...Object.values(volumeAnnotations));
+  },
+  // It is restored as rollout history. Its Deployment decides which one has pods.
+  'apps/replicasets'({ spec }: ReplicaSet, original) {
+    if (spec !== undefined && controllerOf(original) !== undefined) spec.replicas = 0;
+  },
+  'batch/jobs'({ metadata, spec }: Job) {
+    if (spec === undefined || spec.manualSelector === true) return;
+    delete spec.selector;
+    for (const labels of [metadata?.labels, spec.template?.metadata?.labels])
+      removeKeys(labels, 'controller-uid', 'batch.kubernetes.io/controller-uid');
+  },
+  'rbac.authorization.k8s.io/rolebindings'({ metadata, subjects = [] }: RoleBinding, original) {
+    for (const subject of subjects)
+      if (subject.namespace === original.metadata?.namespace) subject.namespace = metadata?.namespace;
+  },
+};

@@ -1,0 +1,111 @@
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ObjectClient } from '#client';
+import { asAdministrator, toUserError } from '#cluster';
+import { errorMessage, groupBy } from '#machinery';
+import { removeDirectory } from '#process/host';
+import { stagingOf, unpack } from '#snapshot';
+import { alignColumns, bytes, terminalText, UserError } from '#terminal';
+import { listClusterVolumes } from '../backup/cluster-volumes';
+import { roomIn } from '../backup/restore.controller';
+import { type LocalServer } from '../machine/local-server';
+import { withClusterLock } from '../machine/store-lock';
+import { type BackupReader, readContents } from './backup-contents';
+import { ClaimRestorer, type ClaimStep, type Transfer } from './claims';
+import { Machines } from './machines';
+import { CLAIMS } from './object-rules';
+import { describeObject, type Part, planObjects, type Step } from './plan';
+import { writeObjects } from './write-objects';
+
+export interface RestoreRequest {
+  readonly read: BackupReader;
+  readonly part: Part;
+  /** The machine for the volumes, instead of their own. */
+  readonly toNode?: string;
+  readonly overwrite: boolean;
+  readonly dryRun: boolean;
+  readonly say: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+export interface RestoreResult {
+  readonly actions: readonly Step['action'][];
+  /** A message for each object that is not as in the backup. */
+  readonly problems: readonly string[];
+}
+
+/** Prints a plan, and restores a part of a backup into the running cluster. After an interruption, the same call completes it. */
+export function restorePart(server: LocalServer, request: RestoreRequest): Promise<RestoreResult> {
+  const { root, unpacked, scratch } = stagingOf(server.directory);
+  return withClusterLock(server, 'restore', async (_, lost) => {
+    const signal = AbortSignal.any([request.signal, lost]);
+    await removeDirectory(root);
+    for (const folder of [unpacked, scratch]) await mkdir(folder, { recursive: true, mode: 0o700 });
+    return asAdministrator({ dataDir: server.directory.root }, (client) =>
+      restore(server, client, { ...request, signal }),
+    ).finally(() => removeDirectory(root));
+  });
+}
+
+async function restore(server: LocalServer, client: ObjectClient, request: RestoreRequest): Promise<RestoreResult> {
+  const { read, part, say, signal } = request;
+  const { unpacked, scratch } = stagingOf(server.directory);
+  let advice = 'Nothing was changed.';
+  try {
+    const contents = await readContents(read, scratch, 'namespace' in part ? part.namespace : undefined);
+    const claims = new ClaimRestorer(
+      client,
+      new Machines(server, client, signal),
+      contents,
+      await listClusterVolumes(server),
+    );
+    const steps: ClaimStep[] = [];
+    for (const step of await planObjects(client, contents, part, request.overwrite))
+      steps.push(step.saved.resource === CLAIMS ? await claims.plan(step, request.toNode) : step);
+    const transfers = steps.flatMap(({ transfer }) => transfer ?? []);
+    await checkRoom(server, transfers);
+    say(alignColumns(steps.map((step) => [step.action, terminalText(describeObject(step)), step.note ?? ''])));
+    const actions = steps.map(({ action }) => action);
+    const problems = steps.flatMap((step) => (step.problem ? `${describeObject(step)}: ${step.problem}` : []));
+    if (request.dryRun) return { actions, problems };
+
+    const trees = new Set(transfers.map(({ volume }) => volume.tree));
+    if (trees.size > 0)
+      await read((archive) => unpack(archive, server.directory, (problem) => problems.push(problem), trees));
+    advice = 'The restore is not complete. Run the command again to complete it.';
+    const isFirst = ({ saved }: Step): boolean => saved.resource === 'core/namespaces';
+    problems.push(...(await writeObjects(client, steps.filter(isFirst), signal)));
+    for (const [index, step] of steps.entries()) {
+      signal.throwIfAborted();
+      if (step.transfer !== undefined)
+        steps[index] = await claims.restore(step, step.transfer, join(unpacked, step.transfer.volume.tree), say);
+    }
+    problems.push(
+      ...(await writeObjects(
+        client,
+        steps.filter((step) => !isFirst(step)),
+        signal,
+      )),
+    );
+    for (const step of steps)
+      if (step.transfer !== undefined && step.action === 'create') await claims.waitUntilBound(step);
+    return { actions, problems };
+  } catch (cause) {
+    throw new UserError(`${errorMessage(toUserError(cause))}\n${advice}`, { cause });
+  }
+}
+
+/** All volumes are unpacked on this server. One that stays here exists twice while it is delivered. */
+async function checkRoom({ directory, self }: LocalServer, transfers: readonly Transfer[]): Promise<void> {
+  const size = ({ volume }: Transfer): number => volume.bytes ?? 0;
+  const check = (where: string, room: number, some: readonly Transfer[], extra = 0): void => {
+    const needed = some.reduce((sum, transfer) => sum + size(transfer), extra);
+    if (needed > room)
+      throw new UserError(
+        `the restore needs ${bytes(needed)} on ${where}, which has room for ${bytes(room)}; free space, or use another machine`,
+      );
+  };
+  const own = transfers.filter(({ machine }) => machine.name === self.name);
+  check(self.name, await roomIn(directory.root), transfers, Math.max(0, ...own.map(size)));
+  for (const [{ name, room }, some] of groupBy(transfers, ({ machine }) => machine)) check(name, room, some);
+}

@@ -1,0 +1,108 @@
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { eventually } from '../tools/eventually';
+import { describeWith } from '../tools/requirements';
+import { ServersLab, START_MS } from './servers-lab';
+
+jest.setTimeout(2 * START_MS);
+
+describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () => {
+  let lab: ServersLab;
+  const backup = '/var/lib/nestor-backups/*.enc';
+  const sh = (script: string): Promise<string> => lab.sh('host1', script);
+  const restore = (flags: string, file = backup): Promise<string> =>
+    sh(`nestor server backup restore ${file} ${flags}`);
+  const get = (what: string, path: string): Promise<string> => sh(`kubectl get ${what} -o jsonpath='{${path}}'`);
+  const inDatabase = (namespace: string, script = 'fs.readFileSync("/data/rows", "utf8")'): Promise<string> =>
+    eventually(async () => (await sh(`kubectl exec -n ${namespace} db-0 -- node -p '${script}'`)).trim(), START_MS);
+  const volumes = (host: string): string[] => readdirSync(lab.path(host, 'nodes', host, 'local-volumes'));
+  const stopDatabase = (namespace: string): Promise<string> =>
+    sh(`kubectl scale -n ${namespace} sts/db --replicas 0; kubectl wait -n ${namespace} --for delete pod/db-0`);
+
+  beforeAll(async () => {
+    lab = await ServersLab.create(2);
+    const file = (name: string, content: object): string => {
+      writeFileSync(join(lab.directory, name), JSON.stringify(content));
+      return join(lab.directory, name);
+    };
+    const keys = [{ name: 'one', secret: Buffer.alloc(32, 1).toString('base64') }];
+    const encryption = file('encryption', {
+      apiVersion: 'apiserver.config.k8s.io/v1',
+      kind: 'EncryptionConfiguration',
+      resources: [{ resources: ['secrets'], providers: [{ aesgcm: { keys } }] }],
+    });
+    const settings = file('cluster.yaml', {
+      backupKeyFile: file('key', keys),
+      storeBackupSchedule: '@every 1m',
+      components: { gateway: { ENCRYPTION_PROVIDER_CONFIG: encryption } },
+    });
+    await lab.init('host1', `--runtime native --config ${settings}`);
+    await sh('kubectl apply --server-side -f test/server/shop.yaml');
+    await inDatabase('shop', 'fs.writeFileSync("/data/rows", "saved")');
+    await sh('sed s/web:1/web:2/ test/server/shop.yaml | kubectl apply --server-side -f -; nestor server backup');
+  });
+  afterAll(() => lab?.destroy());
+
+  it('changes nothing in a dry run, and when it refuses', async () => {
+    await sh(`head -c 9000 ${backup} >/var/lib/short.enc`);
+    await expect(restore('-n shop --as none', '/var/lib/short.enc')).rejects.toThrow(
+      /short.enc is (cut off|damaged).*\nNothing was changed/,
+    );
+    await expect(restore('--claim shop/data')).rejects.toThrow('no claim shop/data; it has shop/data-db-0');
+    await expect(restore('-n shop --overwrite')).rejects.toThrow('the pod db-0 uses the claim');
+    expect(await restore('-n shop --as none --dry-run')).toMatch(
+      /create +PersistentVolumeClaim none.data-db-0 .* to host1/,
+    );
+    expect(await get('namespaces,pv', '..name')).not.toContain('none');
+  });
+
+  it('brings a deleted namespace back, although the first run is killed', async () => {
+    await sh('kubectl delete namespace shop');
+    const watch = lab.start('host1', 'exec kubectl get pv --watch');
+    const first = lab.start('host1', `exec nestor server backup restore ${backup} -n shop`);
+    await watch.printed(/unfinished-restore/);
+    await Promise.all([first.stop('SIGKILL'), watch.stop()]);
+    await restore('-n shop');
+    expect(await inDatabase('shop')).toBe('saved');
+    await eventually(() => expect(volumes('host1')).toHaveLength(1));
+    expect(await get('-n shop secret/password', '.data.text')).toBe(btoa('first'));
+    expect(await get('-n shop sa/default', '.imagePullSecrets[0].name')).toBe('registry');
+    expect(await get('-n shop service/web', '..nodePort')).toBe('30080');
+    expect(await sh('kubectl rollout history -n shop deploy/web --revision 1')).toContain('web:1');
+    // This conflicts unless the fields have their old manager.
+    await sh('kubectl apply --server-side -f test/server/shop.yaml');
+  });
+
+  it('makes a copy, keeps its changes, and retains its volume with --overwrite', async () => {
+    expect(await restore('-n shop --as copy')).toMatch(/skip +Ingress copy.web/);
+    expect(await get('-n copy rolebinding/view', '.subjects[0].namespace')).toBe('copy');
+    await inDatabase('copy', 'fs.appendFileSync("/data/rows", " and changed")');
+    await stopDatabase('copy');
+    expect(await restore('-n shop --as copy')).toContain('Restored 0 objects');
+    const [, retained] = /stays in the PersistentVolume (.*)\./.exec(await restore('-n shop --as copy --overwrite'))!;
+    expect(await inDatabase('copy')).toBe('saved');
+    expect(await sh(`cat /var/lib/nestor/nodes/host1/local-volumes/${retained}/rows`)).toBe('saved and changed');
+  });
+
+  it("moves a machine's volumes to a worker, and fills a directory that is lost", async () => {
+    const command = (await sh('nestor token create')).trim().replace(/^sudo /, '');
+    await lab.start('host2', `exec ${command} --runtime native --data-dir /var/lib/nestor`).printed(/has joined/);
+    await eventually(() => sh('kubectl wait --for condition=Ready node/host2'), START_MS);
+    await stopDatabase('shop');
+    await restore('--node host1 --to-node host2 --overwrite');
+    await lab.sh('host2', `rm -r /var/lib/nestor/nodes/host2/local-volumes/${volumes('host2')[0]}`);
+    expect(await restore('--claim shop/data-db-0')).toMatch(/fill .* to host2/);
+    await sh('kubectl scale -n shop sts/db --replicas 1');
+    expect(await inDatabase('shop')).toBe('saved');
+  });
+
+  it('saves the store by itself, and gives no claim an empty volume from such a backup', async () => {
+    const saved = await eventually(() => sh('ls /var/lib/nestor/server/store-backups/*.json'), START_MS);
+    await sh('nestor server backup store');
+    const newest = '$(ls /var/lib/nestor/server/store-backups/*.json | tail -1 | sed s/.json$//)';
+    expect(await sh(`echo ${newest}.json`)).not.toBe(saved);
+    await expect(restore('-n shop --as empty', newest)).rejects.toThrow('the backup has no data of its volume');
+    expect(await get('-n empty secret/password', '.data.text')).toBe(btoa('first'));
+    expect(await get('-n empty pvc/data-db-0', '.spec.volumeName')).toMatch(/^pvc-/);
+  });
+});
