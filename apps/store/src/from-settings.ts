@@ -1,3 +1,4 @@
+import { writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { type Clock } from '#machinery';
@@ -5,11 +6,13 @@ import { holdHostMutex, type ProcessContext, type Settings } from '#process';
 import {
   type ClusterOptions,
   createPeerTransport,
+  damageFile,
   type DiskStore,
   type DiskStoreOptions,
   openStore,
   parseInitialCluster,
   type PeerTransportOptions,
+  StoreError,
 } from '#store';
 import { DiskReserve } from '#store/reserve';
 import { type Logger, type Registry } from '#telemetry';
@@ -33,7 +36,15 @@ export async function openMember(process: StoreProcess, limits: Partial<DiskStor
   await reserve?.makeRoomToStart();
   await reserve?.fill().catch((error: unknown) => logger.warn({ err: error }, 'cannot reserve disk space'));
   const files = await reserve?.fileSystem();
-  return openStore({ ...limits, directory, clock, logger, metrics, cluster, onFailure, files });
+  try {
+    return await openStore({ ...limits, directory, clock, logger, metrics, cluster, onFailure, files });
+  } catch (error) {
+    if (error instanceof StoreError && error.code === 'corrupt')
+      await writeFile(damageFile(directory), error.message).catch((err: unknown) =>
+        logger.warn({ err }, 'cannot record the damage'),
+      );
+    throw error;
+  }
 }
 
 /** The options of a multi-member cluster; undefined: this is the only member. @throws Error if the settings are invalid */

@@ -41,6 +41,8 @@ export const storeErrors = {
   notJoined: (reasons: readonly string[]) => new StoreError('unavailable', `no cluster to join: ${reasons.join('; ')}`),
   /** The log can no longer be trusted, so every request is rejected until a restart reads back what is on disk. */
   failed: (reason: string) => new StoreError('closed', `etcdserver: server stopped: ${reason}`),
+  lostLog: (directory: string, member: string) =>
+    new StoreError('corrupt', `${directory} has no log, but the member ${member} has run before and must be replaced`),
   /** `file` and `offset` tell an operator where to look. */
   corrupt: (file: string, offset: number, reason: string) =>
     new StoreError('corrupt', `${file} is corrupt at offset ${offset}: ${reason}`),

@@ -29,6 +29,11 @@ export async function openStore(options: DiskStoreOptions): Promise<DiskStore> {
   }
 }
 
+/** The file in which a store's process tells its supervisor why the directory is corrupt. */
+export function damageFile(directory: string): string {
+  return path.join(directory, 'damage');
+}
+
 function machineRandom(): number {
   return crypto.randomBytes(6).readUIntBE(0, 6) / 2 ** 48;
 }

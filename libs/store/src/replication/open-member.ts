@@ -138,6 +138,7 @@ export async function openMember(options: MemberOptions, onClosed: () => void): 
       replicator: () => replicator,
       tickMs: cluster.tickMs ?? DEFAULT_TICK_MS,
       discovered: origin.discovered,
+      configured: cluster.initialCluster,
       hold: () => store.holdCompaction(),
       handle: (body) => {
         const request = decodeRequest(body);
@@ -183,6 +184,8 @@ async function originOf({ machine, recovered, identity }: RecoveredMember, optio
   const hasBegun = hardState.term > 0 || tail.length > 0;
   if (cluster !== undefined && (cluster.state === 'existing' || hasBegun)) {
     const { clusterId, membership: theirs, self } = await discoverCluster(cluster, options);
+    // Only a member that has run has a name. Without its log it could vote twice in a term, or elect a leader that lacks committed entries.
+    if (identity === undefined && self.name !== '') throw storeErrors.lostLog(options.directory, self.name);
     const found = { clusterId, memberId: self.id };
     checkSame(identity, found);
     return { identity: found, founders: [], discovered: theirs.list() };

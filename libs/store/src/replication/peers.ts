@@ -11,6 +11,7 @@ import { adoptSnapshot, discardSnapshot, type ReceivedSnapshot, receiveSnapshot 
 import { loadSnapshot } from '../snapshot/load-snapshot';
 import { snapshotSections, captureState } from '../snapshot/snapshot-sections';
 import { type StateMachine } from '../state-machine';
+import { type ClusterOptions } from './bootstrap';
 import { type PeerHandler, type PeerTransport, type SnapshotMessage } from './peer-transport';
 import { type Replicator } from './replicator';
 
@@ -33,6 +34,8 @@ export interface PeersOptions {
   readonly tickMs: number;
   /** The members found by `discoverCluster`, used until the log has a membership. */
   readonly discovered: readonly Member[];
+  /** Where a member is also tried if the log has another URL. If most members have moved, no majority could update the log otherwise. */
+  readonly configured: ClusterOptions['initialCluster'];
   /** Pauses compaction while the captured state is in use; returns the function that resumes it. */
   readonly hold: () => () => void;
   readonly handle: (body: Buffer) => Promise<Buffer>;
@@ -54,8 +57,11 @@ export class Peers implements PeerHandler {
   private isAsking = false;
   /** Functions that cancel the snapshot transfers in progress. */
   private readonly sending = new Set<() => void>();
+  private readonly membersAtStart: ReadonlyMap<bigint, Member>;
 
-  constructor(private readonly options: PeersOptions) {}
+  constructor(private readonly options: PeersOptions) {
+    this.membersAtStart = new Map(options.machine.membership.members);
+  }
 
   async start(): Promise<void> {
     const { transport, identity } = this.options;
@@ -76,10 +82,11 @@ export class Peers implements PeerHandler {
     const { machine, identity, discovered, transport } = this.options;
     const { members } = machine.membership;
     const isKnown = members.has(identity.memberId);
-    const all = new Map((isKnown ? [] : discovered).map((member) => [member.id, member]));
-    for (const member of members.values()) all.set(member.id, member);
+    const all = new Map(members);
+    // A new member replays a history in which the others may have had other URLs.
+    if (!isKnown) for (const member of discovered) all.set(member.id, member);
     all.delete(identity.memberId);
-    transport.setPeers([...all.values()].map(({ id, peerUrls }) => ({ id, urls: peerUrls })));
+    transport.setPeers([...all.values()].map((member) => ({ id: member.id, urls: this.urlsToTry(member) })));
     const isFirstPeer = !this.hasPeers && all.size > 0;
     this.hasPeers = all.size > 0;
     if (isFirstPeer && !this.isStopped) this.schedule();
@@ -152,6 +159,13 @@ export class Peers implements PeerHandler {
 
   unreachable(id: bigint): void {
     if (!this.isStopped) this.options.replicator().reportUnreachable(id);
+  }
+
+  private urlsToTry({ id, name, peerUrls }: Member): readonly string[] {
+    // An update since the start is newer than the configuration.
+    if (this.membersAtStart.get(id)?.peerUrls.join() !== peerUrls.join()) return peerUrls;
+    const configured = this.options.configured.filter((one) => one.name === name).map(({ peerUrl }) => peerUrl);
+    return [...new Set([...peerUrls, ...configured])];
   }
 
   private async sendSnapshot(message: SnapshotMessage): Promise<void> {

@@ -39,10 +39,25 @@ export async function recoverMember(
   catchUpBytes = DEFAULT_CATCH_UP_BYTES,
 ): Promise<RecoveredMember> {
   await resolveReceivedSnapshots(files, directories, logger);
+  return readMember(files, directories, catchUpBytes);
+}
+
+/** As `recoverMember`, without changing a file. */
+export async function readMember(
+  files: FileSystem,
+  directories: Directories,
+  catchUpBytes: number,
+): Promise<RecoveredMember> {
   // Read all files before creating versions: allocating buffers outside of the heap triggers garbage collections, each
   // of which would visit every version.
   const log = await readLog(files, directories.wal);
-  const newest = (await listSnapshots(files, directories.snapshot)).at(-1);
+  let newest = (await listSnapshots(files, directories.snapshot)).at(-1);
+  for (const name of await files.list(directories.snapshot)) {
+    // A received snapshot counts as soon as the log has its mark, also before it is renamed.
+    const index = receivedIndex(name) ?? 0;
+    if (index > (newest?.index ?? 0) && lastMark(log) >= index)
+      newest = { index, file: path.join(directories.snapshot, name) };
+  }
   const loaded = newest === undefined ? undefined : await loadSnapshot(files, newest.file);
   const machine = loaded?.machine ?? new StateMachine();
   const window = new LogWindow(

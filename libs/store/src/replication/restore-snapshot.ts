@@ -8,6 +8,7 @@ import { type Keyspace } from '../mvcc/keyspace';
 import { readSnapshotArchive } from '../snapshot/snapshot-archive';
 import { captureState } from '../snapshot/snapshot-sections';
 import { writeSnapshot } from '../snapshot/write-snapshot';
+import { type StateMachine } from '../state-machine';
 import { Wal } from '../wal/wal';
 import { type ClusterOptions, foundingIdentity, foundingMembers } from './bootstrap';
 import { randomId } from './open-member';
@@ -53,8 +54,19 @@ const SEGMENT_BYTES = 64 * 1024;
  * @throws StoreError `corrupt` for a damaged snapshot, `invalid-argument` for invalid options
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<RestoredMember> {
+  const { machine, digest } = await readSnapshotArchive(options.files ?? nodeFileSystem, options.file, options.isBare);
+  return createMember(machine, digest, options);
+}
+
+export type NewMemberOptions = Omit<RestoreOptions, 'file' | 'isBare'>;
+
+/** Writes `machine` as the state of a member of a new cluster. @param digest goes into the cluster's ID */
+export async function createMember(
+  machine: StateMachine,
+  digest: Buffer,
+  options: NewMemberOptions,
+): Promise<RestoredMember> {
   const {
-    file,
     directory,
     cluster,
     revisionBump: leastBump = DEFAULT_REVISION_BUMP,
@@ -64,7 +76,6 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<Restored
   if (!Number.isSafeInteger(leastBump) || leastBump < 0) {
     throw storeErrors.invalid('the revision bump must be a non-negative integer');
   }
-  const { machine, digest } = await readSnapshotArchive(files, file, options.isBare);
   const revisionBump = Math.max(leastBump, minRevision - machine.keyspace.revision);
   const { identity, members } = newCluster(cluster, digest, revisionBump);
   machine.membership = new Membership();
