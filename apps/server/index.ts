@@ -21,13 +21,24 @@ export { caNames, ensureDeploymentPki } from './src/keys/deployment-pki';
 export { type EarlierOptions, readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';
 export { ServerCluster } from './src/keys/server-cluster';
-export { LocalServer, readLocalServer } from './src/machine/local-server';
+export { killComponents } from './src/machine/kill-components';
+export { LocalServer, readLocalServer, updateIdentity } from './src/machine/local-server';
+export { findAddressProblem } from './src/machine/own-address';
 export { withServerPorts } from './src/machine/port-checks';
+export {
+  findStoreDamage,
+  hasStoreLog,
+  installStagedStore,
+  replacedStore,
+  setStoreAside,
+  stagedStore,
+} from './src/machine/store-files';
 export { LockHeldError, withClusterLock } from './src/machine/store-lock';
 export { askServer, NoResponseError } from './src/machine/supervisor-client';
 export { drain } from './src/membership/drain';
 export { JoinClient } from './src/membership/join-client';
 export { type JoinToken, parseJoinToken } from './src/membership/join-token';
+export { compareRecoveries, exchangeLineage, type Lineage } from './src/membership/lineage';
 export { Members, type ServerMember } from './src/membership/members';
 export { restoredServerAnnotation } from './src/membership/protocol';
 export { type BackupReader } from './src/partial-restore/backup-contents';

@@ -85,6 +85,7 @@ export {
   isServerDirectory,
   machineServerRoot,
   readServerIdentity,
+  type Recovery,
   type ServerAddress,
   serverDirectory,
   type ServerDirectory,

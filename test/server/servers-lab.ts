@@ -184,6 +184,22 @@ export class ServersLab extends NamespaceLab {
     if (!isPaused) this.supervisors.get(host)?.resume();
   }
 
+  /** Replaces the address of a host. `ipOf` still returns the first one. */
+  async setAddress(host: string, address: string): Promise<void> {
+    await this.must(
+      host,
+      `ip -4 address flush dev eth0; ip address add ${address}/24 dev eth0; ip route replace default via 10.0.0.1`,
+    );
+  }
+
+  /** Overwrites some bytes near the start of the log of a host's store. */
+  async corruptStore(host: string): Promise<void> {
+    await this.sh(
+      host,
+      `for log in ${SERVER_ROOT}/store/wal/*.wal; do echo garbage | dd of=$log bs=1 seek=80 conv=notrunc; done`,
+    );
+  }
+
   async setCable(host: string, state: 'up' | 'down'): Promise<void> {
     await this.must('switch', `ip link set to-${host} ${state}`);
   }

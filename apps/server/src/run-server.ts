@@ -1,5 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import {
   type ClusterReport,
   ControlSocket,
@@ -8,12 +11,17 @@ import {
   nestorProgram,
   releaseStartupMemory,
 } from '#cluster';
+import { damageFile } from '#store';
 import { createLogger } from '#telemetry';
 import { ChildExit, UserError, withInterruption } from '#terminal';
 import { createHttpsApplication, listen } from './api/https-application';
 import { type EndReason, Lifetime } from './machine/lifetime';
-import { readLocalServer } from './machine/local-server';
+import { type LocalServer, readLocalServer } from './machine/local-server';
+import { findAddressProblem } from './machine/own-address';
+import { installStagedStore } from './machine/store-files';
 import { type TlsOptions } from './machine/supervisor-client';
+import { checkLineage } from './membership/lineage';
+import { SupersededModule } from './membership/superseded.module';
 import { OptionalServices } from './processes/optional-services';
 import { Supervisor } from './processes/supervisor';
 import { ServerModule } from './server.module';
@@ -22,6 +30,7 @@ import { ServerModule } from './server.module';
 export const restartVariable = 'NESTOR_PARENT_RESTARTS';
 /** EX_TEMPFAIL of sysexits(3). */
 export const RESTART_CODE = 75;
+const EXIT_MS = 2_000;
 
 /** A supervisor in this process. */
 export interface RunningServer {
@@ -36,13 +45,20 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
   const { directory, self, config } = local;
   const lock = await lockDirectory(directory);
   if (lock === undefined) throw new UserError(`the server in ${directory.root} is running already`);
+  await prepareStart(local).catch(async (error: unknown) => {
+    await lock.release();
+    throw error;
+  });
+  const { isSuperseded } = self;
   const logger = createLogger('supervisor', { level: config.options.logLevel });
   const readKeys = (): TlsOptions => {
     const { caPem: ca, certificatePem: cert, keyPem: key } = gatewayTls(directory, 'tls');
     return { ca, cert, key };
   };
-  const application = await createHttpsApplication(ServerModule.forRoot(local, logger), readKeys, logger);
-  const [lifetime, services] = [application.get(Lifetime), application.get(OptionalServices)];
+  const root = (isSuperseded ? SupersededModule : ServerModule).forRoot(local, logger);
+  const application = await createHttpsApplication(root, readKeys, logger);
+  const lifetime = application.get(Lifetime);
+  const services = isSuperseded ? undefined : application.get(OptionalServices);
   const stop = (): void => lifetime.end('stop');
   const report = (): ClusterReport => ({
     pid: process.pid,
@@ -54,7 +70,7 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
     nodes: 1,
     startedAt: Math.round(performance.timeOrigin),
     notes: [],
-    ...services.report(),
+    ...services?.report(),
   });
   let control: ControlSocket | undefined;
   const close = async (): Promise<void> => {
@@ -63,16 +79,29 @@ export async function startServer(dataDir: string): Promise<RunningServer> {
     await lock.release();
   };
   try {
-    const actions = { stop, logs: () => services.request('logs'), dashboard: () => services.request('dashboard') };
+    const actions = { stop, logs: () => services?.request('logs'), dashboard: () => services?.request('dashboard') };
     control = await ControlSocket.listen(directory.socket, report, actions);
     await listen(application, self.address);
-    application.get(Supervisor).start();
+    if (!isSuperseded) application.get(Supervisor).start();
   } catch (error) {
     await close();
     throw error;
   }
   void releaseStartupMemory(lifetime.signal);
   return { stop, stopped: lifetime.ended.finally(close) };
+}
+
+async function prepareStart(local: LocalServer): Promise<void> {
+  const { directory, self } = local;
+  const problem = await findAddressProblem(self);
+  if (problem !== undefined) throw new UserError(problem);
+  await installStagedStore(directory);
+  // Without the folder, other modules would take this for the first start.
+  if (self.hasStore) await mkdir(directory.store, { recursive: true, mode: 0o700 });
+  // Each start gives the store another attempt.
+  await rm(damageFile(directory.store), { force: true });
+  // Before its first start a server has no certificate with which it could ask.
+  if (existsSync(join(directory.serverPki, 'admin', 'kubeconfig'))) await checkLineage(local);
 }
 
 /** Resolves when the server has stopped for good, at the latest after `interrupted` aborts. */
@@ -97,6 +126,8 @@ export async function serveUntilStopped(server: RunningServer, root: string, int
 }
 
 /** `nestor server run`. */
-export function runServer({ dataDir }: { readonly dataDir: string }): Promise<void> {
-  return withInterruption(async (signal) => serveUntilStopped(await startServer(dataDir), dataDir, signal));
+export async function runServer({ dataDir }: { readonly dataDir: string }): Promise<void> {
+  await withInterruption(async (signal) => serveUntilStopped(await startServer(dataDir), dataDir, signal));
+  // Connections from an address that the machine has lost would keep the process alive for minutes.
+  setTimeout(() => process.exit(), EXIT_MS).unref();
 }

@@ -9,6 +9,8 @@ interface TlsFiles {
 
 /** Joins brokers to a NATS cluster. A reload applies new routes and certificates, but cannot add the mesh or change its port. */
 export interface NatsMesh {
+  /** Brokers refuse routes from a mesh with another name. Default: `nestor`. */
+  readonly name?: string;
   readonly port: number;
   /** The hosts of the other brokers. A broker ignores its own. */
   readonly hosts: readonly string[];
@@ -65,7 +67,7 @@ function tlsBlock({ certificateFile, keyFile, caFile }: TlsFiles): string {
 }
 
 /** `no_advertise`: clients learn the brokers from the gateways. A broker would name all addresses of its machine, bridges too. */
-function meshBlock(host: string, { port, hosts, tls, hasLocalGateways = false }: NatsMesh): string {
+function meshBlock(host: string, { name = 'nestor', port, hosts, tls, hasLocalGateways = false }: NatsMesh): string {
   const routes = hosts.map((other) => `nats://${other.includes(':') ? `[${other}]` : other}:${port}`);
   const requests = '{ deny: ["nestor.api.>"] }';
   const permissions = hasLocalGateways ? `  permissions: { import: ${requests}, export: ${requests} }\n` : '';
@@ -73,7 +75,7 @@ function meshBlock(host: string, { port, hosts, tls, hasLocalGateways = false }:
 ping_max: 3
 write_deadline: "5s"
 cluster: {
-  name: nestor
+  name: ${name}
   listen: ${quoted(`${host}:${port}`)}
   no_advertise: true
   routes: ${quoted(routes)}

@@ -61,6 +61,17 @@ export function addServerCommands(root: Command): void {
   command('remove', 'take a lost server out of the cluster')
     .argument('<name>', 'its name or address')
     .action(lazyCommand(async () => (await import('./server-leave.js')).removeFromCluster));
+  const maintaining = (name: string, description: string): Command =>
+    command(name, description)
+      .option('--address <ip>', 'the new IPv4 address of this machine')
+      .option('--foreground', 'run the server in this process, instead of its systemd unit', false);
+  maintaining('recover', 'make this server a cluster again, after most servers were lost')
+    .option('--yes', 'do not ask for confirmation', false)
+    .action(lazyCommand(async () => (await import('./server-recover.js')).recoverCluster));
+  maintaining('repair', 'rejoin with the volumes after damage to the store, a change of address, or a recovery')
+    .option('--servers <name=ip,...>', 'the new addresses, if several servers have changed theirs')
+    .option('--from <ip>', "replace the store, even an intact one, with a copy from that server's cluster")
+    .action(lazyCommand(async () => (await import('./server-repair.js')).repairServer));
   command('run', "run this machine's server in the foreground, as its systemd unit does").action(
     lazyCommand(async () => (await import('../../../server/index.js')).runServer),
   );

@@ -77,7 +77,7 @@ async function planServer(
   const invitation = await client.check({ name, address });
   const { config, files } = localSettings(directory, invitation.config, options.runtime);
   const runtime = await checkedRuntime(config.options.runtime);
-  const self: ServerIdentity = { name, address, runtime, storeState: 'existing' };
+  const self: ServerIdentity = { name, address, runtime, storeState: 'existing', recoveries: invitation.recoveries };
   checkNetworks(checkedPlan(invitation.cluster, config.options), 'remove that network from this machine');
   checkVirtualAddress(config, self);
   const hasVxlan = runtime !== 'fake' && (config.environmentOf('node-agent')['OVERLAY'] ?? 'vxlan') === 'vxlan';

@@ -101,6 +101,10 @@ export async function removeFromCluster(name: string, { dataDir }: { readonly da
   const members = new Members(directory, () => readKnownServers(directory, self));
   const all = await members.list();
   const member = all.find((one) => one.name === name || one.address === name);
+  if (member === undefined && self.recoveries?.some(({ dropped }) => dropped.some((one) => one.name === name)))
+    throw new UserError(
+      `a recovery has removed the server ${name}; if it is lost for good, run kubectl delete node ${name}`,
+    );
   if (member === undefined)
     throw new UserError(
       `there is no server ${name}; there are ${all.map((one) => one.name || one.address).join(', ')}`,

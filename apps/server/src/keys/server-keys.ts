@@ -15,6 +15,7 @@ export async function ensureServerKeys(
   servers: readonly ServerAddress[],
 ): Promise<readonly string[]> {
   const { port, tlsSan = [], virtualAddress = [] } = config.options;
+  const recovery = self.recoveries?.at(-1);
   const issued = await ensureDeploymentPki({
     directory: directory.serverPki,
     gatewayHosts: [self.name, self.address, virtualAddress, tlsSan].flat(),
@@ -27,6 +28,8 @@ export async function ensureServerKeys(
     natsMount: join(directory.serverPki, 'nats'),
     natsPort: serverPorts.nats,
     natsMesh: {
+      // The events of servers that a recovery has left out must not reach the caches of this cluster.
+      name: recovery && `nestor-${recovery.id}`,
       port: serverPorts.natsRoutes,
       hosts: servers.map(({ address }) => address).filter((address) => address !== self.address),
       hasLocalGateways: true,

@@ -10,6 +10,8 @@ import {
   type ServerDirectory,
   type ServerIdentity,
 } from '#cluster';
+import { Semaphore } from '#machinery';
+import { writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { type StoreMember } from '#store';
 import { UserError } from '#terminal';
@@ -50,6 +52,19 @@ export async function readLocalServer(dataDir: string): Promise<LocalServer> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new UserError(`${directory.configFile} is missing`);
     throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
   }
+}
+
+const identityWrites = new Semaphore(1);
+
+/** Changes `server.json`, and then `self`. The caller has locked the data directory. */
+export function updateIdentity({ directory, self }: LocalServer, change: Partial<ServerIdentity>): Promise<void> {
+  return identityWrites.run(async () => {
+    await writeFileAtomically(
+      directory.serverFile,
+      `${JSON.stringify({ ...readServerIdentity(directory), ...change })}\n`,
+    );
+    Object.assign(self, change);
+  });
 }
 
 /** A member that has never started has no name yet. */

@@ -1,15 +1,20 @@
+import { existsSync } from 'node:fs';
 import { type IncomingMessage } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
-import { gatewayTls, type ServerDirectory, serverPorts } from '#cluster';
+import { gatewayTls, readServerIdentity, type ServerDirectory, serverPorts } from '#cluster';
 import { errorMessage, readAtMost } from '#machinery';
 import { UserError } from '#terminal';
+import { findAddressProblem } from './own-address';
 
 export const MAX_MESSAGE_BYTES = 8 << 20;
 const TIMEOUT_MS = 10_000;
 
 /** The supervisor did not respond. It may have carried out the request. */
 export class NoResponseError extends UserError {}
+
+/** The supervisor has no such route, for example because its version is older. */
+export class UnknownRequestError extends UserError {}
 
 export interface AskOptions {
   /** Longest time without data from the supervisor. Default: 10 s. */
@@ -33,7 +38,12 @@ export async function askServer<T>(
   body: unknown = {},
   options: AskOptions = {},
 ): Promise<T> {
-  return readResponse<T>(await streamFromServer(directory, address, name, body, options), address);
+  const response = await streamFromServer(directory, address, name, body, options).catch(async (cause: unknown) => {
+    const self = existsSync(directory.serverFile) ? readServerIdentity(directory) : undefined;
+    const problem = self?.address === address ? await findAddressProblem(self) : undefined;
+    throw problem === undefined ? cause : new NoResponseError(problem, { cause });
+  });
+  return readResponse<T>(response, address);
 }
 
 /** As `askServer`, for a handler that responds with bytes. The stream fails if the handler's does. */
@@ -78,7 +88,8 @@ export async function streamWithTls(
     sent.end(JSON.stringify(body));
   });
   if (response.statusCode === 200) return response;
-  throw new UserError((await readResponse<{ message: string }>(response, host)).message);
+  const { message } = await readResponse<{ message: string }>(response, host);
+  throw response.statusCode === 404 ? new UnknownRequestError(message) : new UserError(message);
 }
 
 /** Nodes have serving certificates of the same CA, for addresses that they report themselves. */

@@ -45,8 +45,13 @@ export class Admissions {
 
   async check(body: unknown): Promise<Invitation> {
     const voters = await this.checkApplicant(await this.authenticate(body));
-    const { cluster, directory } = this.local;
-    return { cluster, config: readSavedConfig(directory).config, servers: voters.map(addressOf) };
+    const { cluster, directory, self } = this.local;
+    return {
+      cluster,
+      config: readSavedConfig(directory).config,
+      recoveries: self.recoveries,
+      servers: voters.map(addressOf),
+    };
   }
 
   async probe(body: unknown): Promise<ProbeResult> {

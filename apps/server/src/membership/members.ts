@@ -26,7 +26,10 @@ export class Members {
   async list(servers = this.servers()): Promise<ServerMember[]> {
     const members = await this.operate((operator) => operator.memberList(), servers).catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
-      throw new UserError(`the store needs a majority of the servers, and does not serve now: ${error.message}`);
+      throw new UserError(
+        `the store needs a majority of the servers, and does not serve now: ${error.message}. ` +
+          'If most servers are lost for good, run nestor server recover',
+      );
     });
     return members.map((member) => ({ ...serverOf(member), id: member.id, isLearner: member.isLearner }));
   }
@@ -47,7 +50,7 @@ export class Members {
     if (2 * down.length < rest.length) return;
     throw new UserError(
       `the store would have no quorum without ${member.name}: ${down.join(', ')} of the remaining ${rest.length} ` +
-        'servers cannot vote. Start them again. If most servers are lost for good, restore a backup',
+        'servers cannot vote. Start them again. If most servers are lost for good, run nestor server recover',
     );
   }
 

@@ -7,7 +7,9 @@ import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { ServerStore } from '../machine/server-store';
 import { Admissions } from './admission';
+import { Fencing } from './fencing';
 import { formatJoinToken, issueCredential } from './join-token';
+import { type Lineage } from './lineage';
 import { OwnMembership } from './own-membership';
 import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
 
@@ -20,6 +22,7 @@ export class MembershipController {
     private readonly store: ServerStore,
     private readonly admissions: Admissions,
     private readonly membership: OwnMembership,
+    private readonly fencing: Fencing,
   ) {}
 
   @Operation('hello', 'anybody')
@@ -54,6 +57,11 @@ export class MembershipController {
       caHash: publicKeyPin(gatewayTls(this.local.directory, 'tls').caPem),
       credential: await this.store.use((store) => issueCredential(store, systemClock.now(), ttlMs)),
     });
+  }
+
+  @Operation('lineage')
+  lineage(@Body() other: Lineage): Promise<Lineage> {
+    return this.fencing.receive(other);
   }
 
   @Operation('leave')

@@ -3,6 +3,7 @@ import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { ProcessesModule } from '../processes/processes.module';
 import { Admissions } from './admission';
+import { Fencing } from './fencing';
 import { Members } from './members';
 import { MembershipController } from './membership.controller';
 import { OwnMembership } from './own-membership';
@@ -12,6 +13,7 @@ import { OwnMembership } from './own-membership';
   controllers: [MembershipController],
   providers: [
     Admissions,
+    Fencing,
     OwnMembership,
     // Commands use this class too, without Nest.
     {

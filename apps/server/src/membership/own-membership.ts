@@ -4,9 +4,11 @@ import { delay, errorMessage, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { LocalServer, LOGGER, type StatusSection, updateIdentity } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
+import { findStoreDamage } from '../machine/store-files';
 import { ProcessGroup } from '../processes/process-group';
+import { Fencing } from './fencing';
 import { Members } from './members';
 
 const PROMOTION_RETRY_MS = 250;
@@ -18,11 +20,13 @@ const components = ['dashboard', 'logs', 'ingress', 'node-agent', 'controllers']
 @Injectable()
 export class OwnMembership implements OnApplicationBootstrap {
   private problem: string | undefined = 'its store member does not vote yet';
+  private isStoreStopped = false;
 
   constructor(
     private readonly local: LocalServer,
     private readonly servers: ServerList,
     private readonly members: Members,
+    private readonly fencing: Fencing,
     private readonly processes: ProcessGroup,
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -35,7 +39,8 @@ export class OwnMembership implements OnApplicationBootstrap {
   }
 
   status(): StatusSection {
-    return { lines: [], problems: this.problem === undefined ? [] : [this.problem] };
+    const { lines, problems } = this.fencing.status();
+    return { lines, problems: [this.describeDamage() ?? this.problem ?? [], problems].flat() };
   }
 
   /** Makes this server's member a voter. Stops the processes if the others have removed it. Rejects when the supervisor stops. */
@@ -44,16 +49,23 @@ export class OwnMembership implements OnApplicationBootstrap {
     const { processes, logger } = this;
     let isVoter = false;
     for (;;) {
-      await delay(systemClock, isVoter ? REMOVAL_CHECK_MS : PROMOTION_RETRY_MS, signal);
+      await delay(systemClock, isVoter || this.isStoreStopped ? REMOVAL_CHECK_MS : PROMOTION_RETRY_MS, signal);
       try {
+        await this.stopStoreWhileDamaged();
+        await this.announceMove();
         if (await this.isRemoved()) break;
         isVoter ||= await this.promote();
         if (isVoter) this.problem = undefined;
+        // From now on an empty folder must not become a new, empty cluster.
+        if (isVoter && !this.local.self.hasStore)
+          await updateIdentity(this.local, { hasStore: true, storeState: 'existing' });
       } catch (error) {
         if (!isVoter) this.problem = `its store member does not vote yet: ${errorMessage(error)}`;
+        else logger.warn({ err: error }, 'cannot check the membership of this server');
       }
     }
-    this.problem = 'this server was removed from the cluster; nestor server leave cleans its machine';
+    this.problem =
+      'this server was removed from the cluster; nestor server leave cleans its machine, and nestor server repair rejoins';
     logger.error(this.problem);
     for (const name of [...components, 'gateway', 'nats', 'store'] as const) await processes.remove(name);
   }
@@ -78,6 +90,40 @@ export class OwnMembership implements OnApplicationBootstrap {
       throw new UserError(`${self.name} stays in the cluster: ${errorMessage(error)}`, { cause: error });
     }
     await processes.remove('store');
+  }
+
+  private describeDamage(): string | undefined {
+    const damage = findStoreDamage(this.local.directory);
+    if (damage === undefined) return undefined;
+    const advice =
+      this.servers.current().length > 1
+        ? 'Run nestor server repair on it'
+        : 'There is no other server from which nestor server repair could copy it; nestor server restore reads a backup';
+    return `its store is damaged: ${damage}. ${advice}`;
+  }
+
+  /** Restarts cannot help a damaged store. The other processes go on with the members of the other servers. */
+  private async stopStoreWhileDamaged(): Promise<void> {
+    const problem = this.describeDamage();
+    if (this.isStoreStopped === (problem !== undefined)) return;
+    // A member that has lost its files while it runs may have the last copy in its memory, which a backup can still save.
+    if (problem !== undefined && (await this.members.isUp(this.local.self))) return;
+    this.isStoreStopped = problem !== undefined;
+    if (problem === undefined) return this.processes.start('store');
+    this.logger.error(`${this.local.self.name}: ${problem}`);
+    await this.processes.remove('store');
+  }
+
+  /** Gives the store the address that `nestor server repair` has chosen. Rejects while there is no majority. */
+  private async announceMove(): Promise<void> {
+    const { self } = this.local;
+    if (self.movedMember === undefined) return;
+    // The leader may not reach this server's member yet.
+    const servers = [...this.servers.current().slice(1), self];
+    const own = (await this.members.list(servers)).find(({ id }) => String(id) === self.movedMember);
+    if (own !== undefined && own.address !== self.address)
+      await this.members.operate((operator) => operator.memberUpdate(own.id, [peerUrl(self.address)]), servers);
+    await updateIdentity(this.local, { movedMember: undefined });
   }
 
   /** @returns whether the member is a voter */

@@ -1,4 +1,4 @@
-import { type ClusterIdentity, type ServerAddress } from '#cluster';
+import { type ClusterIdentity, type Recovery, type ServerAddress } from '#cluster';
 import { type SavedConfig } from '#snapshot';
 
 // The messages of a join. The machine sends `hello`, `check`, `probe` to each server, and `admit`; only `admit` changes the cluster.
@@ -25,6 +25,7 @@ export interface Applicant extends ServerAddress {
 export interface Invitation {
   readonly cluster: ClusterIdentity;
   readonly config: SavedConfig;
+  readonly recoveries?: readonly Recovery[];
   readonly servers: readonly ServerAddress[];
 }
 

@@ -40,6 +40,22 @@ export interface ServerIdentity extends ServerAddress {
   readonly runtime: 'docker' | 'native' | 'fake';
   /** `existing`: an empty store member asks the other servers for the data. `new`: it founds a store. */
   readonly storeState: 'new' | 'existing';
+  /** The store member has voted, so an empty folder `store` means that its data is lost. */
+  readonly hasStore?: boolean;
+  /** The recoveries of the cluster that this server knows, oldest first. */
+  readonly recoveries?: readonly Recovery[];
+  /** The last recovery has left this server out. It runs no processes until it is repaired. */
+  readonly isSuperseded?: boolean;
+  /** The decimal ID of this server's store member, until the store has its new address. */
+  readonly movedMember?: string;
+}
+
+/** A run of `nestor server recover`. */
+export interface Recovery {
+  readonly id: string;
+  readonly time: string;
+  readonly survivor: ServerAddress;
+  readonly dropped: readonly ServerAddress[];
 }
 
 export const defaultServerRoot = '/var/lib/nestor';

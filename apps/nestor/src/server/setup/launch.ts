@@ -8,6 +8,8 @@ import { writeFileAtomically } from '#pki';
 import { UserError } from '#terminal';
 import {
   askServer,
+  findAddressProblem,
+  findStoreDamage,
   NoResponseError,
   type RunningServer,
   type ServerStatus,
@@ -111,7 +113,9 @@ export async function resumeServer(
 ): Promise<void> {
   const { name, address, runtime } = readServerIdentity(directory);
   if ((flags.address ?? address) !== address || (flags.nodeName ?? name) !== name)
-    throw new UserError(`${directory.root} has the server ${name} at ${address}; neither can be changed`);
+    throw new UserError(
+      `${directory.root} has the server ${name} at ${address}; its name is fixed, and nestor server repair changes its address`,
+    );
   if (![undefined, 'auto', runtime].includes(flags.runtime))
     throw new UserError(`${directory.root} has a server with the runtime ${runtime}, which cannot be changed`);
   console.log(`This machine is the server ${name} already.`);
@@ -119,6 +123,15 @@ export async function resumeServer(
     if ((await holderOf(directory)) === undefined) await installUnit(directory);
     return waitUntilReady(directory, false, signal).then(finish);
   }
+  await serveInForeground(directory, signal, finish);
+}
+
+/** Runs an existing server in this process until it stops. @param finish called when the server is ready */
+export async function serveInForeground(
+  directory: ServerDirectory,
+  signal: AbortSignal,
+  finish: () => Promise<void>,
+): Promise<void> {
   const running = await startServer(directory.root);
   const ended = new AbortController();
   // It keeps running if it is not ready: the other servers may start much later.
@@ -133,20 +146,30 @@ function printError(error: unknown): void {
   console.error(`nestor: ${errorMessage(error)}`);
 }
 
-async function waitUntilReady(directory: ServerDirectory, isForeground: boolean, signal: AbortSignal): Promise<void> {
+/** @throws UserError with the end of the log of the process that does not get ready */
+export async function waitUntilReady(
+  directory: ServerDirectory,
+  isForeground: boolean,
+  signal: AbortSignal,
+): Promise<void> {
   const { name, address } = readServerIdentity(directory);
+  const addressProblem = await findAddressProblem({ name, address });
+  if (addressProblem !== undefined) throw new UserError(addressProblem);
   let deadline = Infinity;
   const reported = new Set<string>();
   let earlier: ServerStatus | undefined;
   for (;;) {
+    const needsRepair = readServerIdentity(directory).isSuperseded || findStoreDamage(directory) !== undefined;
     const status = await readStatus(directory, address);
     earlier ??= status;
+    const [membershipProblem] = status?.sections['membership']?.problems ?? [];
+    if (needsRepair && membershipProblem !== undefined) throw new UserError(`${name}: ${membershipProblem}`);
     const waiting = status?.processes.find(({ problem }) => problem !== undefined);
     const subject = status === undefined ? 'supervisor' : (waiting?.name ?? 'node');
     const problem =
       status === undefined
         ? 'it does not respond'
-        : (waiting?.problem ?? status.sections['membership']?.problems[0] ?? (await nodeProblem(directory, name)));
+        : (waiting?.problem ?? membershipProblem ?? (await nodeProblem(directory, name)));
     if (problem === undefined) return;
     if (!reported.has(subject)) {
       reported.add(subject);

@@ -1,0 +1,139 @@
+import { randomBytes } from 'node:crypto';
+import {
+  holderOf,
+  isSameProcess,
+  lockDirectory,
+  serverDirectory,
+  type ServerDirectory,
+  toUserError,
+  unitRoot,
+} from '#cluster';
+import { delay, errorMessage, formatTime, systemClock } from '#machinery';
+import { holdHostMutex } from '#process';
+import { runProgram } from '#process/host';
+import { UserError, withInterruption } from '#terminal';
+import {
+  findAddressProblem,
+  installStagedStore,
+  killComponents,
+  type LocalServer,
+  readLocalServer,
+} from '../../../../server';
+import { stopCluster } from '../../cluster/down';
+import { serveInForeground, waitUntilReady } from './launch';
+import { checkedAddress, checkMachine } from './machine-checks';
+import { withSetupLock } from './removal';
+import { installUnit, unitName } from './systemd';
+
+export interface MaintenanceOptions {
+  readonly dataDir: string;
+  readonly address?: string;
+  readonly foreground: boolean;
+}
+
+export interface MaintenanceResult {
+  /** Printed when the server is ready. */
+  readonly advice?: string;
+  /** The server cannot become ready before the command has run on other machines. */
+  readonly awaitsOthers?: boolean;
+}
+
+/** The processes of a killed supervisor end within their `SHUTDOWN_TIMEOUT`. */
+const STORE_EXIT_MS = 40_000;
+/** A supervisor that takes longer is waiting for a store that cannot respond. */
+const SUPERVISOR_EXIT_MS = 2_000;
+const POLL_MS = 200;
+
+/** Runs `change` on an existing server, then starts the server unless it runs, and waits until it is ready. */
+export async function maintainServer(
+  { dataDir, foreground }: MaintenanceOptions,
+  change: (local: LocalServer) => Promise<MaintenanceResult>,
+): Promise<void> {
+  const directory = serverDirectory(dataDir);
+  const local = await readLocalServer(dataDir);
+  await checkMachine(directory, foreground);
+  const { advice = '', awaitsOthers } = await withSetupLock(directory, async () => {
+    // An earlier recovery may have been killed after it took effect.
+    const lock = await lockDirectory(directory);
+    if (lock !== undefined) await installStagedStore(directory).finally(() => lock.release());
+    return change(local);
+  }).catch((error: unknown) => {
+    throw toUserError(error);
+  });
+  const finish = async (): Promise<void> => console.log(`The server ${local.self.name} is ready. ${advice}`.trim());
+  await withInterruption(async (signal) => {
+    const isRunning = (await holderOf(directory)) !== undefined;
+    if (foreground && !isRunning) return serveInForeground(directory, signal, finish);
+    // Installing the unit again would replace its environment with this shell's.
+    if (!isRunning) await (unitRoot() === directory.root ? controlUnit('start') : installUnit(directory));
+    if (!awaitsOthers) await waitUntilReady(directory, foreground, signal).then(finish);
+  });
+}
+
+/**
+ * Stops the server, and calls `work` while nothing else can use its store. Pods keep running.
+ * @param graceMs time for components that can still reach a majority to release their Leases and endpoints
+ */
+export async function whileStopped(
+  { directory, self }: LocalServer,
+  work: () => Promise<void>,
+  graceMs = 0,
+): Promise<void> {
+  const holder = await holderOf(directory);
+  const stoppedAt = systemClock.monotonic();
+  const killing = setInterval(() => {
+    const overdueMs = systemClock.monotonic() - stoppedAt - graceMs;
+    if (holder === undefined || overdueMs < 0 || !isSameProcess(holder)) return;
+    killComponents(holder.pid, overdueMs > SUPERVISOR_EXIT_MS);
+  }, POLL_MS);
+  try {
+    if (unitRoot() === directory.root) await controlUnit('stop');
+    await stopCluster(directory);
+  } finally {
+    clearInterval(killing);
+  }
+  const lock = await lockDirectory(directory);
+  if (lock === undefined)
+    throw new UserError(`something has started ${self.name} again; stop it, and repeat the command`);
+  try {
+    await waitForStoreExit(directory);
+    await work();
+  } finally {
+    await lock.release();
+  }
+}
+
+/** The address that the server is to have. @throws UserError if this machine does not have it */
+export async function chooseAddress({ self, config }: LocalServer, given: string | undefined): Promise<string> {
+  if ((given ?? self.address) === self.address) {
+    const problem = await findAddressProblem(self);
+    if (problem !== undefined) throw new UserError(problem);
+    return self.address;
+  }
+  const address = checkedAddress(given);
+  if (address === config.options.virtualAddress)
+    throw new UserError(`${address} is the virtual address; --address must name this machine's own`);
+  const { NODE_IP: pinned = address } = config.environmentOf('node-agent');
+  if (pinned !== address) throw new UserError(`cluster.yaml sets NODE_IP to ${pinned}; remove that setting first`);
+  return address;
+}
+
+/** Identifies a recovery or a repair. It begins with the time, so that the folders of replaced stores sort by age. */
+export function createMaintenanceId(): string {
+  return `${formatTime(systemClock.now()).replace(/\W/g, '')}-${randomBytes(3).toString('hex')}`;
+}
+
+async function waitForStoreExit({ store }: ServerDirectory): Promise<void> {
+  for (let waitedMs = 0; waitedMs < STORE_EXIT_MS; waitedMs += POLL_MS) {
+    const mutex = await holdHostMutex(`store ${store}`);
+    if (mutex !== undefined) return mutex.release();
+    await delay(systemClock, POLL_MS);
+  }
+  throw new UserError(`another process uses the store in ${store}; end it, and repeat the command`);
+}
+
+async function controlUnit(action: 'start' | 'stop'): Promise<void> {
+  await runProgram('systemctl', [action, unitName]).catch((error: unknown) => {
+    throw new UserError(errorMessage(error), { cause: error });
+  });
+}

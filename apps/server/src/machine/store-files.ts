@@ -1,0 +1,53 @@
+import { existsSync } from 'node:fs';
+import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pathsIn, readServerIdentity, type ServerDirectory } from '#cluster';
+import { writeFileAtomically } from '#pki';
+import { readOptionalSync, runProgram } from '#process/host';
+import { damageFile } from '#store';
+
+// New and replaced stores are inside the folder `store`, because it may be a disk of its own.
+
+/** The log moves first: a snapshot without a log counts as damage, so no member starts from half a store. */
+const parts = ['wal', 'snapshot'];
+
+/** Where a recovery writes its store, before `server.json` lists that recovery. */
+export const stagedStore = ({ store }: ServerDirectory, recovery: string): string => join(store, 'staged', recovery);
+export const replacedStore = ({ store }: ServerDirectory, id: string): string => join(store, `replaced-${id}`);
+
+export function hasStoreLog({ store }: ServerDirectory): boolean {
+  return pathsIn(join(store, 'wal')).some((file) => file.endsWith('.wal'));
+}
+
+/** Why this server's store member cannot start. It does not read the store, so it only knows the corruption that the member has found. */
+export function findStoreDamage(directory: ServerDirectory): string | undefined {
+  if (!hasStoreLog(directory) && readServerIdentity(directory).hasStore)
+    return `${directory.store} is missing or empty`;
+  return readOptionalSync(damageFile(directory.store));
+}
+
+/** Moves the files of a stopped store to `replacedStore`. */
+export async function setStoreAside(directory: ServerDirectory, id: string, moved = parts): Promise<void> {
+  const target = replacedStore(directory, id);
+  for (const part of moved.filter((name) => pathsIn(join(directory.store, name)).length > 0)) {
+    await mkdir(target, { recursive: true, mode: 0o700 });
+    await rename(join(directory.store, part), join(target, part));
+    await mkdir(join(directory.store, part), { mode: 0o700 });
+    await runProgram('sync', [target, directory.store]);
+  }
+  await rm(damageFile(directory.store), { force: true });
+}
+
+/** Puts the store of the last recovery in place, unless that is done. It can be killed and repeated. The caller locks the directory. */
+export async function installStagedStore(directory: ServerDirectory): Promise<void> {
+  const recovery = readServerIdentity(directory).recoveries?.at(-1);
+  if (recovery === undefined) return;
+  const staged = stagedStore(directory, recovery.id);
+  if (!existsSync(staged)) return;
+  await writeFileAtomically(directory.serversFile, '[]\n');
+  const pending = parts.filter((part) => existsSync(join(staged, part)));
+  await setStoreAside(directory, recovery.id, pending);
+  for (const part of pending) await rename(join(staged, part), join(directory.store, part));
+  await runProgram('sync', [staged, directory.store]);
+  await rmdir(staged);
+}

@@ -1,0 +1,45 @@
+import { Controller, type DynamicModule, Inject, Module, type OnApplicationBootstrap } from '@nestjs/common';
+import { type Logger } from '#telemetry';
+import { Operation } from '../api/operation';
+import { LocalServer, LOGGER } from '../machine/local-server';
+import { MachineModule } from '../machine/machine.module';
+import { serverStatus, type ServerStatus } from '../processes/server-status';
+import { type Lineage, readOwnLineage } from './lineage';
+
+@Controller()
+class SupersededController implements OnApplicationBootstrap {
+  private readonly problem: string;
+
+  constructor(
+    private readonly local: LocalServer,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {
+    const { survivor, time } = local.self.recoveries!.at(-1)!;
+    this.problem =
+      `this server has stood down, because the cluster was recovered on ${survivor.name} at ${time}. ` +
+      'To rejoin with its volumes, run nestor server repair on it';
+  }
+
+  onApplicationBootstrap(): void {
+    this.logger.error(this.problem);
+  }
+
+  @Operation('supervisor/status')
+  status(): Promise<ServerStatus> {
+    const membership = { status: () => ({ lines: [], problems: [this.problem] }) };
+    return serverStatus(this.local, Promise.resolve([]), { membership });
+  }
+
+  @Operation('membership/lineage')
+  lineage(): Lineage {
+    return readOwnLineage(this.local);
+  }
+}
+
+/** Replaces `ServerModule` on a server that a recovery has left out. It has no processes, no virtual address and no backups. */
+@Module({ controllers: [SupersededController] })
+export class SupersededModule {
+  static forRoot(local: LocalServer, logger: Logger): DynamicModule {
+    return { module: SupersededModule, imports: [MachineModule.forRoot(local, logger)] };
+  }
+}
