@@ -13,6 +13,8 @@ export { OptionalComponents } from './src/cluster/optional-components';
 export { withSources } from './src/config/check-config';
 export { changesOf, ClusterConfig, labelOf, textsOf, withoutPasswords } from './src/config/cluster-config';
 export { ConfigFile, decodeText } from './src/config/config-file';
+export { electionDefaults } from './src/config/election-defaults';
+export { virtualAddressTimingProblems } from './src/config/election-timings';
 export { ineffectiveValues } from './src/config/ineffective-values';
 export { clusterSchema } from './src/config/json-schema';
 export { keys, type Value } from './src/config/keys';

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { type AnyComponent, type ComponentContext, readSettings, type Setting } from '#process';
+import { type AnyComponent, type ComponentContext, electionSettings, readSettings, type Setting } from '#process';
 import { components } from '../../apps/components';
 import { Launcher } from '../../apps/composition/src/cluster/launcher';
 import { ClusterConfig } from '../../apps/composition/src/config/cluster-config';
@@ -69,7 +69,9 @@ it('the components of a cluster read all their settings, in the factories that s
     jest.spyOn(component, 'create').mockImplementation((settings, ...rest) => {
       started.push(component.name);
       // Those that need another setting are read only together with it.
-      for (const { path, setting } of keysOf(component)) if (setting.needs === undefined) unread.add(path);
+      // The settings of the election are read by `connectElected`, before the factory runs.
+      for (const { path, name, setting } of keysOf(component))
+        if (setting.needs === undefined && !(name in electionSettings)) unread.add(path);
       const get = (values: object, name: string): unknown => {
         unread.delete(`components.${component.name}.${name}`);
         return Reflect.get(values, name);

@@ -25,6 +25,8 @@ export interface IngressConfig {
   readonly usesExternalNames: boolean;
   /** False if pods are simulated: nothing is sent to their addresses, which may belong to other machines. */
   readonly reachesPods: boolean;
+  /** Whether to check the pods of backends while the control plane is down. Default false. */
+  readonly avoidsLostPods?: boolean;
   readonly dataPlane: DataPlaneChoice;
   /** How long current requests have to finish when it stops. */
   readonly drainMs: number;
@@ -42,6 +44,7 @@ export function ingressConfig(values: Settings<typeof settings>): IngressConfig 
     ...(gatewayNetwork === undefined ? {} : { gatewayNetwork }),
     usesExternalNames: values.INGRESS_EXTERNAL_NAMES,
     reachesPods: values.REACHES_PODS,
+    avoidsLostPods: values.AVOIDS_LOST_PODS,
     dataPlane: values.INGRESS_DATA_PLANE,
     drainMs: values.DRAIN_TIMEOUT,
   };

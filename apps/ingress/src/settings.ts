@@ -28,6 +28,12 @@ export const settings = {
     default: 'builtin',
     help: 'program that accepts the connections; `auto` is `nginx` if version 1.25.1 or later is installed, else `builtin`',
   },
+  AVOIDS_LOST_PODS: {
+    kind: 'bool',
+    default: 'false',
+    isWiring: true,
+    help: 'connect to the pods of backends while the store has had no write for 5 s, and avoid the pods that are silent',
+  },
   REACHES_PODS: {
     kind: 'bool',
     isWiring: true,

@@ -21,12 +21,16 @@ interface LocalNodes {
   readonly nodeNames: readonly string[];
   /** Whether the informers have all pods of the cluster anyway. A node may read only the addresses of other nodes' pods. */
   readonly hasAllPods?: boolean;
+  readonly isOfServers?: boolean;
 }
+
+/** The port of supervisors, which firewalls leave open between all machines of a cluster of servers. */
+const supervisorPort = 9345;
 
 /** Starts the service proxy, the overlay and network policies for all nodes of this machine, as far as this process may. */
 export async function startNetwork(
   settings: AgentSettings,
-  { host, nodeNames, hasAllPods = false }: LocalNodes,
+  { host, nodeNames, hasAllPods = false, isOfServers = false }: LocalNodes,
   dependencies: ControllerDependencies,
   { add, logger }: ComponentContext,
 ): Promise<NetworkHooks> {
@@ -67,9 +71,19 @@ export async function startNetwork(
     relay !== undefined && !mayFilter
       ? { forwardsClusterIps: true, forwarderAddresses: ['127.0.0.1', nodeAddress] }
       : {};
+  const peerPort = isOfServers ? supervisorPort : undefined;
   const proxy = add(
     await createServiceProxy(
-      { cluster, clusterCidr, serviceCidr, gateway: nthAddress(clusterCidr, 1), ipv6, nodeNames, ...forwarding },
+      {
+        cluster,
+        clusterCidr,
+        serviceCidr,
+        gateway: nthAddress(clusterCidr, 1),
+        ipv6,
+        nodeNames,
+        peerPort,
+        ...forwarding,
+      },
       { ...dependencies, network, nodePorts: relay && new RelayedPorts(relay) },
     ),
   );

@@ -46,7 +46,7 @@ export const busSettings = {
 } as const satisfies SettingsTable;
 
 /** Settings of every component with leader election, as upstream's `--leader-elect-*`. */
-export const electionSettings = wiring({
+export const electionSettings = {
   LEASE_DURATION: {
     kind: 'duration',
     default: '15s',
@@ -62,8 +62,9 @@ export const electionSettings = wiring({
     kind: 'bool',
     default: 'false',
     help: 'elect one leader for all components of the process that set this; each replica must run the same components',
+    isWiring: true,
   },
-});
+} as const satisfies SettingsTable;
 
 /** Settings of every component that `electedComponent` declares. */
 export const controllerSettings = { ...busSettings, ...electionSettings } as const satisfies SettingsTable;

@@ -2,6 +2,7 @@ import { checkedPlan, type DataDirectory, freePlanIndex, readIdentity } from '#c
 import { SettingsError, settingsWith } from '#process';
 import { components } from '../../../components';
 import { type ClusterConfig, labelOf } from './cluster-config';
+import { electionTimingProblems, virtualAddressTimingProblems } from './election-timings';
 import { type Value } from './keys';
 
 /**
@@ -11,6 +12,11 @@ import { type Value } from './keys';
 export async function checkConfig(config: ClusterConfig, directory: DataDirectory): Promise<void> {
   try {
     checkedPlan((await readIdentity(directory)) ?? { plan: freePlanIndex(), ...config.options }, config.options);
+    const timingProblems = [
+      ...virtualAddressTimingProblems(config),
+      ...components.flatMap(({ name }) => electionTimingProblems(config, name)),
+    ];
+    if (timingProblems.length > 0) throw new SettingsError(timingProblems);
     for (const component of components) {
       const given = config.settingsOf(component.name);
       if (Object.keys(given).length === 0) continue;

@@ -1,3 +1,4 @@
+import { electionSettings } from '#process';
 import { components } from '../../../components';
 import { type ClusterConfig, labelOf } from './cluster-config';
 import { type Value } from './keys';
@@ -14,11 +15,11 @@ export function ineffectiveValues(config: ClusterConfig): string[] {
 }
 
 function reasonOf(
-  { key: { path, component, setting }, text }: Value,
+  { key: { path, name: keyName, component, setting }, text }: Value,
   { options, values }: ClusterConfig,
 ): string | undefined {
   const inFederation = 'with --federation, which runs no pods';
-  if (path in serverOptions) return 'without nestor server';
+  if (path in serverOptions || keyName in electionSettings) return 'without nestor server';
   if (/^registry./.test(path)) return options.registry ? undefined : 'without --registry';
   if (component === undefined) {
     return options.federation && (path === 'nodes' || (path === 'runtime' && text !== 'fake'))

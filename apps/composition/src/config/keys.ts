@@ -1,5 +1,6 @@
-import { processSettings, type Setting, type SettingsTable } from '#process';
+import { electionSettings, processSettings, type Setting, type SettingsTable } from '#process';
 import { components } from '../../../components';
+import { electionDefaults } from './election-defaults';
 import { serverOptions } from './server-options';
 
 /** The keys at the top of `cluster.yaml`. */
@@ -173,7 +174,9 @@ export const keys: ReadonlyMap<string, Key> = new Map(
         .filter(([name, { isWiring }]) => !isWiring && !Object.values(variables).includes(name))
         .map(([name, declared]): Key => {
           const path = `components.${component}.${name}`;
-          const setting = path in ownDefaults ? { ...declared, ...ownDefaults[path] } : declared;
+          const timing = name in electionSettings ? electionDefaults(component)[name] : undefined;
+          const own = timing === undefined ? ownDefaults[path] : { default: timing };
+          const setting = own === undefined ? declared : { ...declared, ...own };
           return { path, name, component, setting, flag: flags[path], variable: name };
         }),
     ),

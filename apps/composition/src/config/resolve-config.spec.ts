@@ -113,6 +113,12 @@ test.each([
     'components:\n  gateway:\n    AUDIT_LOG_PATH: ${HOME}/a.log',
     ':3: components.gateway.AUDIT_LOG_PATH has a variable',
   ],
+  [
+    'components:\n  scheduler:\n    RENEW_DEADLINE: 12s',
+    'scheduler: RENEW_DEADLINE (12s) must be less than LEASE_DURATION (10s)',
+  ],
+  ['virtualAddressLeaseDuration: 1s', /must be less than virtualAddressLeaseDuration.*\n +see .*:1: /],
+  ['virtualAddressRetryPeriod: 0s', 'must be at least 100ms'],
   ['nodes: *many', 'invalid YAML'],
 ])('refuses %j', async (text, problem) => {
   await expect(resolve({ config: file(text) })).rejects.toThrow(problem);

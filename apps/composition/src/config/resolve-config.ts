@@ -3,7 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { configHeader, type DataDirectory } from '#cluster';
 import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
-import { SettingsError } from '#process';
+import { electionSettings, SettingsError } from '#process';
 import { UserError } from '#terminal';
 import { components } from '../../../components';
 import { checkConfig } from './check-config';
@@ -70,7 +70,8 @@ export async function resolveConfig(
   for (const key of keys.values()) {
     const { variable = '', path } = key;
     const text = env[variable];
-    if (text && (commonNames.test(variable) || wiring.has(variable)))
+    if (text && variable in electionSettings) notes.set(variable, 'it is for separate processes');
+    else if (text && (commonNames.test(variable) || wiring.has(variable)))
       notes.set(variable, `set ${path} in cluster.yaml instead`);
     else if (text) values.set(path, valueOf(key, text, variable, process.cwd()));
     const flagged = flagValue(key, flags);
@@ -134,10 +135,7 @@ function parseStored(text: string, path: string): ConfigFile {
 function flagValue(key: Key, flags: ConfigFlags): Value | undefined {
   const { flag = serverFlags[key.path] ?? '' } = key;
   const given = flags[flag.slice(2).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())] as
-    | string
-    | number
-    | boolean
-    | undefined;
+    string | number | boolean | undefined;
   if (given === undefined) return undefined;
   return given === '' ? { key, text: '', source: flag } : valueOf(key, String(given), flag, process.cwd());
 }

@@ -14,4 +14,25 @@ export const serverOptions = {
     optional: true,
     help: "nestor server: an unused address in the servers' network, at which a healthy server offers the API and the ingress",
   },
+  virtualAddressLeaseDuration: {
+    kind: 'duration',
+    default: '3s',
+    help: "nestor server: how long the other servers wait after the holder's last renewal before one takes the virtual address",
+  },
+  virtualAddressRenewDeadline: {
+    kind: 'duration',
+    default: '2s',
+    help: 'nestor server: after this long without a renewal, the holder keeps the virtual address only while no other machine has it',
+  },
+  virtualAddressRetryPeriod: {
+    kind: 'duration',
+    default: '400ms',
+    help: 'nestor server: time between attempts to acquire or renew the Lease of the virtual address',
+  },
+  storeReserve: {
+    kind: 'integer',
+    bounds: [8, 2 ** 20],
+    default: '256',
+    help: 'nestor server: space that is kept for writes of the store on a full disk, in MiB; at most 5 % of the disk',
+  },
 } as const satisfies SettingsTable;

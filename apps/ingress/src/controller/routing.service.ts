@@ -16,6 +16,7 @@ import {
   InjectDependencies,
   type Informer,
 } from '#controller';
+import type { UnreachablePeers } from '#host-network';
 import { type DeepReadonly, keyOf, type KubernetesObject, type Timer } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { createCa } from '#pki';
@@ -32,6 +33,7 @@ import { httpPort, httpsPort } from '../rules/ports';
 import { type FailedPorts, type Limits, type PortName, type RoutingTable } from '../table/routing-table';
 import { type AnyDataPlane, createDataPlane } from './create-data-plane';
 import { GatewayApi } from './gateway-api';
+import { avoiding, podPorts } from './lost-pods';
 import { NamedObjects } from './named-objects';
 
 /** Changes that arrive together lead to one table. */
@@ -75,6 +77,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private onStatus: (key: string) => void = () => undefined;
   private openPorts: readonly OpenPort[] = [];
   private onPorts: (ports: readonly OpenPort[]) => void = () => undefined;
+  private unreachable: UnreachablePeers | undefined;
   private timer: Timer | undefined;
   private refreshTimer: Timer | undefined;
   private updating: Promise<void> | undefined;
@@ -159,6 +162,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     config.onListening?.({ httpPort: actualHttp, httpsPort: actualHttps });
     this.reportPorts(nothing);
     this.follow();
+    if (config.avoidsLostPods) await this.findLostPods();
   }
 
   async onApplicationShutdown(): Promise<void> {
@@ -167,6 +171,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     for (const remove of this.removals) remove();
     this.timer?.cancel();
     this.refreshTimer?.cancel();
+    this.unreachable?.stop();
     await this.updating;
     await this.gateways.stop();
     await this.plane?.stop();
@@ -184,6 +189,17 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     this.watch(this.services, (service) => ifUsed(keyOf(service)));
     this.watch(this.slices, (slice) => ifUsed(serviceOf(slice)));
     this.refreshTimer = this.dependencies.clock.setTimer(refreshMs, () => this.refresh());
+  }
+
+  private async findLostPods(): Promise<void> {
+    const { clock, logger } = this.dependencies;
+    const peers = (): Map<string, number> => {
+      const used = [...(this.rules?.services ?? []), ...(this.gatewayRules?.services ?? [])];
+      return new Map(used.flatMap((key) => this.slices.lister.byIndex(bySlice, key)).flatMap(podPorts));
+    };
+    const onChange = (): void => this.schedule(collectMs);
+    const { UnreachablePeers } = await import('#host-network');
+    this.unreachable = new UnreachablePeers({ revision: () => this.slices.revision(), peers, onChange, clock, logger });
   }
 
   private watch<T extends KubernetesObject>(informer: Informer<T>, onChange: (object: DeepReadonly<T>) => void): void {
@@ -296,7 +312,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     service: (namespace, name) => this.services.lister.get(namespace, name),
     slices: (namespace, service) => {
       const slices = this.slices.lister.byIndex(bySlice, `${namespace}/${service}`);
-      return this.config.reachesPods ? slices : slices.map(withoutPods);
+      return this.config.reachesPods ? avoiding(slices, this.unreachable?.addresses) : slices.map(withoutPods);
     },
     secret: (namespace, name) => this.secrets.get(namespace, name),
     configMap: (namespace, name) => this.configMaps.get(namespace, name),

@@ -8,18 +8,13 @@ import {
   serverPorts,
   storeUrl,
 } from '#cluster';
-import { electionSettings, processSettings } from '#process';
+import { processSettings } from '#process';
 import { components, electedComponents } from '../../../components';
+import { electionDefaults } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
 import { type ProcessCommand } from './supervised-process';
 
 type Variables = Readonly<Record<string, string>>;
-
-/** Another server's controllers work within 15 s. A controller with its own timings needs its own election. */
-function electionDefaults(given: Variables): Variables {
-  const hasOwnTimings = Object.keys(electionSettings).some((setting) => setting in given);
-  return { LEASE_DURATION: '10s', RENEW_DEADLINE: '7s', SHARED_ELECTION: String(!hasOwnTimings) };
-}
 
 /** The command that starts one of a server's processes. @param servers all servers, this one first */
 export function commandOf(
@@ -39,8 +34,8 @@ export function commandOf(
   const wiring = wiringOf(server, servers);
   const variables = names.flatMap((component) => {
     const prefix = component.toUpperCase().replaceAll('-', '_');
-    const given = { ...wiring[component], ...config.environmentOf(component) };
-    const own = { ...(name === 'controllers' && component !== 'dns' ? electionDefaults(given) : {}), ...given };
+    const given = config.environmentOf(component);
+    const own = { ...electionDefaults(component, given), ...wiring[component], ...given };
     return Object.entries(own).map(([setting, text]) => [`${prefix}__${setting}`, text] as const);
   });
   return {
@@ -110,8 +105,6 @@ function wiringOf(
       NATS_URL: `tls://${address}:${serverPorts.nats}`,
       SERVERS_FILE: directory.serversFile,
     },
-    // When its leader fails with a machine, the next one still has to wait ten seconds for that machine's heartbeat.
-    'node-controller': { LEASE_DURATION: '6s', RENEW_DEADLINE: '4s', RETRY_PERIOD: '1s' },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
     logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },
@@ -120,12 +113,14 @@ function wiringOf(
       NODE_IP: address,
       DATA_DIR: directory.root,
       RUNTIME: self.runtime,
+      RUNS_ON_SERVER: 'true',
       // As in `nestor up`, whose clusters may have images that no registry has.
       PREFER_LOCAL_IMAGES: 'true',
       LISTEN_ADDRESS: `0.0.0.0:${serverPorts.nodeAgent}`,
     },
     ingress: {
       INGRESS_ADDRESSES: config.options.virtualAddress ?? address,
+      AVOIDS_LOST_PODS: String(self.runtime !== 'fake'),
       REACHES_PODS: String(self.runtime !== 'fake'),
     },
     dashboard: { LISTEN_ADDRESS: '127.0.0.1:8443' },

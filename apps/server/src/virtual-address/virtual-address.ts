@@ -1,33 +1,37 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { createHttpClient } from '#client';
+import { type ClosableObjectClient, createHttpClient } from '#client';
 import { gatewayTls } from '#cluster';
-import { leaseElector } from '#controller';
-import { announcedAddresses, createRunCommand } from '#host-network';
-import { errorMessage, jsonEquals, systemClock as clock } from '#machinery';
+import { announcedAddresses, createRunCommand, tryConnect } from '#host-network';
+import { errorMessage, jsonEquals, systemClock as clock, untilNextPeriod } from '#machinery';
 import { type Logger } from '#telemetry';
+import { virtualAddressTimingProblems } from '../../../composition';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
 import { checkHealth } from '../processes/process-group';
 import { virtualAddressProblem } from './address-checks';
+import { AddressHolder } from './address-holder';
+import { AddressLease } from './address-lease';
 
-/** The address moves within five seconds. The holder gives it up a second before another server may take it. */
-const election = { leaseDurationMs: 3_000, renewDeadlineMs: 2_000, retryPeriodMs: 400 };
 const REFRESH_MS = 1_000;
-/** How long the kernel keeps the address for a supervisor that hangs. */
-const LIFETIME_SECONDS = 5;
+/** The kernel keeps the address of a supervisor that hangs for this much longer than the Lease lasts. */
+const EXTRA_LIFETIME_SECONDS = 2;
 const CHECK_MS = 1_000;
-/** How long a server that has failed to take the address leaves it to the others. */
+/** How long a server that has failed to take the address leaves the Lease to the others. */
 const BACKOFF_MS = 5_000;
 
 /**
- * Holds the virtual address while this server has the Lease `kube-system/virtual-address`. It renews the Lease through its own gateway,
- * so it loses the address when that gateway fails or is cut off from the store's majority.
+ * Takes the virtual address when this server gets the Lease `kube-system/virtual-address`, and keeps it until another server has it. It
+ * renews the Lease through its own gateway. The election and the address have separate loops, so that a slow API cannot delay the address.
  */
 @Injectable()
 export class VirtualAddress implements OnApplicationBootstrap {
-  private isHeld = false;
-  /** The last failure, until the next attempt. */
-  private problem: string | undefined;
+  private holder: AddressHolder | undefined;
+  private client: ClosableObjectClient | undefined;
+  private isIngressReady = false;
+  private settingsProblem: string | undefined;
+  private failure = { message: '', until: -Infinity };
+  /** Ends the pause of `hold`. */
+  private wake = new AbortController();
 
   constructor(
     private readonly local: LocalServer,
@@ -36,98 +40,115 @@ export class VirtualAddress implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    const address = this.local.config.options.virtualAddress;
+    const { config, self } = this.local;
+    const address = config.options.virtualAddress;
     if (address === undefined) return;
-    this.problem = virtualAddressProblem(address, this.local.self.address);
-    if (this.problem === undefined) this.lifetime.track(this.run(address));
+    this.settingsProblem = virtualAddressProblem(address, self.address) ?? virtualAddressTimingProblems(config)[0];
+    if (this.settingsProblem === undefined) this.lifetime.track(this.run(address));
   }
 
   status(): StatusSection {
     const { self, config } = this.local;
+    const holds = `${self.name} holds the virtual address ${config.options.virtualAddress}`;
+    const state = this.holder?.state;
+    const problem = this.isBackingOff() ? this.failure.message : this.settingsProblem;
     return {
-      lines: this.isHeld ? [`${self.name} holds the virtual address ${config.options.virtualAddress}`] : [],
-      problems: this.problem === undefined ? [] : [this.problem],
+      lines: state === 'leased' ? [holds] : state === 'kept' ? [`${holds}, without its Lease`] : [],
+      problems: problem === undefined ? [] : [problem],
     };
   }
 
   /** Resolves when the supervisor stops, after it has released the address and the Lease. */
   private async run(address: string): Promise<void> {
-    const { signal } = this.lifetime;
+    const { self, cluster, config } = this.local;
+    const { options } = config;
     const { logger } = this;
-    while (!signal.aborted) {
-      try {
-        if (await this.isServing()) await this.compete(address);
-        else await this.lifetime.pause(CHECK_MS);
-      } catch (error) {
-        logger.error({ err: error }, 'cannot hold the virtual address');
-        this.problem = `cannot hold the virtual address ${address}: ${errorMessage(error)}`;
-        await this.lifetime.pause(BACKOFF_MS);
-        this.problem = undefined;
-      }
-    }
-  }
-
-  /** Returns when the ingress fails or the certificates change. */
-  private async compete(address: string): Promise<void> {
-    const { directory, self, config } = this.local;
-    const { signal } = this.lifetime;
-    const { logger } = this;
-    const tls = gatewayTls(directory, 'kubelet-client');
-    const client = createHttpClient({
-      server: `https://${self.address}:${config.options.port}`,
-      ca: tls.caPem,
-      cert: tls.certificatePem,
-      key: tls.keyPem,
-      deadlineMs: election.renewDeadlineMs,
-      userAgent: 'nestor-server/v1.36.2',
-      clock,
-      random: Math.random,
-    });
-    const lease = { namespace: 'kube-system', name: 'virtual-address' };
-    const elector = leaseElector({
-      ...election,
-      client,
-      lease,
+    const lease = new AddressLease({
       identity: self.name,
+      leaseDurationMs: options.virtualAddressLeaseDuration,
+      renewDeadlineMs: options.virtualAddressRenewDeadline,
+      retryPeriodMs: options.virtualAddressRetryPeriod,
+      isAddressServed: async (timeoutMs) => (await tryConnect(address, options.port, timeoutMs)) === 'accepted',
       clock,
-      random: Math.random,
-      logger,
     });
-    const ended = new AbortController();
-    const until = AbortSignal.any([signal, ended.signal]);
-    const watch = async (): Promise<void> => {
-      do await this.lifetime.pause(CHECK_MS, until);
-      while (!until.aborted && jsonEquals(tls, gatewayTls(directory, 'kubelet-client')) && (await this.isServing()));
-    };
+    const network = await announcedAddresses({ cluster: cluster.name, run: createRunCommand(), logger });
+    const seconds = Math.ceil(options.virtualAddressLeaseDuration / 1000) + EXTRA_LIFETIME_SECONDS;
+    this.holder = new AddressHolder(address, seconds, lease, network);
+    await Promise.all([this.followServer(), this.elect(lease), this.hold(this.holder)]);
     try {
-      await Promise.race([elector.run((term) => this.hold(address, term)), watch()]);
+      await network.giveBack(address);
+      if (this.client !== undefined)
+        await lease.release(this.client).catch((error: unknown) => logger.warn({ err: error }, 'lease not released'));
     } finally {
-      ended.abort();
-      await elector.stop();
-      await client.close();
+      await this.client?.close();
     }
   }
 
-  private async hold(address: string, term: AbortSignal): Promise<void> {
-    const { cluster } = this.local;
-    const { logger } = this;
-    const addresses = await announcedAddresses({ cluster: cluster.name, run: createRunCommand(), logger });
-    try {
-      for (let isOnTime = true; !term.aborted;) {
-        // After a suspension the elector must first find out whether the term has ended.
-        if (isOnTime) await addresses.borrow(address, LIFETIME_SECONDS);
-        this.isHeld = true;
-        const before = clock.monotonic();
-        await this.lifetime.pause(REFRESH_MS, term);
-        isOnTime = clock.monotonic() - before < election.leaseDurationMs;
+  /** Follows the health of the ingress, and replaces the API client when the certificates change. */
+  private async followServer(): Promise<void> {
+    const { directory, self, config } = this.local;
+    for (let loaded; !this.lifetime.signal.aborted; await this.lifetime.pause(CHECK_MS)) {
+      try {
+        this.isIngressReady = !config.options.ingress || (await checkHealth('ingress')) === undefined;
+        const tls = gatewayTls(directory, 'kubelet-client');
+        if (jsonEquals(tls, loaded)) continue;
+        const previous = this.client;
+        this.client = createHttpClient({
+          server: `https://${self.address}:${config.options.port}`,
+          ca: tls.caPem,
+          cert: tls.certificatePem,
+          key: tls.keyPem,
+          deadlineMs: config.options.virtualAddressRenewDeadline,
+          userAgent: 'nestor-server/v1.36.2',
+          clock,
+          random: Math.random,
+        });
+        loaded = tls;
+        await previous?.close();
+      } catch (error) {
+        this.fail(error);
       }
-    } finally {
-      this.isHeld = false;
-      await addresses.giveBack(address);
     }
   }
 
-  private async isServing(): Promise<boolean> {
-    return !this.local.config.options.ingress || (await checkHealth('ingress')) === undefined;
+  private async elect(lease: AddressLease): Promise<void> {
+    const periodMs = this.local.config.options.virtualAddressRetryPeriod;
+    while (!this.lifetime.signal.aborted) {
+      const { client } = this;
+      if (client !== undefined) {
+        const attempt = this.isIngressReady && !this.isBackingOff() ? lease.compete(client) : lease.release(client);
+        // The status reports an API that is down.
+        await attempt.catch((error: unknown) => this.logger.debug({ err: error }, 'lease not acquired or renewed'));
+      }
+      if (lease.isHeld !== (this.holder?.state === 'leased')) this.wake.abort();
+      // A standby reads the Lease shortly after each renewal.
+      await this.lifetime.pause(untilNextPeriod(clock, periodMs, lease.isHeld ? 0 : periodMs / 4));
+    }
+  }
+
+  private async hold(holder: AddressHolder): Promise<void> {
+    const { signal } = this.lifetime;
+    signal.addEventListener('abort', () => this.wake.abort(), { once: true });
+    while (!signal.aborted) {
+      this.wake = new AbortController();
+      const from = holder.state;
+      await holder.refresh().catch((error: unknown) => this.fail(error));
+      const to = holder.state;
+      if (to !== from)
+        this.logger[to === 'leased' ? 'info' : 'warn']({ from, to }, 'the state of the virtual address has changed');
+      // The random pause decides which of two servers without the Lease keeps the address.
+      const pauseMs = to === 'leased' || to === 'standby' ? REFRESH_MS : REFRESH_MS * Math.random();
+      await this.lifetime.pause(pauseMs, this.wake.signal);
+    }
+  }
+
+  private fail(error: unknown): void {
+    const message = `cannot hold the virtual address ${this.local.config.options.virtualAddress}: ${errorMessage(error)}`;
+    if (!this.isBackingOff()) this.logger.error({ err: error }, message);
+    this.failure = { message, until: clock.monotonic() + BACKOFF_MS };
+  }
+
+  private isBackingOff(): boolean {
+    return clock.monotonic() < this.failure.until;
   }
 }

@@ -1,6 +1,6 @@
-import { type EndpointSlice, type Node, resources, type Service, type ServiceCIDR } from '#api';
+import { type Endpoint, type EndpointSlice, type Node, resources, type Service, type ServiceCIDR } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
-import { type Clock, type Timer, errorMessage } from '#machinery';
+import { type Clock, type DeepReadonly, type Timer, errorMessage } from '#machinery';
 import {
   announcedAddresses,
   computeServiceRules,
@@ -17,6 +17,7 @@ import {
   udpFrontends,
 } from '#network';
 import { type Logger, type Registry, type RunningComponent } from '#telemetry';
+import { UnreachablePeers } from '../host/unreachable-peers';
 import { HealthCheckPorts } from './health-check-ports';
 import { type HostNetwork } from './host-network';
 import { type Ipv6Rules } from './ipv6/ipv6-rules';
@@ -39,6 +40,8 @@ export interface ServiceProxyConfig {
   readonly forwarderAddresses?: readonly string[];
   /** Whether the userspace forwarder also serves cluster IPs, which must be local addresses of this host. Default false. */
   readonly forwardsClusterIps?: boolean;
+  /** A TCP port that is open between all machines. If given, Services avoid machines that are silent at it while the control plane is down. */
+  readonly peerPort?: number;
 }
 
 export interface ServiceProxyDependencies {
@@ -127,6 +130,7 @@ class NodeServiceProxy implements ServiceProxy {
   private readonly removals: (() => void)[];
   /** UIDs of pods that are about to be stopped and are still in a slice. */
   private readonly withdrawn = new Set<string>();
+  private readonly unreachable: UnreachablePeers | undefined;
   /** Number of requested passes. A pass covers all requests made before it started. */
   private requested = 0;
   private completed = 0;
@@ -183,6 +187,23 @@ class NodeServiceProxy implements ServiceProxy {
       `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}`,
     ]);
     const onChange = (): void => this.request();
+    const { peerPort } = config;
+    if (peerPort !== undefined) {
+      const peers = () =>
+        new Map(
+          this.nodes.lister
+            .list()
+            .flatMap((node) => internalIp(node) ?? [])
+            .map((ip) => [ip, peerPort]),
+        );
+      this.unreachable = new UnreachablePeers({
+        revision: () => this.slices.revision(),
+        peers,
+        onChange,
+        clock,
+        logger,
+      });
+    }
     this.removals = [
       this.services.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange }),
       this.slices.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange }),
@@ -252,6 +273,7 @@ class NodeServiceProxy implements ServiceProxy {
     for (const remove of this.removals.splice(0)) remove();
     this.timer?.cancel();
     this.recheck?.cancel();
+    this.unreachable?.stop();
     this.forwarder.stop();
     this.healthPorts.stop();
     this.deps.nodePorts?.close();
@@ -341,10 +363,17 @@ class NodeServiceProxy implements ServiceProxy {
         this.config.nodeNames.flatMap((name) => this.nodes.lister.get('', name)?.metadata?.labels?.[ZONE] ?? []),
       ),
       // Without it, unchanged Services need not be searched for such endpoints.
-      ...(this.withdrawn.size === 0
+      ...(this.withdrawn.size === 0 && !this.unreachable?.addresses.size
         ? {}
-        : { isWithdrawn: ({ targetRef }) => targetRef?.uid !== undefined && this.withdrawn.has(targetRef.uid) }),
+        : { isWithdrawn: (endpoint) => this.isWithdrawn(endpoint) }),
     };
+  }
+
+  private isWithdrawn({ targetRef, nodeName, addresses }: DeepReadonly<Endpoint>): boolean {
+    if (this.withdrawn.has(targetRef?.uid ?? '')) return true;
+    // The endpoints of DNS and of the API name no node, and have the address of their server.
+    const machine = nodeName === undefined ? addresses[0] : internalIp(this.nodes.lister.get('', nodeName));
+    return this.unreachable?.addresses.has(machine ?? '') === true;
   }
 
   /** Resolves to the rules for IPv6. Without such addresses there are none. */
@@ -453,4 +482,8 @@ class NodeServiceProxy implements ServiceProxy {
     this.waiters = this.waiters.filter(({ request }) => request > completed);
     for (const { resolve } of done) resolve();
   }
+}
+
+function internalIp(node: DeepReadonly<Node> | undefined): string | undefined {
+  return node?.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
 }

@@ -7,6 +7,7 @@ import { type RunCommand } from '../../host/command';
 /** Marks our routes. Numbers above 4 are free for administrators; the overlay has 78. */
 const ADDRESS_ROUTE_PROTOCOL = 79;
 const program = path.join(__dirname, 'announce-addresses.pl');
+const probeProgram = path.join(__dirname, 'probe-address.pl');
 const inLocalTable = ['table', 'local', 'proto', String(ADDRESS_ROUTE_PROTOCOL)];
 
 interface Route {
@@ -23,6 +24,7 @@ interface Proxy {
 interface Interface {
   readonly ifname: string;
   readonly address?: string;
+  readonly flags?: readonly string[];
   readonly link_type: string;
   readonly addr_info: readonly { readonly local?: string; readonly prefixlen?: number }[];
 }
@@ -69,13 +71,12 @@ export class AnnouncedAddresses {
   }
 
   /**
-   * Owns and announces an IPv4 address until the next call, for `seconds` at most. The kernel then removes it, also if this process hangs or
+   * Owns an IPv4 address until the next call, for `seconds` at most. The kernel then removes it, also if this process hangs or
    * was killed. IPv4 routes cannot expire, so it is an address of the loopback device.
    */
   async borrow(address: string, seconds: number): Promise<void> {
     const lifetime = ['valid_lft', String(seconds), 'preferred_lft', String(seconds)];
     await this.must(['ip', 'address', 'replace', `${address}/32`, 'dev', 'lo', 'scope', 'host', ...lifetime]);
-    await this.announce([address]);
   }
 
   /** Ends `borrow` at once. Does nothing if the address has expired. */
@@ -83,12 +84,21 @@ export class AnnouncedAddresses {
     await this.must(['ip', 'address', 'flush', 'dev', 'lo', 'to', `${address}/32`]);
   }
 
-  private async announce(addresses: readonly string[]): Promise<void> {
+  /** Asks by ARP whether another machine has an IPv4 address. Takes 200 ms if none does. */
+  async probe(address: string): Promise<'taken' | 'free' | 'no link'> {
+    const interfaces = await this.json<Interface>(['ip', '-json', 'address', 'show', 'up']);
+    const link = interfaces.find((one) => reaches(one, address) && !one.flags?.includes('NO-CARRIER'));
+    if (link === undefined) return 'no link';
+    const own = interfaces.flatMap((one) => one.address ?? []);
+    const other = await this.must(['perl', probeProgram, link.ifname, link.address ?? '', bytesOf(address), ...own]);
+    return other === '' ? 'free' : 'taken';
+  }
+
+  /** Tells the machines of the network that this host has the addresses. */
+  async announce(addresses: readonly string[]): Promise<void> {
     const interfaces = await this.json<Interface>(['ip', '-json', 'address', 'show', 'up']);
     const places = addresses.flatMap((address) =>
-      interfaces
-        .filter(({ link_type: type, addr_info: own }) => type === 'ether' && own.some((one) => contains(one, address)))
-        .map(({ ifname, address: mac }) => ({ ifname, mac, address })),
+      interfaces.filter((one) => reaches(one, address)).map(({ ifname, address: mac }) => ({ ifname, mac, address })),
     );
     for (const { ifname, address } of places) if (isIpv6(address)) await this.proxy(address, ifname);
     const lines = places.map(({ ifname, mac, address }) => `${ifname} ${mac} ${bytesOf(address)}\n`);
@@ -130,6 +140,10 @@ function isIpv6(address: string): boolean {
 /** In hexadecimal. */
 function bytesOf(address: string): string {
   return Buffer.from(ipBytes(address) ?? []).toString('hex');
+}
+
+function reaches({ link_type: type, addr_info: own }: Interface, address: string): boolean {
+  return type === 'ether' && own.some((one) => contains(one, address));
 }
 
 function contains({ local, prefixlen }: Interface['addr_info'][number], address: string): boolean {
