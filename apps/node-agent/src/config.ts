@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { defaultGarbagePolicy, type GarbagePolicy } from '#images';
+import { type Reservation } from './node/reserved';
 import { type EvictionPolicy } from './node/thresholds';
 
 /** Configuration of one node agent. */
@@ -29,6 +30,10 @@ export interface NodeAgentConfig {
   readonly hostRoot?: string;
   /** Overrides measured capacity: `cpu`, `memory`, `ephemeral-storage`, `pods`, extended resources. */
   readonly capacity?: Readonly<Record<string, string>>;
+  /** Absent: pods may use the whole machine. */
+  readonly reserved?: Reservation;
+  /** Processes and threads of each pod. Absent: no limit. */
+  readonly podPidsLimit?: number;
   /** Server for logs, exec, port-forward and statistics. Absent: the agent has no server. */
   readonly server?: {
     /** 0: any free port. */

@@ -15,6 +15,7 @@ import { NodeMetrics } from './metrics/node-metrics';
 import { UsageReporter } from './metrics/usage-reporter';
 import { LocalNode } from './node/local-node';
 import { NodeReporter } from './node/node-reporter';
+import { AllocatableEnforcer } from './pods/eviction/allocatable-enforcer';
 import { PressureEvictor } from './pods/eviction/pressure-evictor';
 import { StorageEvictor } from './pods/eviction/storage-evictor';
 import { NodeWatcher } from './pods/node-watcher';
@@ -59,13 +60,14 @@ export class NodeAgent {
     drivers: CsiDrivers,
     storageEvictor: StorageEvictor,
     pressureEvictor: PressureEvictor,
+    allocatable: AllocatableEnforcer,
     server: NodeServer,
     watcher: NodeWatcher,
     deletedVolumes: DeletedVolumes,
   ) {
     this.stages = [
       [{ onModuleDestroy: () => runtime.close() }],
-      [node, statuses, probes, metrics],
+      [node, statuses, probes, metrics, allocatable],
       [reporter],
       [images, usage, logs, shipper],
       // A pod worker may wait for a CSI driver, and an evictor for a pod worker.

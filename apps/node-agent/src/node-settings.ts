@@ -3,6 +3,7 @@ import { canonicalQuantity } from '#machinery';
 import { type Settings, SettingsError, type SettingsTable } from '#process';
 import { type NodeAgentConfig } from './config';
 import { pullSettings } from './images/pull-settings';
+import { type MachineRole, readReservation, reservedSettings } from './node/reserved';
 import { evictionPolicyOf, evictionSettings } from './node/thresholds';
 import { sysctlSettings } from './pods/worker/sysctls';
 
@@ -20,6 +21,7 @@ export const nodeSettings = {
     absent: "the machine's",
     help: 'memory that each node offers to pods: 16Gi',
   },
+  ...reservedSettings,
   ...pullSettings,
   IMAGE_GC_HIGH_THRESHOLD: {
     kind: 'integer',
@@ -41,9 +43,15 @@ type NodeSettings = Settings<typeof nodeSettings>;
 /** @throws SettingsError if the settings contradict each other */
 export function nodeConfigOf(
   settings: NodeSettings,
-): Pick<NodeAgentConfig, 'capacity' | 'imageGarbage' | 'prefersLocalImages' | 'eviction' | 'allowedUnsafeSysctls'> {
+  role?: MachineRole,
+): Pick<
+  NodeAgentConfig,
+  'capacity' | 'reserved' | 'podPidsLimit' | 'imageGarbage' | 'prefersLocalImages' | 'eviction' | 'allowedUnsafeSysctls'
+> {
   return {
     capacity: capacityOf(settings),
+    reserved: readReservation(settings, role),
+    podPidsLimit: settings.POD_MAX_PIDS,
     imageGarbage: garbagePolicyOf(settings),
     prefersLocalImages: settings.PREFER_LOCAL_IMAGES,
     eviction: evictionPolicyOf(settings),

@@ -93,6 +93,7 @@ function sharedConfig(
   if (settings.SHUTDOWN_GRACE_PERIOD_CRITICAL_PODS > settings.SHUTDOWN_GRACE_PERIOD) {
     throw new SettingsError(['SHUTDOWN_GRACE_PERIOD_CRITICAL_PODS must be at most SHUTDOWN_GRACE_PERIOD.']);
   }
+  const role = settings.RUNS_ON_SERVER ? 'server' : isOfServers ? 'worker' : undefined;
   const hasIpv6 = settings.CLUSTER_CIDR.length > 1;
   return {
     dataDir: settings.DATA_DIR,
@@ -102,7 +103,7 @@ function sharedConfig(
     clusterDomain: settings.CLUSTER_DOMAIN,
     usesHostFilesystem: hasRealPods,
     reachesPods: hasRealPods,
-    ...nodeConfigOf(settings),
+    ...nodeConfigOf(settings, hasRealPods ? role : undefined),
     leaseDurationSeconds: settings.NODE_LEASE_DURATION_SECONDS ?? (isOfServers ? 10 : undefined),
     hostRoot: settings.HOST_ROOT,
     logBufferBytes: settings.LOGS_BUFFER * 2 ** 20,

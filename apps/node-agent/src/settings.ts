@@ -73,6 +73,11 @@ export const settings = {
       default: '/var/lib/nestor',
       help: "directory of the pods' files; must have the same path on the container engine's host",
     },
+    RUNS_ON_SERVER: {
+      kind: 'bool',
+      default: 'false',
+      help: 'whether the machine also runs the control plane, which raises the default of KUBE_RESERVED',
+    },
     CLUSTER_NAME: {
       kind: 'string',
       default: 'nestor',

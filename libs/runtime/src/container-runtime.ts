@@ -256,6 +256,22 @@ export interface PodCgroups {
   remove(podUid: string): Promise<void>;
 }
 
+/** `Infinity` removes a limit. */
+export interface AllocatableLimits {
+  readonly cpuShares: number;
+  readonly pids: number;
+  /** Absent: the limit stays as it is. The kernel may kill containers to get below a new limit. */
+  readonly memoryBytes?: number;
+}
+
+/** The cgroup that contains all pods, as the kubelet's `kubepods`. */
+export interface AllocatableCgroup {
+  /** Skips the limits of controllers that this process cannot use. */
+  limit(limits: AllocatableLimits): Promise<void>;
+  /** The usage excludes caches that the kernel can reclaim. Undefined if the cgroup does not exist. */
+  memory(): Promise<{ readonly usedBytes: number; readonly limitBytes: number } | undefined>;
+}
+
 /**
  * The container runtime interface, with the verbs of CRI. Calls are idempotent where CRI says so: stopping or removing something
  * that does not exist succeeds. State that outlives the agent is in the runtime's labels. Methods reject with `RuntimeError`;
@@ -265,6 +281,8 @@ export interface ContainerRuntime {
   info(): Promise<RuntimeInfo>;
   /** Absent if pods are simulated. */
   readonly podCgroups?: PodCgroups;
+  /** Absent if pods are simulated. */
+  readonly allocatableCgroup?: AllocatableCgroup;
 
   runSandbox(config: SandboxConfig): Promise<SandboxStatus>;
   /** Kills the sandbox's running containers and releases its network. */

@@ -60,7 +60,7 @@ export class ContainerConfigurator {
       allocatable: node.allocatable,
       fromFile: async (reference) => filesystem && valueFromFile(reference, volumes, this.logger),
     });
-    return containerConfigOf(pod, container, {
+    const config = containerConfigOf(pod, container, {
       attempt,
       round,
       image,
@@ -70,6 +70,9 @@ export class ContainerConfigurator {
       memoryCapacity: node.memoryCapacity,
       seccompRoot: path.join(this.config.dataDir, 'seccomp'),
     });
+    // Each container has the pod's limit too, because pods have no cgroup with Docker's systemd driver.
+    const { podPidsLimit: pidsLimit } = this.config;
+    return pidsLimit === undefined ? config : { ...config, resources: { ...config.resources, pidsLimit } };
   }
 
   private async mountsOf(sources: ContainerSources, env: ContainerConfig['env']): Promise<readonly Mount[]> {

@@ -93,7 +93,7 @@ export function extendedResources(node: DeepReadonly<Node> | undefined): Record<
   return Object.fromEntries(Object.entries(node?.status?.capacity ?? {}).filter(([name]) => isExtended(name)));
 }
 
-/** Capacity minus a margin that keeps the node from running full. */
+/** Capacity minus the reserved resources and a margin for eviction. A configured capacity is offered to pods in full. */
 export function nodeAllocatable(
   config: NodeAgentConfig,
   capacity: Readonly<Record<string, string>>,
@@ -106,6 +106,13 @@ export function nodeAllocatable(
   if (config.capacity?.['ephemeral-storage'] === undefined) {
     const { nanos } = parseQuantity(allocatable['ephemeral-storage'] ?? '0');
     allocatable['ephemeral-storage'] = String((nanos * 9n) / 10n / 1_000_000_000n);
+  }
+  for (const name of ['cpu', 'memory', 'ephemeral-storage'] as const) {
+    const reserved = config.reserved?.[name];
+    if (!reserved || config.capacity?.[name] !== undefined) continue;
+    const amount = parseQuantity(reserved.toFixed(name === 'cpu' ? 3 : 0));
+    const left = subtractQuantities(parseQuantity(allocatable[name] ?? '0'), amount);
+    allocatable[name] = left.nanos > 0n ? formatQuantity(left) : '0';
   }
   return allocatable;
 }

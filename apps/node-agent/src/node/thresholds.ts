@@ -142,7 +142,7 @@ function isSignal(name: string): name is Signal {
   return Object.hasOwn(signals, name);
 }
 
-function parseAmount(text: string): Amount | undefined {
+export function parseAmount(text: string): Amount | undefined {
   if (/^\d+(\.\d+)?%$/.test(text)) return parseFloat(text) <= 100 ? { percent: parseFloat(text) } : undefined;
   try {
     return /^\d/.test(text) ? { quantity: quantityToNumber(parseQuantity(text)) } : undefined;

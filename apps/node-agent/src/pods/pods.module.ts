@@ -6,6 +6,7 @@ import { MetricsModule } from '../metrics/metrics.module';
 import { NodeModule } from '../node/node.module';
 import { ProbesModule } from '../probes/probes.module';
 import { VolumesModule } from '../volumes/volumes.module';
+import { AllocatableEnforcer } from './eviction/allocatable-enforcer';
 import { PodEvictor } from './eviction/pod-evictor';
 import { PressureEvictor } from './eviction/pressure-evictor';
 import { ResourceMeter } from './eviction/resource-meter';
@@ -43,7 +44,8 @@ import { StatusWriter } from './worker/status-writer';
     StorageEvictor,
     PressureEvictor,
     ResourceMeter,
+    AllocatableEnforcer,
   ],
-  exports: [PodManager, StatusWriter, NodeWatcher, StorageEvictor, PressureEvictor],
+  exports: [PodManager, StatusWriter, NodeWatcher, StorageEvictor, PressureEvictor, AllocatableEnforcer],
 })
 export class PodsModule {}

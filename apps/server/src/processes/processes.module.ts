@@ -1,10 +1,11 @@
 import { Module } from '@nestjs/common';
 import { OptionalServices } from './optional-services';
 import { ProcessGroup } from './process-group';
+import { ServerReserves } from './server-reserves';
 import { Supervisor } from './supervisor';
 
 @Module({
-  providers: [OptionalServices, ProcessGroup, Supervisor],
+  providers: [OptionalServices, ProcessGroup, ServerReserves, Supervisor],
   exports: [OptionalServices, ProcessGroup, Supervisor],
 })
 export class ProcessesModule {}

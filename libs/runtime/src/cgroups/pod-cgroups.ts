@@ -45,7 +45,7 @@ export class HostPodCgroups implements PodCgroups {
 
   async remove(podUid: string): Promise<void> {
     if (!(await this.exists(podUid))) return;
-    // With cgroup v1, the OCI runtime also creates the cgroup under other controllers. Remove cpu and memory last:
+    // With cgroup v1, the OCI runtime also creates the cgroup under other controllers. Remove the limiting ones last:
     // `exists` checks cpu, so a retry after a partial failure still finds the cgroup.
     const limiting = await this.directories(podUid);
     const others = (await cgroupTree(this.groupOf(podUid))).filter((directory) => !limiting.includes(directory));
@@ -69,7 +69,7 @@ export class HostPodCgroups implements PodCgroups {
   /** The directories that hold the pod's limits. Empty if this process may not write to control groups. */
   private async directories(podUid: string): Promise<string[]> {
     const hierarchies = await this.mounted();
-    const limited: readonly LimitingController[] = ['cpu', 'memory'];
+    const limited: readonly LimitingController[] = ['cpu', 'memory', 'pids'];
     const roots =
       hierarchies.version === 2
         ? [hierarchies.mountPoint]

@@ -6,6 +6,7 @@ import { delay, errorMessage } from '#machinery';
 import { ignoreCodes } from '#process/host';
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
+import { HostAllocatableCgroup } from '../cgroups/allocatable-cgroup';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
 import {
   type ConnectionOrigin,
@@ -82,6 +83,7 @@ const infoLifetimeMs = 60_000;
 
 /** Runs pods on a Docker engine. Containers have the dockershim's names and labels. */
 export class DockerRuntime implements ContainerRuntime {
+  readonly allocatableCgroup: HostAllocatableCgroup;
   readonly podCgroups: HostPodCgroups;
   private readonly ports: PodPorts;
   private readonly engine: Engine;
@@ -104,6 +106,7 @@ export class DockerRuntime implements ContainerRuntime {
     this.engine = new Engine(socketPath === undefined ? undefined : { host: `unix://${socketPath}` });
     this.owner = { cluster, node };
     // Pods get no cgroup of their own with the systemd driver: systemd would overwrite limits that it has not set itself.
+    this.allocatableCgroup = new HostAllocatableCgroup(cluster, () => this.cgroupDriver());
     this.podCgroups = new HostPodCgroups(cluster, async () => (await this.cgroupDriver()) === 'cgroupfs');
     this.network = new PodNetwork(this.engine, options, options.logger);
     this.ownNetwork = nodeContainer && new NodeContainerNetwork(this.engine, options, nodeContainer);

@@ -10,6 +10,7 @@ import {
 import { PeriodicTask, Semaphore } from '#machinery';
 import { execBounded } from '../bounded-exec';
 import { limitsOf } from '../cgroups/limits';
+import { HostAllocatableCgroup } from '../cgroups/allocatable-cgroup';
 import { HostPodCgroups } from '../cgroups/pod-cgroups';
 import {
   type ConnectionOrigin,
@@ -63,6 +64,7 @@ const versionMs = 60_000;
  * root.
  */
 export class NativeRuntime implements ContainerRuntime {
+  readonly allocatableCgroup: HostAllocatableCgroup;
   readonly podCgroups: HostPodCgroups;
   private readonly ports: PodPorts;
   private readonly layout: Layout;
@@ -84,6 +86,9 @@ export class NativeRuntime implements ContainerRuntime {
     this.layout = new Layout(options.directory);
     this.ports = new PodPorts(options.clock, options.logger);
     this.hub = new EventHub(options.logger);
+    this.allocatableCgroup = new HostAllocatableCgroup(options.cluster, () =>
+      Promise.resolve(options.rootless === undefined ? 'cgroupfs' : 'none'),
+    );
     this.podCgroups = new HostPodCgroups(options.cluster, () => Promise.resolve(options.rootless === undefined));
   }
 

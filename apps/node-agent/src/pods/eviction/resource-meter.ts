@@ -49,7 +49,10 @@ export class ResourceMeter {
     return {
       ...disks,
       // The kernel's `MemAvailable`. The kubelet counts active page cache as used, which would evict pods during a large build.
-      'memory.available': { available: os.freemem(), capacity: os.totalmem() },
+      'memory.available': {
+        available: Math.min(os.freemem(), await this.memoryLeftForPods()),
+        capacity: os.totalmem(),
+      },
       'pid.available': { available: maxProcesses - processes, capacity: maxProcesses },
     };
   }
@@ -76,6 +79,14 @@ export class ResourceMeter {
       const used = [...containers.values(), ...own.map(ofFiles)].reduce((sum, amount) => sum + amount, 0);
       return { pod, used: running === undefined ? undefined : used, containers };
     });
+  }
+
+  /** The kubelet's signal `allocatableMemory.available`: pods reach the limit of their cgroup before the machine is short of memory. */
+  private async memoryLeftForPods(): Promise<number> {
+    // The runtime may have to ask its engine for the cgroup driver.
+    if (!this.config.reserved?.isEnforced || this.node.runtimeInfo === undefined) return Infinity;
+    const memory = await this.runtime.allocatableCgroup?.memory();
+    return memory === undefined ? Infinity : Math.max(0, memory.limitBytes - memory.usedBytes);
   }
 
   /** Which files of pods are on the file system of a signal. */

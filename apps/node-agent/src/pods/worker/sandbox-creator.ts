@@ -62,8 +62,9 @@ export class SandboxCreator {
       if (ip !== undefined) await this.network.isolate(worker.current, ip);
       const ipv6 = ip === undefined ? undefined : addresses.ipv6Of(ip);
       const { allocated } = worker;
-      if (hasPodLevelResources(allocated.spec?.resources)) {
-        await runtime.podCgroups?.create(worker.uid, podCgroupResources(allocated));
+      const { podPidsLimit: pidsLimit } = this.config;
+      if (pidsLimit !== undefined || hasPodLevelResources(allocated.spec?.resources)) {
+        await runtime.podCgroups?.create(worker.uid, { ...podCgroupResources(allocated), pidsLimit });
         await warnIfLimitsAreNotShared(runtime, recorder, allocated);
       }
       await runtime.runSandbox(sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, runtimeHandler }));
