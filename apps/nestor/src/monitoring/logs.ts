@@ -73,7 +73,9 @@ async function startLocal(options: LogsOptions): Promise<void> {
         return;
       } catch (error) {
         if (!isMissing(error)) throw error;
-        const report = await ask(directory.socket, 'logs');
+        // Another request would begin a new attempt, and hide why the last one has failed.
+        const last = hasStarted ? await ask(directory.socket, 'report') : undefined;
+        const report = last?.logsError === undefined ? await ask(directory.socket, 'logs') : last;
         hasStarted = true;
         // The cluster runs elsewhere, or its log service does.
         if (report === undefined) return;

@@ -20,10 +20,14 @@ interface GroupList {
   readonly groups: readonly { readonly name: string; readonly preferredVersion: { readonly groupVersion: string } }[];
 }
 
+/** Nestor's log API has nothing to delete. It may run on one machine only, whose loss must not keep namespaces from being deleted. */
+const logsGroup = 'logs.nestor.dev';
+
 /** Discovers all namespaced resources, in the preferred version of each group. */
 export async function discoverNamespaced(client: ObjectClient): Promise<Discovery> {
   const groups = (await client.raw({ method: 'GET', path: '/apis' })) as unknown as GroupList;
-  const versions = ['v1', ...groups.groups.map((group) => group.preferredVersion.groupVersion)];
+  const searched = groups.groups.filter(({ name }) => name !== logsGroup);
+  const versions = ['v1', ...searched.map((group) => group.preferredVersion.groupVersion)];
   const found: NamespacedResource[] = [];
   const failures: string[] = [];
   for (const groupVersion of versions) {

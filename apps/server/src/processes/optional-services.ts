@@ -3,10 +3,11 @@ import { writeFile } from 'node:fs/promises';
 import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, type ClusterReport } from '#cluster';
-import { errorMessage, ignoring, systemClock } from '#machinery';
+import { asError, ignoring, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { type ClusterConfig, DatabaseOnDemand } from '../../../composition';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
+import { logsApiKey, LogsElsewhereError, LogServiceHost } from './log-service-host';
 import { ProcessGroup } from './process-group';
 
 export type ServiceName = 'logs' | 'dashboard';
@@ -26,6 +27,7 @@ export class OptionalServices {
   constructor(
     private readonly local: LocalServer,
     private readonly processes: ProcessGroup,
+    private readonly logsHost: LogServiceHost,
     @Inject(LOGGER) logger: Logger,
   ) {
     this.database = new DatabaseOnDemand({ directory: local.directory.postgres, clock: systemClock, logger });
@@ -44,7 +46,7 @@ export class OptionalServices {
     this.states.set(name, 'starting');
     this.start(name).then(
       () => this.states.set(name, 'ready'),
-      (error: unknown) => this.states.set(name, new Error(errorMessage(error))),
+      (error: unknown) => this.states.set(name, asError(error)),
     );
   }
 
@@ -63,7 +65,7 @@ export class OptionalServices {
   /** Why services have no process. */
   status(): StatusSection {
     const problems = [...this.states].flatMap(([name, state]) =>
-      state instanceof Error && !this.processes.names().includes(name)
+      state instanceof Error && !(state instanceof LogsElsewhereError) && !this.processes.names().includes(name)
         ? `${name} does not start: ${state.message}`
         : [],
     );
@@ -77,6 +79,7 @@ export class OptionalServices {
   private async start(name: ServiceName): Promise<void> {
     const { config, directory } = this.local;
     if (!hasExternalDatabase(config, name)) {
+      if (name === 'logs') await this.logsHost.claim();
       const { host, port, username, database } = await this.database.address();
       const socket = host.replace('/proc/self/', `/proc/${process.pid}/`);
       const url = `postgres://${username}@${encodeURIComponent(socket)}:${port}/${database}`;
@@ -91,8 +94,7 @@ export class OptionalServices {
   /** Another server may run it. A second one with its own database would have only some of the lines. */
   private hasLogService(): Promise<boolean> {
     return asAdministrator({ dataDir: this.local.directory.root }, async (client) => {
-      const key = { namespace: '', name: 'v1alpha1.logs.nestor.dev' };
-      return (await ignoring(client.get(resources.apiServices, key), 'NotFound')) !== undefined;
+      return (await ignoring(client.get(resources.apiServices, logsApiKey), 'NotFound')) !== undefined;
     });
   }
 }

@@ -1,11 +1,12 @@
 import { Module } from '@nestjs/common';
+import { LogServiceHost } from './log-service-host';
 import { OptionalServices } from './optional-services';
 import { ProcessGroup } from './process-group';
 import { ServerReserves } from './server-reserves';
 import { Supervisor } from './supervisor';
 
 @Module({
-  providers: [OptionalServices, ProcessGroup, ServerReserves, Supervisor],
+  providers: [LogServiceHost, OptionalServices, ProcessGroup, ServerReserves, Supervisor],
   exports: [OptionalServices, ProcessGroup, Supervisor],
 })
 export class ProcessesModule {}
