@@ -5,7 +5,7 @@ export {
   describeGaps,
   listBackups,
 } from './src/backup/backup-catalog';
-export { type BackupState, dueAt, scheduleOf, timesOf } from './src/backup/backup-state';
+export { type BackupState, dueAt, scheduleOf } from './src/backup/backup-state';
 export { listClusterVolumes } from './src/backup/cluster-volumes';
 export { decrypt } from './src/backup/encryption';
 export { exportVolumes } from './src/backup/export-volumes';
@@ -17,6 +17,8 @@ export { takeBackup, takeStoreBackup } from './src/backup/take-backup';
 export { writeToParent } from './src/backup/volume-command';
 export { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from './src/backup/volume-source';
 export { packFlaws, workerSource } from './src/backup/worker-source';
+export { type NodeReport, observeCluster, type ServerReport } from './src/health/observations';
+export { findProblems, formatProblem } from './src/health/problems';
 export { caNames, ensureDeploymentPki } from './src/keys/deployment-pki';
 export { type EarlierOptions, readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';
@@ -53,9 +55,15 @@ export {
   serveUntilStopped,
   startServer,
 } from './src/run-server';
+export { checkServerSettings } from './src/settings/check-settings';
+export { findDifferences, machineKeys } from './src/settings/differences';
+export { type ConfiguredCluster, rollingChange, undoChange } from './src/settings/rolling-change';
+export { type SettingsChange } from './src/settings/settings.service';
+export { type RestartedCluster, type ServerHealth } from './src/upgrade/rolling-restart';
 export { rollingUpgrade, type UpgradedCluster } from './src/upgrade/rolling-upgrade';
+export { relaxLease } from './src/upgrade/upgrade.controller';
 export { checkNewVirtualAddress, checkVirtualAddress } from './src/virtual-address/address-checks';
-export { agentEnvironment, agentProgram, identityDirectory, runAgent } from './src/worker/node-process';
+export { agentEnvironment, agentProgram, identityDirectory, runChild } from './src/worker/node-process';
 export { workerFlags } from './src/worker/worker-flags';
 export { lockWorker, readWorkerNetwork, type WorkerNetwork, writeWorkerNetwork } from './src/worker/worker-record';
-export { serveVolumes } from './src/worker/worker-service';
+export { serveVolumes, type WorkerStatus } from './src/worker/worker-service';

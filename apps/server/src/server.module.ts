@@ -1,17 +1,27 @@
 import { type DynamicModule, Module } from '@nestjs/common';
 import { type Logger } from '#telemetry';
+import { AlertsModule } from './alerts/alerts.module';
 import { BackupModule } from './backup/backup.module';
 import { KeysModule } from './keys/keys.module';
 import { type LocalServer } from './machine/local-server';
 import { MachineModule } from './machine/machine.module';
 import { MembershipModule } from './membership/membership.module';
 import { ProcessesModule } from './processes/processes.module';
+import { SettingsModule } from './settings/settings.module';
 import { StatusController } from './status/status.controller';
 import { UpgradeController } from './upgrade/upgrade.controller';
 import { VirtualAddressModule } from './virtual-address/virtual-address.module';
 
 @Module({
-  imports: [ProcessesModule, KeysModule, MembershipModule, BackupModule, VirtualAddressModule],
+  imports: [
+    ProcessesModule,
+    KeysModule,
+    MembershipModule,
+    BackupModule,
+    VirtualAddressModule,
+    SettingsModule,
+    AlertsModule,
+  ],
   controllers: [StatusController, UpgradeController],
 })
 export class ServerModule {

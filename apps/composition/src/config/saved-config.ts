@@ -10,7 +10,7 @@ import { SettingsError } from '#process';
 import { type Manifest, type SavedConfig } from '#snapshot';
 import { UserError } from '#terminal';
 import { ConfigFile, decodeText } from './config-file';
-import { keys, type Value } from './keys';
+import { keys, type Value, type Values } from './keys';
 
 const maxFileBytes = 2 ** 20;
 /** Where the cluster writes, rather than reads. */
@@ -25,6 +25,14 @@ const clientKeys = ['listenAddress', 'mergeKubeconfig', 'switchContext', 'compon
  */
 export function readSavedConfig(directory: DataDirectory): { config: SavedConfig; runtime: RuntimeOption } {
   const { text, values } = readConfigFile(directory);
+  const files = readNamedFiles(values);
+  // Relative paths would lead elsewhere from another data directory.
+  const portable = new ConfigFile(text, '/cluster.yaml').withValues(values);
+  return { config: { text: portable, files }, runtime: (values.get('runtime')?.text ?? 'auto') as RuntimeOption };
+}
+
+/** The content of the files that the values name, in base64 by key. @throws UserError if one is missing or too large */
+export function readNamedFiles(values: Values): Record<string, string> {
   const files: Record<string, string> = {};
   for (const { key, text: path } of values.values()) {
     if (!['file', 'path'].includes(key.setting.kind) || outputs.test(key.path)) continue;
@@ -33,9 +41,7 @@ export function readSavedConfig(directory: DataDirectory): { config: SavedConfig
     if (stats.size > maxFileBytes) throw new UserError(`${path}, the file of ${key.path}, has more than 1 MiB`);
     if (stats.isFile()) files[key.path] = readFileSync(path, 'base64');
   }
-  // Relative paths would lead elsewhere from another data directory.
-  const portable = new ConfigFile(text, '/cluster.yaml').withValues(values);
-  return { config: { text: portable, files }, runtime: (values.get('runtime')?.text ?? 'auto') as RuntimeOption };
+  return files;
 }
 
 /** What a restore writes for the settings of a snapshot. */
@@ -107,7 +113,7 @@ function hasContent(file: string, base64: string): boolean {
   }
 }
 
-function readConfigFile({ configFile }: DataDirectory): ConfigFile {
+export function readConfigFile({ configFile }: DataDirectory): ConfigFile {
   return parse(existsSync(configFile) ? decodeText(readFileSync(configFile)) : '', configFile);
 }
 

@@ -8,6 +8,22 @@ export const serverOptions = {
     optional: true,
     help: 'nestor server: additional DNS names and IP addresses in the certificate of the API',
   },
+  alertUrlFile: {
+    kind: 'path',
+    optional: true,
+    help: "nestor server: file with the URL for alerts, either Alertmanager's /api/v2/alerts or a webhook in Slack's format",
+  },
+  heartbeatUrlFile: {
+    kind: 'path',
+    optional: true,
+    help: 'nestor server: file with a URL that one server requests after each check for alerts',
+  },
+  alertIntervalSeconds: {
+    kind: 'integer',
+    bounds: [1, 3600],
+    default: '60',
+    help: 'nestor server: pause between two checks for alerts',
+  },
   ...backupOptions,
   virtualAddress: {
     kind: 'ip',

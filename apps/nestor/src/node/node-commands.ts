@@ -2,17 +2,14 @@ import { Command, Option } from 'commander';
 import { dataDir } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
+const collect = (text: string, earlier: string[]): string[] => [...earlier, text];
+
 export function addNodeCommands(node: Command): void {
   node
     .command('join')
     .description('join this machine to a running cluster as a node; nestor token create prints the command')
     .addOption(dataDir())
-    .requiredOption(
-      '--server <url>',
-      'URL of an API server; can be repeated',
-      (url: string, more: string[]) => [...more, url],
-      [],
-    )
+    .requiredOption('--server <url>', 'URL of an API server; can be repeated', collect, [])
     .option('--token <token>', 'bootstrap token; not needed once the node has a certificate')
     .option(
       '--ca-hash <hash>',
@@ -23,11 +20,13 @@ export function addNodeCommands(node: Command): void {
     .addOption(
       new Option('--runtime <runtime>', 'default: RUNTIME, or docker').choices(['auto', 'native', 'docker', 'fake']),
     )
-    .option(
-      '--set <setting>',
-      'a setting of the node agent, as NAME=value; can be repeated',
-      (text: string, more: string[]) => [...more, text],
-      [],
+    .option('--set <setting>', 'a setting of the node agent, as NAME=value; can be repeated', collect, [])
+    .option('--node-label <label>', 'a label of the new node, as key=value; can be repeated', collect, [])
+    .option('--node-taint <taint>', 'a taint of the new node, as key=value:effect; can be repeated', collect, [])
+    .addOption(
+      new Option('--systemd', 'install the systemd unit nestor-worker, instead of running in this process')
+        .default(false)
+        .conflicts('identityOnly'),
     )
     .option(
       '--identity-only',
@@ -35,12 +34,19 @@ export function addNodeCommands(node: Command): void {
       false,
     )
     .addOption(
-      new Option('--backups', 'serve local volumes to the backups of nestor server, and fetch restored ones')
+      new Option(
+        '--backups',
+        'let the servers back up and restore local volumes, read the version, and upgrade this worker',
+      )
         .default(false)
         .conflicts('identityOnly'),
     )
     .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
     .action(lazyCommand(async () => (await import('./node-join.js')).joinNode));
+  node
+    .command('run', { hidden: true })
+    .addOption(dataDir())
+    .action(lazyCommand(async () => (await import('./node-join.js')).runSavedWorker));
   node
     .command('volumes', { hidden: true })
     .addOption(dataDir())

@@ -1,11 +1,12 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { dataDirectory, runtimeCandidates, type RuntimeOption } from '#cluster';
-import { errorMessage, nodeNameOf, systemClock } from '#machinery';
-import { kubeconfig, writeFileAtomically } from '#pki';
-import { hostAddresses, readSettings, onStopSignal } from '#process';
+import { type ObjectClient } from '#client';
+import { asAdministrator, dataDirectory, nestorProgram, runtimeCandidates, type RuntimeOption } from '#cluster';
+import { delay, errorMessage, hasReason, nodeNameOf, systemClock, unlessAborted } from '#machinery';
+import { kubeconfig, readPrivateFile, writeFileAtomically } from '#pki';
+import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#process';
 import { createLogger } from '#telemetry';
-import { UserError } from '#terminal';
+import { ChildExit, UserError } from '#terminal';
 import { nodeAgent } from '../../../components';
 import { ensureNodeIdentity, type NodeIdentity } from '../../../composition';
 import {
@@ -13,10 +14,15 @@ import {
   agentProgram,
   identityDirectory,
   lockWorker,
-  runAgent,
+  readWorkerNetwork,
+  RESTART_CODE,
+  restartVariable,
+  runChild,
   writeWorkerNetwork,
 } from '../../../server';
 import { checkedRuntime } from '../server/setup/machine-checks';
+import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../server/setup/systemd';
+import { agentProblems, parseRegistration, registerNode, type Registration } from './node-object';
 
 export interface JoinOptions {
   readonly dataDir: string;
@@ -28,24 +34,70 @@ export interface JoinOptions {
   readonly runtime?: RuntimeOption;
   /** `NAME=value`. */
   readonly set: readonly string[];
+  readonly nodeLabel: readonly string[];
+  readonly nodeTaint: readonly string[];
+  readonly systemd: boolean;
   readonly identityOnly: boolean;
   readonly backups: boolean;
   readonly logLevel: string;
 }
 
+const REGISTER_MS = 15_000;
+const READY_MS = 180_000;
+const POLL_MS = 500;
+
+/** Has the `JoinOptions` of the systemd unit. Later versions read it. */
+const optionsFile = (dataDir: string): string => join(identityDirectory(dataDir), 'worker.json');
+
 /**
  * Joins this machine to a cluster as a node: obtains the node's certificate with a bootstrap token, and runs the node agent.
  */
 export async function joinNode(options: JoinOptions): Promise<void> {
+  const stopping = new AbortController();
+  const { signal } = stopping;
+  const stop = (): void => stopping.abort(new UserError('stopped'));
+  const removeHandlers = onStopSignal(stop);
+  process.on('disconnect', stop);
+  try {
+    const restarting = new AbortController();
+    await runWorker(options, AbortSignal.any([signal, restarting.signal]), () => restarting.abort()).catch(
+      (error: unknown) => {
+        if (!restarting.signal.aborted) throw error;
+        console.error(`nestor: ${errorMessage(error)}`);
+      },
+    );
+    if (restarting.signal.aborted && !signal.aborted) await restartWorker(signal);
+  } finally {
+    removeHandlers();
+    process.off('disconnect', stop);
+  }
+}
+
+/** `nestor node run`, which the systemd unit starts. */
+export async function runSavedWorker({ dataDir }: { readonly dataDir: string }): Promise<void> {
+  const text = await readPrivateFile(optionsFile(dataDir));
+  if (text === undefined) throw new UserError(`${optionsFile(dataDir)} is missing; run nestor node join --systemd`);
+  await joinNode({ ...(JSON.parse(text) as JoinOptions), dataDir });
+}
+
+/** Runs the installed version. Without systemd this process stays as its parent, because Node cannot replace its own process. */
+async function restartWorker(signal: AbortSignal): Promise<void> {
+  if (process.env[restartVariable]) throw new ChildExit(RESTART_CODE);
+  let code = RESTART_CODE;
+  while (code === RESTART_CODE && !signal.aborted)
+    code = await runChild([nestorProgram, ...process.argv.slice(2)], { [restartVariable]: 'true' }, signal);
+  if (code !== 0 && code !== RESTART_CODE) throw new ChildExit(code);
+}
+
+async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () => void): Promise<void> {
   const nodeName = options.nodeName?.toLowerCase() ?? nodeNameOf(hostname());
   const dataDir = resolve(options.dataDir);
   const program = options.identityOnly ? undefined : agentProgram();
+  const registration = parseRegistration(options.nodeLabel, options.nodeTaint);
+  if (options.systemd) checkWorkerSystemd(dataDir);
   const settings = await agentSettings(options);
   const others = (process.env['API_SERVERS'] ?? '').split(',').map((url) => url.trim());
   const servers = [...new Set([...options.server, ...others.filter((url) => url !== '')])];
-  const stopping = new AbortController();
-  const onSignal = (): void => stopping.abort(new UserError('stopped'));
-  const removeHandlers = onStopSignal(onSignal);
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
   let identity: NodeIdentity | undefined;
   let stopServing: (() => Promise<void>) | undefined;
@@ -60,7 +112,7 @@ export async function joinNode(options: JoinOptions): Promise<void> {
       clock: systemClock,
       random: Math.random,
       logger,
-      signal: stopping.signal,
+      signal,
     }).catch((error: unknown) => {
       throw new UserError(errorMessage(error));
     });
@@ -71,6 +123,11 @@ export async function joinNode(options: JoinOptions): Promise<void> {
       join(identityDirectory(dataDir), 'kubelet.conf'),
       kubeconfig({ server, caPem, credentials, name: `system:node:${nodeName}` }),
     );
+    if (options.nodeLabel.length + options.nodeTaint.length > 0) await register(dataDir, nodeName, registration);
+    if (options.systemd) {
+      await identity.stop();
+      return await installWorker({ ...options, dataDir, nodeName, server: servers }, settings, signal);
+    }
     const address = options.nodeIp ?? hostAddresses()[0] ?? '127.0.0.1';
     const environment = {
       ...settings,
@@ -91,7 +148,8 @@ export async function joinNode(options: JoinOptions): Promise<void> {
         address,
         servers: servers.map((url) => new URL(url).hostname),
         logger,
-        signal: stopping.signal,
+        signal,
+        restart,
       });
     }
     console.log(`Node ${nodeName} has joined the cluster at ${server}.`);
@@ -105,14 +163,69 @@ export async function joinNode(options: JoinOptions): Promise<void> {
     }
     // From here on the agent renews the certificates.
     await identity.stop();
-    const code = await runAgent(program, environment, stopping.signal);
+    const code = await runChild([program], environment, signal);
     if (code !== 0) throw new UserError(`the node agent ended with exit code ${code}`);
   } finally {
-    removeHandlers();
     await stopServing?.();
     await lock?.release();
     await identity?.stop();
   }
+}
+
+function asNode<T>(dataDir: string, use: (client: ObjectClient) => Promise<T>): Promise<T> {
+  return asAdministrator({ dataDir, kubeconfig: join(identityDirectory(dataDir), 'kubelet.conf') }, use);
+}
+
+async function register(dataDir: string, name: string, registration: Registration): Promise<void> {
+  try {
+    const commands = await asNode(dataDir, (client) =>
+      unlessAborted(AbortSignal.timeout(REGISTER_MS), () => registerNode(client, name, registration)),
+    );
+    for (const command of commands) console.error(`Note: labels and taints apply only to a new node; run ${command}`);
+  } catch (error) {
+    const problem = `cannot register the node with its labels and taints: ${errorMessage(error)}`;
+    // A worker that has run before must also start while that server is down.
+    if (hasReason(error, 'Forbidden', 'Invalid') || (await readWorkerNetwork(dataDir)) === undefined)
+      throw new UserError(problem, { cause: error });
+    console.error(`Note: ${problem}`);
+  }
+}
+
+/** Saves the flags without the token, starts the unit, and waits until the node is ready. */
+async function installWorker(
+  options: JoinOptions & { readonly nodeName: string },
+  settings: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const { dataDir, nodeName } = options;
+  const lock = await lockWorker(dataDir);
+  await lock?.release();
+  if (lock === undefined && !hasWorkerUnit(dataDir))
+    throw new UserError(`another nestor node join is running on ${dataDir}; stop it first. Pods keep running`);
+  // The unit has neither the variables nor the working directory of this shell.
+  const set = Object.entries(nodeAgent.settings as SettingsTable).flatMap(([name, { kind }]) => {
+    const text = settings[name] ?? process.env[name];
+    return text ? `${name}=${kind === 'file' || kind === 'path' ? resolve(text) : text}` : [];
+  });
+  const saved: JoinOptions = {
+    ...options,
+    set,
+    token: undefined,
+    caHash: undefined,
+    runtime: undefined,
+    systemd: false,
+  };
+  await writeFileAtomically(optionsFile(dataDir), JSON.stringify(saved));
+  await installWorkerUnit(dataDir);
+  for (const since = systemClock.now(); ; await delay(systemClock, POLL_MS, signal)) {
+    const [problem] = await asNode(dataDir, (client) => agentProblems(client, nodeName, since)).catch(
+      (error: unknown) => [errorMessage(error)],
+    );
+    if (problem === undefined) break;
+    if (systemClock.now() - since > READY_MS)
+      throw new UserError(`the worker's unit is installed, but ${problem}; run journalctl -u nestor-worker`);
+  }
+  console.log(`Node ${nodeName} has joined the cluster, and is ready. The systemd unit nestor-worker runs it.`);
 }
 
 /** The variables for `--set` and `--runtime`. @throws UserError */

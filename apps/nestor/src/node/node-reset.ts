@@ -15,6 +15,7 @@ import {
 } from '#cluster';
 import { UserError } from '#terminal';
 import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../../../server';
+import { hasWorkerUnit, removeWorkerUnit } from '../server/setup/systemd';
 
 /** What a node agent creates in its `DATA_DIR`. */
 const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];
@@ -37,6 +38,7 @@ export async function resetNode(options: ResetOptions): Promise<void> {
   const agents = await findAgents(root);
   const dataDirs = agents.map(({ directory }) => directory);
   const { clusterName: cluster, clusterCidr: ranges = '10.244.0.0/16' } = await checkAgents(dataDirs, options);
+  for (const directory of dataDirs) await removeWorkerUnit(directory);
   const [clusterCidr = '', ipv6ClusterCidr] = ranges.split(',');
   const leftovers =
     cluster === undefined ? [] : await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDirs }, progress);
@@ -66,7 +68,8 @@ async function checkAgents(
   let { clusterName, clusterCidr } = given;
   for (const directory of dataDirs) {
     const lock = await lockWorker(directory);
-    if (lock === undefined) throw new UserError(`nestor node join is running on ${directory}; stop it first`);
+    const how = hasWorkerUnit(directory) ? ': systemctl stop nestor-worker' : '';
+    if (lock === undefined) throw new UserError(`nestor node join is running on ${directory}; stop it first${how}`);
     await lock.release();
     const recorded = await readWorkerNetwork(directory);
     clusterName ??= recorded?.clusterName;

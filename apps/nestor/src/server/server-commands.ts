@@ -5,6 +5,7 @@ import { UserError } from '#terminal';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs, integer } from '../options/parsers';
 import { addBackupCommands } from './backup-commands';
+import { addConfigCommands } from './config-commands';
 
 /** Commands that create, stop or replace the cluster in a data directory. */
 const changesDirectory = /^(up|down|snapshot \w+|node join|store trio)$/;
@@ -76,6 +77,7 @@ export function addServerCommands(root: Command): void {
     lazyCommand(async () => (await import('../../../server/index.js')).runServer),
   );
   addBackupCommands(root, server, creating, dataDir);
+  addConfigCommands(server, dataDir);
 }
 
 /**
@@ -87,7 +89,7 @@ export function addServerDirectory(root: Command): void {
     if (!command.options.some(({ long }) => long === '--data-dir')) return;
     const name = [command.parent === root ? [] : command.parent?.name(), command.name()].flat().join(' ');
     const { dataDir } = command.opts<{ dataDir?: string }>();
-    if (dataDir === undefined && /^(server |backup |upgrade$)/.test(name)) {
+    if (dataDir === undefined && /^(server |backup |config |upgrade$)/.test(name)) {
       command.setOptionValue('dataDir', process.env['NESTOR_HOME'] || (machineServerRoot() ?? defaultServerRoot));
     } else if (dataDir !== undefined && (changesDirectory.test(name) || name === 'node reset')) {
       if (!isServerDirectory(dataDir)) return;

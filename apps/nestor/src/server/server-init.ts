@@ -13,7 +13,7 @@ import { makePrivateDirectory, writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { UserError, withInterruption } from '#terminal';
 import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../composition';
-import { checkNewVirtualAddress, readKey, timesOf, withServerPorts } from '../../../server';
+import { checkNewVirtualAddress, checkServerSettings, withServerPorts } from '../../../server';
 import { DEFAULT_TOKEN_TTL_MS, joinCommand } from './server-token';
 import { Adoption } from './setup/adoption';
 import { launchServer, resumeServer, type Setup } from './setup/launch';
@@ -51,7 +51,7 @@ export async function initServer(options: InitOptions): Promise<void> {
 async function resume(directory: ServerDirectory, options: InitOptions, signal: AbortSignal): Promise<void> {
   const [stored, wanted] = [await resolveConfig(directory, {}, {}), await resolveConfig(directory, options, {})];
   if (wanted.changes.join() !== stored.changes.join())
-    throw new UserError(`this machine is a server already; to change it, edit ${directory.configFile} and restart it`);
+    throw new UserError('this machine is a server already; nestor server config set changes its settings');
   await resumeServer(directory, options, signal);
 }
 
@@ -62,9 +62,7 @@ async function planServer(directory: ServerDirectory, options: InitOptions): Pro
   const resolved = await resolveConfig(directory, { port: adoption?.port, ...options }, {});
   const { config } = resolved;
   checkSupportedKeys(config);
-  timesOf(config, options.config ?? directory.configFile, Date.now());
-  timesOf(config, options.config ?? directory.configFile, Date.now(), 'storeBackupSchedule');
-  await readKey(config.options.backupKeyFile);
+  await checkServerSettings(config, options.config ?? directory.configFile);
   const agent = config.environmentOf('node-agent');
   const name = options.nodeName ?? agent['NODE_NAME'];
   const { runtime } = config.options;

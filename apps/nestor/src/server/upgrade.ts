@@ -1,19 +1,17 @@
-import { resources } from '#api';
-import { asAdministrator, operate, operateEach, readKnownServers, storeAddressOf, version } from '#cluster';
-import { errorMessage, isConditionTrue, systemClock } from '#machinery';
-import { type KeyValueStore, type StoreOperator } from '#store';
-import { UserError, withInterruption } from '#terminal';
+import { version } from '#cluster';
+import { errorMessage, systemClock } from '#machinery';
+import { terminalText, UserError, withInterruption } from '#terminal';
 import {
-  askServer,
   type BackupGaps,
   type LocalServer,
   readLocalServer,
   rollingUpgrade,
-  type ServerStatus,
   type UpgradedCluster,
   withClusterLock,
 } from '../../../server';
+import { restartedServers } from './restarted-servers';
 import { backUp } from './server-backup';
+import { findWorkers, type UpgradedWorker } from './upgraded-workers';
 
 export interface UpgradeCommandOptions {
   readonly dataDir: string;
@@ -25,62 +23,32 @@ export interface UpgradeCommandOptions {
 /** `nestor upgrade`. */
 export async function upgrade({ dataDir, backup, timeout }: UpgradeCommandOptions): Promise<void> {
   const server = await readLocalServer(dataDir);
-  const { servers } = await withInterruption((interrupted) =>
-    withClusterLock(server, 'upgrade', async (store, lost) => {
-      const cluster = clusterOf(server, store, backup);
+  await withInterruption((interrupted) =>
+    withClusterLock(server, 'upgrade', async (_, lost) => {
+      const { workers, skipped } = await findWorkers(server);
+      const cluster = clusterOf(server, workers, backup);
       const signal = AbortSignal.any([interrupted, lost]);
       await rollingUpgrade(cluster, { version, timeoutMs: timeout, clock: systemClock, signal, say: console.log });
-      return cluster;
+      console.log(`All servers run ${version}.`);
+      if (skipped.length > 0)
+        console.log(`These workers were not upgraded:\n  ${skipped.map(terminalText).join('\n  ')}`);
     }),
   );
-  console.log(`All servers run ${version}.`);
-  const { items } = await asAdministrator({ dataDir }, (client) => client.list(resources.nodes));
-  const workers = items.map(({ metadata }) => metadata?.name ?? '').filter((name) => !servers.includes(name));
-  if (workers.length > 0)
-    console.log(`Now restart the node agent on each worker, one at a time: ${workers.join(', ')}. Pods keep running.`);
 }
 
-function clusterOf(local: LocalServer, store: KeyValueStore, wantsBackup: boolean): UpgradedCluster {
-  const { directory, self } = local;
-  const servers = readKnownServers(directory, self);
-  const serverNamed = (name: string) => servers.find((server) => server.name === name)!;
-  const ask = <T>(name: string, request: string, timeoutMs?: number): Promise<T> =>
-    askServer<T>(directory, serverNamed(name).address, request, {}, { timeoutMs });
-  const withMember = <T>(name: string, use: (operator: StoreOperator) => Promise<T>): Promise<T> =>
-    operateEach(storeAddressOf(directory, [serverNamed(name)]), ([operator]) => use(operator!));
-  const dataProblems = async (name: string): Promise<string[]> => {
-    const { revision } = await store.range({ key: '/', countOnly: true });
-    const node = await asAdministrator({ dataDir: directory.root }, (client) =>
-      client.get(resources.nodes, { namespace: '', name }),
-    );
-    const member = await withMember(name, (operator) => operator.status());
-    return [
-      ...member.errors.map((error) => `its store member reports: ${error}`),
-      ...(member.isLearner || member.revision < revision ? ['its store member has not caught up'] : []),
-      ...(isConditionTrue(node.status, 'Ready') ? [] : ['its node is not ready']),
-    ];
-  };
+function clusterOf(
+  local: LocalServer,
+  workers: ReadonlyMap<string, UpgradedWorker>,
+  wantsBackup: boolean,
+): UpgradedCluster {
+  const servers = restartedServers(local);
   return {
-    servers: servers.map(({ name }) => name),
-    installedVersion: (name) => ask(name, 'upgrade/installed', 60_000),
-    // The status has more problems, such as an overdue backup, that a restart does not depend on.
-    health: async (name) => {
-      const status = await ask<ServerStatus>(name, 'supervisor/status');
-      const down = status.processes.flatMap((one) =>
-        one.problem === undefined ? [] : `${one.name} is not ready: ${one.problem}`,
-      );
-      return { ...status, problems: down.length > 0 ? down : await dataProblems(name) };
-    },
-    storeLeader: () =>
-      operate(storeAddressOf(directory, servers), async (operator) => {
-        const { leader } = await operator.status();
-        return (await operator.memberList()).find(({ id }) => id === leader)?.name;
-      }),
-    moveStoreLeader: async (from, to) => {
-      const { memberId } = await withMember(to, (operator) => operator.status());
-      await withMember(from, (operator) => operator.moveLeader(memberId));
-    },
-    restart: (name) => ask(name, 'upgrade/restart'),
+    ...servers,
+    workers: [...workers.keys()],
+    installedVersion: async (name) =>
+      workers.has(name) ? version : servers.ask(name, 'upgrade/installed', {}, 60_000),
+    health: (name) => workers.get(name)?.health() ?? servers.health(name),
+    restart: (name) => workers.get(name)?.restart() ?? servers.restart(name),
     backUp: async () => {
       if (!wantsBackup) return;
       const failed = (error: unknown): BackupGaps => ({ missingVolumes: [], problems: [errorMessage(error)] });

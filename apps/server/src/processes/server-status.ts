@@ -3,6 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ServerAddress, version } from '#cluster';
 import { errorMessage, systemClock, unlessAborted } from '#machinery';
+import { keys } from '../../../composition';
 import { type LocalServer, type StatusSection } from '../machine/local-server';
 import { type ProcessStatus } from './process-group';
 
@@ -16,22 +17,30 @@ export interface ServerStatus extends ServerAddress {
   readonly processes: readonly ProcessStatus[];
   /** The certificate that expires first. */
   readonly certificate: { readonly name: string; readonly expires: string };
+  /** Older versions do not report it. */
+  readonly storeQuotaBytes?: number;
   /** By module. */
-  readonly sections: Readonly<Record<string, StatusSection>>;
+  readonly sections: Readonly<Record<string, ReportedSection>>;
   /** Those of the processes, the certificates and the sections. Empty if the server is healthy. */
   readonly problems: readonly string[];
+}
+
+interface ReportedSection extends StatusSection {
+  /** The module has failed to report. Its only problem says why. */
+  readonly isUnread?: true;
 }
 
 interface StatusSource {
   status(): Promise<StatusSection> | StatusSection;
 }
 
+export const quotaKey = 'components.store.STORE_QUOTA_BYTES';
 const SECTION_MS = 6_000;
 /** Renewal begins ten weeks before the end, so it must have failed. */
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 
 export async function serverStatus(
-  { directory, self }: LocalServer,
+  { directory, self, config }: LocalServer,
   processes: Promise<readonly ProcessStatus[]>,
   sources: Readonly<Record<string, StatusSource>>,
 ): Promise<ServerStatus> {
@@ -41,7 +50,6 @@ export async function serverStatus(
     Promise.all(Object.entries(sources).map(([name, source]) => sectionOf(name, source))),
   ]);
   const time = systemClock.now();
-  const expiresSoon = Date.parse(certificate.expires) - time < EXPIRY_WARNING_MS;
   return {
     name: self.name,
     address: self.address,
@@ -50,16 +58,21 @@ export async function serverStatus(
     startedAt: Math.round(performance.timeOrigin),
     processes: states,
     certificate,
+    storeQuotaBytes: Number(config.values.get(quotaKey)?.text ?? keys.get(quotaKey)?.setting.default),
     sections: Object.fromEntries(sections),
     problems: [
       ...states.flatMap(({ name, problem }) => (problem === undefined ? [] : `${name} is not ready: ${problem}`)),
-      ...(expiresSoon ? [`the certificate ${certificate.name} expires at ${certificate.expires}`] : []),
+      ...certificateProblems(certificate, time),
       ...sections.flatMap(([, section]) => section.problems),
     ],
   };
 }
 
-async function sectionOf(name: string, source: StatusSource): Promise<readonly [string, StatusSection]> {
+export function certificateProblems({ name, expires }: ServerStatus['certificate'], now: number): string[] {
+  return Date.parse(expires) - now < EXPIRY_WARNING_MS ? [`the certificate ${name} expires at ${expires}`] : [];
+}
+
+async function sectionOf(name: string, source: StatusSource): Promise<readonly [string, ReportedSection]> {
   try {
     return [name, await unlessAborted(AbortSignal.timeout(SECTION_MS), async () => source.status())];
   } catch (error) {
@@ -67,7 +80,7 @@ async function sectionOf(name: string, source: StatusSource): Promise<readonly [
     const reason = isLate
       ? `no result in ${SECTION_MS / 1000} s; the store is down or overloaded`
       : errorMessage(error);
-    return [name, { lines: [], problems: [`cannot read the status of ${name}: ${reason}`] }];
+    return [name, { lines: [], problems: [`cannot read the status of ${name}: ${reason}`], isUnread: true }];
   }
 }
 

@@ -1,4 +1,5 @@
 import { Controller } from '@nestjs/common';
+import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../api/operation';
 import { BackupService } from '../backup/backup.service';
 import { KeysService } from '../keys/keys.service';
@@ -7,6 +8,7 @@ import { OwnMembership } from '../membership/own-membership';
 import { OptionalServices } from '../processes/optional-services';
 import { serverStatus, type ServerStatus } from '../processes/server-status';
 import { Supervisor } from '../processes/supervisor';
+import { SettingsService } from '../settings/settings.service';
 import { VirtualAddress } from '../virtual-address/virtual-address';
 
 @Controller('supervisor')
@@ -19,12 +21,22 @@ export class StatusController {
     private readonly backups: BackupService,
     private readonly virtualAddress: VirtualAddress,
     private readonly keys: KeysService,
+    private readonly settings: SettingsService,
+    private readonly alerts: AlertsService,
   ) {}
 
   @Operation('status')
   status(): Promise<ServerStatus> {
-    const { services, membership, backups, virtualAddress, keys } = this;
-    const sources = { services, membership, backup: backups, 'virtual-address': virtualAddress, keys };
+    const { services, membership, backups, virtualAddress, keys, settings, alerts } = this;
+    const sources = {
+      services,
+      membership,
+      backup: backups,
+      'virtual-address': virtualAddress,
+      keys,
+      settings,
+      alerts,
+    };
     return serverStatus(this.local, this.supervisor.status(), sources);
   }
 }

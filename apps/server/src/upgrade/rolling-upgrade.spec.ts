@@ -1,8 +1,10 @@
 import { FakeClock } from '#testing';
-import { rollingUpgrade, type ServerHealth, type UpgradedCluster } from './rolling-upgrade';
+import { type ServerHealth } from './rolling-restart';
+import { rollingUpgrade, type UpgradedCluster } from './rolling-upgrade';
 
 class Servers implements UpgradedCluster {
   readonly servers = ['a', 'b', 'c'];
+  readonly workers: string[] = [];
   readonly steps: string[] = [];
   readonly installed: Record<string, string> = {};
   readonly running: Record<string, Partial<ServerHealth>> = {};
@@ -32,6 +34,16 @@ it('takes a backup, and restarts the leader last, after moving the leadership', 
   const cluster = new Servers();
   await cluster.upgrade();
   expect(cluster.steps).toEqual(['backup', 'restart b', 'restart c', 'lead c', 'restart a']);
+});
+
+it('restarts workers after the servers, and leaves the servers alone if only a worker is outdated', async () => {
+  const cluster = new Servers();
+  cluster.workers.push('v');
+  await cluster.upgrade();
+  expect(cluster.steps.splice(0).slice(-2)).toEqual(['restart a', 'restart v']);
+  cluster.workers.push('w');
+  await cluster.upgrade();
+  expect(cluster.steps).toEqual(['restart w']);
 });
 
 it('changes nothing unless every server is healthy and has the version', async () => {

@@ -1,15 +1,17 @@
-import { Controller } from '@nestjs/common';
+import { Controller, Inject } from '@nestjs/common';
 import { resources, strictLeaseAnnotation } from '#api';
 import { asAdministrator, nestorProgram } from '#cluster';
-import { errorMessage, ignoring } from '#machinery';
+import { errorMessage, ignoring, unlessAborted } from '#machinery';
 import { tryProgram } from '#process/host';
+import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { CallerSignal, Operation } from '../api/operation';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer } from '../machine/local-server';
+import { LocalServer, LOGGER } from '../machine/local-server';
 
 /** Time for the response to leave before the supervisor closes its connections. */
-const RESTART_DELAY_MS = 100;
+export const RESTART_DELAY_MS = 100;
+const RELAX_MS = 5_000;
 
 /** The server's half of `nestor upgrade`. Later versions send these requests, so their names and responses must not change. */
 @Controller('upgrade')
@@ -17,29 +19,38 @@ export class UpgradeController {
   constructor(
     private readonly local: LocalServer,
     private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   /** Runs the installed program, which shows that it starts and accepts this server's `cluster.yaml`. */
   @Operation('installed')
-  async installed(@CallerSignal() signal: AbortSignal): Promise<string> {
-    const argv = [nestorProgram, 'server', 'installed', '--data-dir', this.local.directory.root];
-    const fail = (reason: unknown): never => {
-      throw new UserError(`the installed version cannot start: ${errorMessage(reason)}`);
-    };
-    const { code, stdout, stderr } = await tryProgram(process.execPath, argv, { signal }).catch(fail);
-    return code === 0 ? stdout.trim() : fail(stderr.trim().slice(0, 1000) || `exit code ${code}`);
+  installed(@CallerSignal() signal: AbortSignal): Promise<string> {
+    return runInstalled(['server', 'installed', '--data-dir', this.local.directory.root], signal);
   }
 
   @Operation('restart')
   async restart(): Promise<void> {
-    await relaxLease(this.local);
+    // The restart may be the undo of a setting that has stopped the API.
+    await unlessAborted(AbortSignal.timeout(RELAX_MS), () => relaxLease(this.local, this.local.self.name)).catch(
+      (err: unknown) =>
+        this.logger.warn({ err }, 'cannot relax the Lease, so the node may be NotReady during the restart'),
+    );
     setTimeout(() => this.lifetime.end('restart'), RESTART_DELAY_MS);
   }
 }
 
+/** Runs the installed `nestor`, and resolves with its output. @throws UserError */
+export async function runInstalled(args: readonly string[], signal: AbortSignal): Promise<string> {
+  const fail = (reason: unknown): never => {
+    throw new UserError(`the installed version cannot start: ${errorMessage(reason)}`);
+  };
+  const { code, stdout, stderr } = await tryProgram(process.execPath, [nestorProgram, ...args], { signal }).catch(fail);
+  return code === 0 ? stdout.trim() : fail(stderr.trim().slice(0, 1000) || `exit code ${code}`);
+}
+
 /** The node then has the usual grace period until its agent is back, which may take longer than its short Lease on a busy machine. */
-async function relaxLease({ directory, self }: LocalServer): Promise<void> {
-  const key = { namespace: 'kube-node-lease', name: self.name };
+export async function relaxLease({ directory }: LocalServer, node: string): Promise<void> {
+  const key = { namespace: 'kube-node-lease', name: node };
   const patch = { metadata: { annotations: { [strictLeaseAnnotation]: null } } };
   await asAdministrator({ dataDir: directory.root }, (client) =>
     ignoring(client.patch(resources.leases, key, 'merge', patch), 'NotFound'),

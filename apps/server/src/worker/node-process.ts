@@ -34,12 +34,15 @@ export function agentProgram(): string {
 }
 
 /**
- * Runs the agent as a child process until it exits or `signal` aborts. Resolves with its exit code. The agent exits with this
- * process.
+ * Runs a Node program until it exits or `signal` aborts, and resolves with its exit code. Nestor's programs exit with this process.
  */
-export function runAgent(program: string, environment: Record<string, string>, signal: AbortSignal): Promise<number> {
+export function runChild(
+  argv: readonly string[],
+  environment: Record<string, string>,
+  signal: AbortSignal,
+): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [program], {
+    const child = spawn(process.execPath, argv, {
       env: { ...process.env, ...environment },
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     });

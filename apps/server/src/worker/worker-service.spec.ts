@@ -21,6 +21,7 @@ describe('a new worker with backups', () => {
       servers: ['127.0.0.1'],
       logger: createLogger('test', { level: 'silent' }),
       signal: new AbortController().signal,
+      restart: () => undefined,
     });
     await expect(serving).rejects.toThrow('no server responds on port 9345');
     expect(existsSync(directory.nodes)).toBe(false);

@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { Body, Controller, type DynamicModule, Inject, Module } from '@nestjs/common';
-import { type DataDirectory, hasOnlyVolumes, serverPorts } from '#cluster';
+import { type DataDirectory, hasOnlyVolumes, serverPorts, version } from '#cluster';
 import { errorMessage } from '#machinery';
 import { removeDirectory } from '#process/host';
 import { type Logger } from '#telemetry';
@@ -16,6 +16,7 @@ import { streamFromCommand } from '../backup/volume-command';
 import { type CopyRequest, listVolumes, type LocalNode } from '../backup/volume-source';
 import { LOGGER } from '../machine/local-server';
 import { NoResponseError, type TlsOptions } from '../machine/supervisor-client';
+import { RESTART_DELAY_MS, runInstalled } from '../upgrade/upgrade.controller';
 import { identityDirectory } from './node-process';
 
 export interface Worker {
@@ -26,6 +27,15 @@ export interface Worker {
   readonly servers: readonly string[];
   readonly logger: Logger;
   readonly signal: AbortSignal;
+  /** Stops the worker, and starts it again from the installed files. */
+  readonly restart: () => void;
+}
+
+/** The response to `upgrade/status`. */
+export interface WorkerStatus {
+  readonly version: string;
+  /** By the worker's clock, in milliseconds since the epoch. */
+  readonly startedAt: number;
 }
 
 const WORKER = Symbol('Worker');
@@ -46,7 +56,28 @@ class WorkerController {
   }
 }
 
-@Module({ controllers: [WorkerController, RestoreController] })
+/** The worker's half of `nestor upgrade`. */
+@Controller('upgrade')
+class WorkerUpgradeController {
+  constructor(@Inject(WORKER) private readonly worker: Worker) {}
+
+  @Operation('status')
+  status(): WorkerStatus {
+    return { version, startedAt: Math.round(performance.timeOrigin) };
+  }
+
+  @Operation('installed')
+  async installed(@CallerSignal() signal: AbortSignal): Promise<string> {
+    return (await runInstalled(['--version'], signal)).replace(/^nestor /, '');
+  }
+
+  @Operation('restart')
+  restart(): void {
+    setTimeout(this.worker.restart, RESTART_DELAY_MS);
+  }
+}
+
+@Module({ controllers: [WorkerController, WorkerUpgradeController, RestoreController] })
 class WorkerModule {
   static forRoot(worker: Worker): DynamicModule {
     const providers = [

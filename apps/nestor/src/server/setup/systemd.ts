@@ -4,11 +4,15 @@ import { join } from 'node:path';
 import { nestorProgram, type ServerDirectory, unitFile, unitRoot } from '#cluster';
 import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
-import { runProgram, tryProgram } from '#process/host';
+import { readOptionalSync, runProgram, tryProgram } from '#process/host';
 import { UserError } from '#terminal';
-import { RESTART_CODE, restartVariable } from '../../../../server';
+import { identityDirectory, RESTART_CODE, restartVariable } from '../../../../server';
 
 export const unitName = 'nestor-server';
+const workerUnitName = 'nestor-worker';
+const workerUnitFile = `/etc/systemd/system/${workerUnitName}.service`;
+
+type Role = 'server' | 'worker';
 
 /** What the service inherits from the shell that installs it. Proxies may have passwords, so these are not in the unit. */
 const inherited = /^(PATH|DOCKER_HOST|NODE_EXTRA_CA_CERTS|(HTTPS?|NO)_PROXY|(https?|no)_proxy)$/;
@@ -23,29 +27,48 @@ export function checkSystemd({ root }: ServerDirectory): void {
     throw new UserError(
       `${unitFile} exists, for the server in ${other ?? 'another directory'}; a machine has one server`,
     );
+  checkPaths(root);
+}
+
+/** @throws UserError if a worker's unit cannot be installed for this directory */
+export function checkWorkerSystemd(root: string): void {
+  if (!existsSync('/run/systemd/system')) throw new UserError('this machine does not run systemd; omit --systemd');
+  if (process.getuid?.() !== 0) throw new UserError('--systemd needs root; run the command with sudo');
+  if (existsSync(unitFile)) throw new UserError('this machine is a server, so it is a node already');
+  if (existsSync(workerUnitFile) && !hasWorkerUnit(root))
+    throw new UserError(`${workerUnitFile} exists, and is not for ${root}; a machine has one worker`);
+  checkPaths(root);
+}
+
+export function hasWorkerUnit(root: string): boolean {
+  return readOptionalSync(workerUnitFile)?.includes(`\nEnvironment="NESTOR_HOME=${root}"\n`) ?? false;
+}
+
+function checkPaths(root: string): void {
   const unusable = [root, process.execPath, nestorProgram].find((path) => /["\\%$\n]/.test(path));
   if (unusable !== undefined) throw new UserError(`systemd cannot use the path ${unusable}: it has one of " \\ % $`);
 }
 
-export function unitText(directory: ServerDirectory): string {
-  return `# Written by nestor server. Put changes into a drop-in: systemctl edit ${unitName}
+function unitText(role: Role, root: string, environmentFile: string): string {
+  const command = role === 'server' ? 'server' : 'node';
+  return `# Written by nestor ${command}. Put changes into a drop-in: systemctl edit nestor-${role}
 [Unit]
-Description=Nestor server
+Description=Nestor ${role}
 Wants=network-online.target
 After=network-online.target time-sync.target docker.service
-RequiresMountsFor="${directory.root}"
+RequiresMountsFor="${root}"
 StartLimitIntervalSec=0
 
 [Service]
 Type=exec
-Environment="NESTOR_HOME=${directory.root}"
+Environment="NESTOR_HOME=${root}"
 Environment=${restartVariable}=true
-EnvironmentFile=-${environmentFile(directory)}
-ExecStart="${process.execPath}" "${nestorProgram}" server run
+EnvironmentFile=-${environmentFile}
+ExecStart="${process.execPath}" "${nestorProgram}" ${command} run
 Restart=always
 RestartSec=2
 SuccessExitStatus=${RESTART_CODE}
-# The supervisor stops its processes in order. Pods keep running.
+# Nestor stops its processes in order. Pods keep running.
 KillMode=process
 OOMPolicy=continue
 Delegate=yes
@@ -59,20 +82,40 @@ WantedBy=multi-user.target
 }
 
 /** Writes the unit, enables it, and starts it unless it runs. */
-export async function installUnit(directory: ServerDirectory): Promise<void> {
+export function installUnit({ root, server }: ServerDirectory): Promise<void> {
+  return install('server', root, join(server, 'environment'));
+}
+
+/** As `installUnit`, but restarts a worker that runs, so that it takes its new flags. */
+export async function installWorkerUnit(root: string): Promise<void> {
+  if (hasWorkerUnit(root)) await systemctl('stop', workerUnitName);
+  await install('worker', root, join(identityDirectory(root), 'environment'));
+}
+
+async function install(role: Role, root: string, environmentFile: string): Promise<void> {
   const variables = Object.entries(process.env).filter(([name]) => inherited.test(name));
   const lines = variables.map(([name, value = '']) => `${name}="${value.replace(/["\\$`]/g, '\\$&')}"\n`);
-  await writeFileAtomically(environmentFile(directory), lines.join(''));
-  await writeFile(unitFile, unitText(directory), { mode: 0o644, flush: true });
+  await writeFileAtomically(environmentFile, lines.join(''));
+  await writeFile(role === 'server' ? unitFile : workerUnitFile, unitText(role, root, environmentFile), {
+    mode: 0o644,
+    flush: true,
+  });
   await systemctl('daemon-reload');
-  await systemctl('enable', '--now', unitName);
+  await systemctl('enable', '--now', `nestor-${role}`);
 }
 
 /** Stops the service and removes its unit, if that belongs to this directory. */
 export async function removeUnit({ root }: ServerDirectory): Promise<void> {
-  if (unitRoot() !== root) return;
-  await systemctl('disable', '--now', unitName);
-  await rm(unitFile);
+  if (unitRoot() === root) await remove(unitName, unitFile);
+}
+
+export async function removeWorkerUnit(root: string): Promise<void> {
+  if (hasWorkerUnit(root)) await remove(workerUnitName, workerUnitFile);
+}
+
+async function remove(name: string, file: string): Promise<void> {
+  await systemctl('disable', '--now', name);
+  await rm(file);
   await systemctl('daemon-reload');
 }
 
@@ -83,10 +126,6 @@ export async function journalTail(): Promise<string> {
     ({ stdout }) => stdout.trimEnd(),
     () => '',
   );
-}
-
-function environmentFile({ server }: ServerDirectory): string {
-  return join(server, 'environment');
 }
 
 async function systemctl(...args: string[]): Promise<void> {

@@ -1,0 +1,145 @@
+import { resources } from '#api';
+import {
+  asAdministrator,
+  operateEach,
+  readKnownServers,
+  readServerIdentity,
+  type ServerAddress,
+  type ServerDirectory,
+  storeAddressOf,
+} from '#cluster';
+import { errorMessage, findCondition, Semaphore, systemClock, unlessAborted } from '#machinery';
+import { type MemberStatus } from '#store';
+import { askServer } from '../machine/supervisor-client';
+import { Members } from '../membership/members';
+import { restoredServerAnnotation } from '../membership/protocol';
+import { type ServerStatus } from '../processes/server-status';
+import { type WorkerStatus } from '../worker/worker-service';
+
+/** Why something could not be read. */
+interface Failure {
+  readonly error: string;
+}
+
+export type ServerReport = ServerStatus | (ServerAddress & Failure);
+
+export interface NodeReport extends ServerAddress {
+  readonly ready: boolean;
+  readonly message: string;
+  /** The pressure conditions that are true, such as `DiskPressure`. */
+  readonly pressure: readonly string[];
+  /** Nestor's version on a worker. Absent for servers, and for workers that do not report it. */
+  readonly version?: string;
+}
+
+/** What the servers, the store and the API say about a cluster. */
+export interface Observations {
+  /** Sorted by name. */
+  readonly servers: readonly ServerReport[];
+  /** The store members that respond, by the name of their server. */
+  readonly members: ReadonlyMap<string, Pick<MemberStatus, 'leader' | 'size' | 'errors'>>;
+  /** The addresses of members that do not vote yet. */
+  readonly learners: readonly string[] | Failure;
+  readonly api: ApiObjects | Failure;
+}
+
+export interface ApiObjects {
+  readonly nodes: readonly NodeReport[];
+  readonly unavailableApis: readonly { readonly name: string; readonly message: string }[];
+}
+
+const RESPONSE_MS = 10_000;
+const WORKERS_MS = 5_000;
+const PARALLEL_WORKERS = 32;
+const MAX_CLOCK_DIFFERENCE_MS = 5_000;
+
+/** Asks every server, store member and worker, and the API. It resolves within 15 s, whatever is down. */
+export async function observeCluster(directory: ServerDirectory): Promise<Observations> {
+  const known = readKnownServers(directory, readServerIdentity(directory));
+  const readMember = async (server: ServerAddress): Promise<[string, MemberStatus][]> => {
+    const status = await attempt(() => operateEach(storeAddressOf(directory, [server]), ([one]) => one!.status()));
+    return 'error' in status ? [] : [[server.name, status]];
+  };
+  const [servers, members, list, api] = await Promise.all([
+    Promise.all(known.map((server) => readServer(directory, server))),
+    Promise.all(known.map(readMember)),
+    attempt(() => new Members(directory, () => known).list()),
+    attempt(() => readApi(directory, known)),
+  ]);
+  return {
+    servers: servers.sort((a, b) => a.name.localeCompare(b.name)),
+    members: new Map(members.flat()),
+    learners: 'error' in list ? list : list.filter(({ isLearner }) => isLearner).map(({ address }) => address),
+    api: 'error' in api ? api : { ...api, nodes: await addWorkerVersions(directory, api.nodes, known) },
+  };
+}
+
+function attempt<T>(read: () => Promise<T>): Promise<T | Failure> {
+  const signal = AbortSignal.timeout(RESPONSE_MS);
+  return unlessAborted(signal, read).catch((error: unknown) => ({
+    error: signal.aborted ? `timed out after ${RESPONSE_MS / 1000} s` : errorMessage(error),
+  }));
+}
+
+async function readServer(directory: ServerDirectory, server: ServerAddress): Promise<ServerReport> {
+  const start = systemClock.now();
+  try {
+    const options = { timeoutMs: RESPONSE_MS };
+    const status = await askServer<ServerStatus>(directory, server.address, 'supervisor/status', {}, options);
+    const differenceMs = Math.max(start - status.time, status.time - systemClock.now());
+    if (differenceMs <= MAX_CLOCK_DIFFERENCE_MS) return status;
+    const problem = `its clock differs from this machine's by ${Math.round(differenceMs / 1000)} s`;
+    const sections = { ...status.sections, clock: { lines: [], problems: [problem] } };
+    return { ...status, sections, problems: [...status.problems, problem] };
+  } catch (error) {
+    return { ...server, error: errorMessage(error) };
+  }
+}
+
+async function readApi({ root }: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
+  const [nodeList, apiList] = await asAdministrator({ dataDir: root }, (client) =>
+    Promise.all([client.list(resources.nodes), client.list(resources.apiServices)]),
+  );
+  const nodes = nodeList.items.map(({ metadata, status }): NodeReport => {
+    const ready = findCondition(status, 'Ready');
+    const name = metadata?.name ?? '';
+    const isAwaited =
+      metadata?.annotations?.[restoredServerAnnotation] !== undefined &&
+      !servers.some((server) => server.name === name);
+    const advice = `it was a server before the restore; join a machine with --node-name ${name}, or delete the node with kubectl`;
+    return {
+      name,
+      address: status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
+      ready: ready?.status === 'True',
+      message: isAwaited ? advice : (ready?.message ?? 'it has not reported its status'),
+      pressure: (status?.conditions ?? [])
+        .filter((condition) => condition.type.endsWith('Pressure') && condition.status === 'True')
+        .map(({ type }) => type),
+    };
+  });
+  const unavailableApis = apiList.items.flatMap(({ metadata, status }) => {
+    const available = findCondition(status, 'Available');
+    return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
+  });
+  return { nodes, unavailableApis };
+}
+
+function addWorkerVersions(
+  directory: ServerDirectory,
+  nodes: readonly NodeReport[],
+  servers: readonly ServerAddress[],
+): Promise<NodeReport[]> {
+  const slots = new Semaphore(PARALLEL_WORKERS);
+  const signal = AbortSignal.timeout(WORKERS_MS);
+  const addVersion = async (node: NodeReport): Promise<NodeReport> => {
+    if (!node.ready || signal.aborted || servers.some(({ name }) => name === node.name)) return node;
+    const options = { worker: node.name, signal: AbortSignal.any([signal]) };
+    return (
+      askServer<WorkerStatus>(directory, node.address, 'upgrade/status', {}, options)
+        .then(({ version }) => ({ ...node, version: /^[\w.+-]{1,64}$/.exec(version)?.[0] }))
+        // Workers of older versions, and workers without `--backups`, do not serve this request.
+        .catch(() => node)
+    );
+  };
+  return Promise.all(nodes.map((node) => slots.run(() => addVersion(node))));
+}

@@ -1,0 +1,64 @@
+import { serverDirectory } from '#cluster';
+import { type ServerStatus } from '../processes/server-status';
+import { type Observations } from './observations';
+import { findProblems } from './problems';
+
+const member = { leader: 1n, size: 79, errors: [] };
+const down = (name: string) => ({ name, address: '', error: 'it does not respond' });
+
+function server(name: string, more: Partial<ServerStatus> = {}): ServerStatus {
+  const certificate = { name: 'gateway', expires: '2030-01-01T00:00:00Z' };
+  const empty = { address: '', time: 0, startedAt: 0, processes: [], sections: {}, problems: [] };
+  return { ...empty, name, version: '1.0.0', storeQuotaBytes: 100, certificate, ...more };
+}
+
+function find(seen: Partial<Observations>) {
+  const api = { nodes: [], unavailableApis: [] };
+  const healthy = { servers: [server('a')], members: new Map([['a', member]]), learners: [], api };
+  return findProblems({ ...healthy, ...seen }, serverDirectory('/data'));
+}
+
+const node = { name: 'a', address: '', ready: true, message: '', pressure: ['DiskPressure'] };
+const exited = { name: 'store', restarts: 3, problem: 'it exited' } as const;
+
+it.each<[string, Partial<Observations>]>([
+  ['df -h', { api: { nodes: [node], unavailableApis: [] } }],
+  ['STORE_QUOTA_BYTES=200', { members: new Map([['a', { ...member, size: 80 }]]) }],
+  ['alarm disarm', { members: new Map([['a', { ...member, errors: ['memberID:1 alarm:NOSPACE '] }]]) }],
+  ['nestor server repair', { servers: [server('a'), server('b', { processes: [exited] })] }],
+  ['nestor server remove b', { servers: [server('a'), down('b')] }],
+])('names %s as the next step', (command, seen) => {
+  expect(find(seen).problems.map(({ nextStep }) => nextStep)).toEqual([expect.stringContaining(command)]);
+});
+
+it('reports a lost majority first, without its symptoms', () => {
+  const survivor = server('a', {
+    processes: [{ name: 'store', pid: 1, restarts: 1, problem: 'no leader' }],
+    sections: { backup: { lines: [], problems: ['cannot read'], isUnread: true } },
+  });
+  const { problems, unchecked } = find({
+    servers: [survivor, down('b'), down('c')],
+    members: new Map([['a', { ...member, leader: 0n }]]),
+    api: { error: 'timed out' },
+  });
+  expect(problems.map(({ id }) => id)).toEqual(['store/majority', 'unreachable/b', 'unreachable/c']);
+  expect(problems[0]?.nextStep).toContain('nestor server recover');
+  expect(unchecked).toEqual(expect.arrayContaining(['nodes/', 'backup/']));
+});
+
+it('reports a failed backup once for all servers, with an ID that outlasts the next attempt', () => {
+  const failing = (text: string) =>
+    find({ servers: ['a', 'b'].map((name) => server(name, { sections: { backup: { lines: [], problems: [text] } } })) })
+      .problems;
+  const [first] = failing('the backup of 2027-01-01T03:00:00Z on a failed: timeout');
+  expect(failing('the backup of 2027-01-01T04:00:00Z on b failed: refused')).toMatchObject([{ id: first?.id }]);
+});
+
+it('compares shared settings, and ignores keys of one machine and servers of older versions', () => {
+  const digests = { logLevel: 'x', runtime: 'x', 'components.node-agent.MAX_PODS': 'x' };
+  const report = (details: object) => ({ sections: { settings: { lines: [], problems: [], details } } });
+  const { problems } = find({
+    servers: [server('a', report({ digests })), server('b', report({ digests: {} })), server('c')],
+  });
+  expect(problems.map(({ summary }) => summary)).toEqual(['logLevel in cluster.yaml differs between (a) and (b)']);
+});

@@ -1,0 +1,212 @@
+import { join } from 'node:path';
+import { type ServerDirectory, storeUrl } from '#cluster';
+import { groupBy } from '#machinery';
+import { bytes } from '#terminal';
+import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
+import { findDifferences } from '../settings/differences';
+import { type ApiObjects, type Observations } from './observations';
+
+export interface Problem {
+  /** Stays the same while the problem lasts, even if its text changes: `nodes/host1/DiskPressure`. */
+  readonly id: string;
+  readonly summary: string;
+  /** What to do, with a command. */
+  readonly nextStep: string;
+}
+
+export interface Findings {
+  /** A lost majority is the first. */
+  readonly problems: readonly Problem[];
+  /** Prefixes of IDs that could not be checked. Earlier problems with such IDs may still exist. */
+  readonly unchecked: readonly string[];
+}
+
+const QUOTA_WARNING = 0.8;
+const supervisorLog = 'journalctl -u nestor-server';
+
+/** The next steps for the problems in a module's section. Other sections refer to the supervisor's log. */
+const sectionSteps: Readonly<Record<string, string>> = {
+  backup: 'run nestor server backup',
+  clock: 'run timedatectl set-ntp true on each server',
+  alerts: 'start the receiver, or give another URL with nestor server config set',
+  settings: 'correct cluster.yaml there if necessary, and run systemctl restart nestor-server',
+};
+/** These sections describe the whole cluster, so it does not matter which server reports a problem. */
+const sharedSections = new Set(['backup', 'alerts']);
+
+const pressureSteps: Readonly<Record<string, string>> = {
+  DiskPressure: 'run df -h and df -i there, and free space on the full disk',
+  MemoryPressure: 'run kubectl top pods -A --sort-by memory, and limit or move the largest pods',
+  PIDPressure: 'run ps -eo nlwp,pid,args --sort -nlwp there, and stop the pod with the most threads',
+};
+
+export function formatProblem({ summary, nextStep }: Problem): string {
+  return `${summary.replace(/\.$/, '')}. Next: ${nextStep}`;
+}
+
+/** Decides what is wrong, and what to do about it. It leaves out what merely follows from a store without a leader. */
+export function findProblems(observations: Observations, directory: ServerDirectory): Findings {
+  return new ProblemFinder(observations, directory).find();
+}
+
+class ProblemFinder {
+  private readonly problems: Problem[] = [];
+  private readonly unchecked: string[] = [];
+  private readonly reports: readonly ServerStatus[];
+  private readonly hasLeader: boolean;
+
+  constructor(
+    private readonly seen: Observations,
+    private readonly directory: ServerDirectory,
+  ) {
+    this.reports = seen.servers.filter((server): server is ServerStatus => !('error' in server));
+    this.hasLeader = [...seen.members.values()].some(({ leader }) => leader !== 0n);
+  }
+
+  find(): Findings {
+    const { servers, api } = this.seen;
+    this.checkMajority();
+    for (const server of servers) {
+      if ('error' in server) this.addUnreachable(server.name, server.error);
+      else this.checkServer(server);
+    }
+    this.checkSections();
+    this.checkStore();
+    if ('error' in api) {
+      this.unchecked.push('nodes/', 'apis/');
+      if (this.hasLeader) this.add('apis/core', `the API is unavailable: ${api.error}`, this.readLog('gateway'));
+    } else this.checkObjects(api);
+    this.compareServers();
+    return { problems: this.problems, unchecked: this.unchecked };
+  }
+
+  private add(id: string, summary: string, nextStep: string): void {
+    this.problems.push({ id, summary, nextStep });
+  }
+
+  private readLog(process: string): string {
+    return `run tail ${join(this.directory.logs, process)}.log`;
+  }
+
+  private checkMajority(): void {
+    if (this.hasLeader) return;
+    const { servers, members } = this.seen;
+    const count = `${members.size} of ${servers.length} members respond`;
+    if (servers.length === 1 || 2 * members.size > servers.length)
+      return this.add('store/majority', `the store has no leader: ${count}`, this.readLog('store'));
+    this.add(
+      'store/majority',
+      `the store has lost its majority, so the API is unavailable: ${count}`,
+      'start the servers that are down; if they are lost for good, run nestor server recover on one survivor',
+    );
+  }
+
+  private addUnreachable(name: string, error: string): void {
+    const removal = this.hasLeader ? `; if it is lost for good, run nestor server remove ${name}` : '';
+    this.unchecked.push(`servers/${name}/`, 'differences/');
+    this.add(
+      `unreachable/${name}`,
+      `${name}: ${error}`,
+      `run systemctl status nestor-server there; if its address has changed, run nestor server repair --address <ip> there${removal}`,
+    );
+  }
+
+  private checkServer({ name: server, processes, certificate, time }: ServerStatus): void {
+    for (const { name, problem, pid, restarts } of processes) {
+      if (problem === undefined) continue;
+      const [id, summary] = [`servers/${server}/${name}`, `${server}: ${name} is not ready: ${problem}`];
+      const readLog = `${this.readLog(name)} there`;
+      if (name === 'store' && !this.seen.members.has(server))
+        this.add(id, summary, `${readLog}; if the store does not start, run nestor server repair there`);
+      else if (this.hasLeader || (pid === undefined && restarts > 0)) this.add(id, summary, readLog);
+      else this.unchecked.push(id);
+    }
+    for (const problem of certificateProblems(certificate, time))
+      this.add(`servers/${server}/certificate`, `${server}: ${problem}`, `run ${supervisorLog} there`);
+  }
+
+  private checkSections(): void {
+    const found = this.reports.flatMap(({ name: server, sections }) =>
+      Object.entries(sections).flatMap(([section, { problems, isUnread }]) => {
+        const prefix = sharedSections.has(section) ? `${section}/` : `servers/${server}/${section}/`;
+        if (isUnread) this.unchecked.push(prefix);
+        if (isUnread && !this.hasLeader) return [];
+        const step = (isUnread ? undefined : sectionSteps[section]) ?? `run ${supervisorLog} there`;
+        return problems.map((text) => ({ id: prefix + stablePart(text), server, text, step }));
+      }),
+    );
+    for (const same of groupBy(found, ({ id, text }) => `${id} ${text}`).values()) {
+      const { id, text, step } = same[0]!;
+      this.add(id, `${same.map(({ server }) => server).join(', ')}: ${text}`, step);
+    }
+  }
+
+  private checkStore(): void {
+    const { members, learners, servers } = this.seen;
+    if ('error' in learners) {
+      this.unchecked.push('store/');
+      const summary = `cannot list the members of the store: ${learners.error}`;
+      if (this.hasLeader) this.add('store/members', summary, 'run nestor store status');
+    } else {
+      for (const address of learners) {
+        const step = `run nestor server join there again, or run nestor server remove ${address}`;
+        this.add(`store/learners/${address}`, `${address} has not completed its join`, step);
+      }
+    }
+    const isQuotaAlarm = (error: string): boolean => error.includes('alarm:NOSPACE');
+    for (const [name, { errors }] of members) {
+      const others = errors.filter((error) => !isQuotaAlarm(error)).join('; ');
+      const step = 'run df -h there; if the disk is not full, run nestor server repair there';
+      if (others !== '') this.add(`servers/${name}/member`, `${name}: its store member reports: ${others}`, step);
+    }
+    const size = Math.max(0, ...[...members.values()].map((member) => member.size));
+    const quota = Math.min(...this.reports.map(({ storeQuotaBytes = Infinity }) => storeQuotaBytes));
+    const alarmed = servers.find(({ name }) => members.get(name)?.errors.some(isQuotaAlarm));
+    if (alarmed !== undefined) {
+      const keys = join(this.directory.serverPki, 'gateway');
+      const flags = `--endpoints ${storeUrl(alarmed.address)} --cacert ${keys}/ca.crt --cert ${keys}/client.crt --key ${keys}/client.key`;
+      this.unchecked.push('store/quota');
+      this.add(
+        'store/alarm',
+        `the store has reached its quota at ${bytes(size)}, and refuses writes`,
+        `on each server, raise ${quotaKey} in cluster.yaml and run systemctl restart nestor-server; then run etcdctl ${flags} alarm disarm`,
+      );
+    } else if (size >= QUOTA_WARNING * quota) {
+      this.add(
+        'store/quota',
+        `the store has ${bytes(size)}, and will refuse writes at its quota of ${bytes(quota)}`,
+        `run nestor server config set ${quotaKey}=${2 * quota}`,
+      );
+    }
+  }
+
+  private checkObjects({ nodes, unavailableApis }: ApiObjects): void {
+    for (const { name, ready, message, pressure, version } of nodes) {
+      const why = `run nestor why node/${name}`;
+      if (!ready) {
+        this.unchecked.push(`nodes/${name}/`);
+        this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, why);
+      }
+      for (const type of pressure)
+        this.add(`nodes/${name}/${type}`, `the node ${name} has ${type}, and evicts pods`, pressureSteps[type] ?? why);
+      if (version === undefined || this.reports.length === 0) continue;
+      if (this.reports.some((server) => server.version === version)) continue;
+      const step = `install ${this.reports[0]!.version} there, and run nestor upgrade`;
+      this.add(`nodes/${name}/version`, `the worker ${name} runs version ${version}, unlike the servers`, step);
+    }
+    for (const { name, message } of unavailableApis)
+      this.add(`apis/${name}`, `the API ${name} is unavailable: ${message}`, `run nestor why apiservice/${name}`);
+  }
+
+  private compareServers(): void {
+    const versions = [...new Set(this.reports.map(({ version }) => version))];
+    const summary = `the servers run different versions (${versions.join(', ')})`;
+    if (versions.length > 1) this.add('differences/version', summary, 'run nestor upgrade');
+    this.problems.push(...findDifferences(this.reports).problems);
+  }
+}
+
+/** Times, counts, the server of the last attempt and the error after the colon may change while a problem lasts. */
+function stablePart(text: string): string {
+  return text.split(': ')[0]!.replace(/\S*\d\S*|(?<= on )\S+/g, '#');
+}
