@@ -63,6 +63,7 @@ export { type RestartedCluster, type ServerHealth } from './src/upgrade/rolling-
 export { rollingUpgrade, type UpgradedCluster } from './src/upgrade/rolling-upgrade';
 export { relaxLease } from './src/upgrade/upgrade.controller';
 export { checkNewVirtualAddress, checkVirtualAddress } from './src/virtual-address/address-checks';
+export { agentProblems, parseRegistration, registerNode, type Registration } from './src/worker/node-object';
 export { agentEnvironment, agentProgram, identityDirectory, runChild } from './src/worker/node-process';
 export { workerFlags } from './src/worker/worker-flags';
 export { lockWorker, readWorkerNetwork, type WorkerNetwork, writeWorkerNetwork } from './src/worker/worker-record';

@@ -11,10 +11,14 @@ import { nodeAgent } from '../../../components';
 import { ensureNodeIdentity, type NodeIdentity } from '../../../composition';
 import {
   agentEnvironment,
+  agentProblems,
   agentProgram,
   identityDirectory,
   lockWorker,
+  parseRegistration,
   readWorkerNetwork,
+  registerNode,
+  type Registration,
   RESTART_CODE,
   restartVariable,
   runChild,
@@ -22,7 +26,6 @@ import {
 } from '../../../server';
 import { checkedRuntime } from '../server/setup/machine-checks';
 import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../server/setup/systemd';
-import { agentProblems, parseRegistration, registerNode, type Registration } from './node-object';
 
 export interface JoinOptions {
   readonly dataDir: string;

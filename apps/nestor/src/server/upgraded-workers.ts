@@ -1,8 +1,14 @@
 import { resources } from '#api';
 import { asAdministrator, readKnownServers, type ServerAddress, version } from '#cluster';
 import { errorMessage, Semaphore } from '#machinery';
-import { askServer, type LocalServer, relaxLease, type ServerHealth, type WorkerStatus } from '../../../server';
-import { agentProblems } from '../node/node-object';
+import {
+  agentProblems,
+  askServer,
+  type LocalServer,
+  relaxLease,
+  type ServerHealth,
+  type WorkerStatus,
+} from '../../../server';
 
 const PARALLEL_WORKERS = 16;
 

@@ -81,7 +81,7 @@ class ProblemFinder {
   }
 
   private add(id: string, summary: string, nextStep: string): void {
-    this.problems.push({ id, summary, nextStep });
+    this.problems.push({ id, summary: summary.replace(/\n\s*/g, ' '), nextStep });
   }
 
   private readLog(process: string): string {
@@ -191,7 +191,7 @@ class ProblemFinder {
         this.add(`nodes/${name}/${type}`, `the node ${name} has ${type}, and evicts pods`, pressureSteps[type] ?? why);
       if (version === undefined || this.reports.length === 0) continue;
       if (this.reports.some((server) => server.version === version)) continue;
-      const step = `install ${this.reports[0]!.version} there, and run nestor upgrade`;
+      const step = 'install the newer version on all machines, and run nestor upgrade';
       this.add(`nodes/${name}/version`, `the worker ${name} runs version ${version}, unlike the servers`, step);
     }
     for (const { name, message } of unavailableApis)
