@@ -1,4 +1,4 @@
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
@@ -12,6 +12,9 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
   const sh = (script: string): Promise<string> => lab.sh('host1', script);
   const restore = (flags: string, file = backup): Promise<string> =>
     sh(`nestor server backup restore ${file} ${flags}`);
+  const page = readFileSync(join(__dirname, '../../docs/runbooks.md'), 'utf8');
+  const runbook = (heading: string): string =>
+    /^sudo .*/m.exec(page.split(`## ${heading}`)[1]!)![0].replace('<backup>', backup);
   const get = (what: string, path: string): Promise<string> => sh(`kubectl get ${what} -o jsonpath='{${path}}'`);
   const inDatabase = (namespace: string, script = 'fs.readFileSync("/data/rows", "utf8")'): Promise<string> =>
     eventually(async () => (await sh(`kubectl exec -n ${namespace} db-0 -- node -p '${script}'`)).trim(), START_MS);
@@ -62,7 +65,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     const first = lab.start('host1', `exec nestor server backup restore ${backup} -n shop`);
     await watch.printed(/unfinished-restore/);
     await Promise.all([first.stop('SIGKILL'), watch.stop()]);
-    await restore('-n shop');
+    await sh(runbook('A namespace is deleted'));
     expect(await inDatabase('shop')).toBe('saved');
     await eventually(() => expect(volumes('host1')).toHaveLength(1));
     expect(await get('-n shop secret/password', '.data.text')).toBe(btoa('first'));
@@ -104,5 +107,17 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     await expect(restore('-n shop --as empty', newest)).rejects.toThrow('the backup has no data of its volume');
     expect(await get('-n empty secret/password', '.data.text')).toBe(btoa('first'));
     expect(await get('-n empty pvc/data-db-0', '.spec.volumeName')).toMatch(/^pvc-/);
+  });
+
+  it('recovers the only server from a backup after its store is lost, with the current data of its volumes', async () => {
+    const recover = `echo yes | ${runbook('No store is intact')}`;
+    await expect(sh(recover)).rejects.toThrow('the store of this server is intact');
+    const files = 'grep -r . /var/lib/nestor/nodes/host1/local-volumes';
+    const before = await sh(files);
+    await lab.corruptStore('host1');
+    expect(await sh(recover)).toContain('host1 is ready');
+    expect(await get('-n shop secret/password', '.data.text')).toBe(btoa('first'));
+    expect(await get('namespaces', '..name')).not.toContain('copy');
+    expect(await sh(files)).toBe(before);
   });
 });

@@ -67,6 +67,7 @@ export function addServerCommands(root: Command): void {
       .option('--address <ip>', 'the new IPv4 address of this machine')
       .option('--foreground', 'run the server in this process, instead of its systemd unit', false);
   maintaining('recover', 'make this server a cluster again, after most servers were lost')
+    .option('--from-backup <backup>', 'if no store is intact: take the store from this backup, and keep the volumes')
     .option('--yes', 'do not ask for confirmation', false)
     .action(lazyCommand(async () => (await import('./server-recover.js')).recoverCluster));
   maintaining('repair', 'rejoin with the volumes after damage to the store, a change of address, or a recovery')

@@ -5,7 +5,7 @@ import { pathsIn, peerUrl } from '#cluster';
 import { formatTime, systemClock } from '#machinery';
 import { removeDirectory } from '#process/host';
 import { revisionsPerMs } from '#snapshot';
-import { type MemberSummary, salvageMember } from '#store';
+import { type MemberSummary, restoreSnapshot, salvageMember } from '#store';
 import {
   compareRecoveries,
   installStagedStore,
@@ -21,6 +21,7 @@ import {
   type MaintenanceOptions,
   whileStopped,
 } from './setup/maintenance';
+import { type SavedStore, unpackSavedStore } from './setup/saved-store';
 import { describePeers, inspectOwnStore, listOtherServers, type Peer, refusal, surveyPeers } from './setup/survey';
 
 const advice = `It is the only server.
@@ -29,10 +30,19 @@ A former server that returns stands down. To rejoin with its volumes, run on it:
 For each one that is lost for good, run here:  kubectl delete node <name>
 To add an empty machine:  sudo nestor server token`;
 
+interface RecoverOptions extends MaintenanceOptions {
+  readonly yes: boolean;
+  readonly fromBackup?: string;
+}
+
 /** Makes this server a cluster of one, after the majority of the servers was lost. */
-export function recoverCluster(options: MaintenanceOptions & { readonly yes: boolean }): Promise<void> {
+export function recoverCluster(options: RecoverOptions): Promise<void> {
   return maintainServer(options, async (local) => {
     const address = await chooseAddress(local, options.address);
+    if (options.fromBackup !== undefined) {
+      await recoverFromBackup(local, address, options.fromBackup, options.yes);
+      return { advice };
+    }
     const plan = await planRecovery(local);
     if (plan === undefined) {
       const last = local.self.recoveries?.at(-1);
@@ -54,6 +64,38 @@ export function recoverCluster(options: MaintenanceOptions & { readonly yes: boo
   });
 }
 
+/** For a cluster in which no store is intact. Unlike `nestor server restore`, it keeps the volumes as they are. */
+async function recoverFromBackup(local: LocalServer, address: string, backup: string, yes: boolean): Promise<void> {
+  const check = async (): Promise<Peer[]> => {
+    if (typeof (await inspectOwnStore(local.directory)) !== 'string')
+      throw refusal(
+        'the store of this server is intact. Run nestor server recover without --from-backup, also to complete an interrupted recovery',
+      );
+    const peers = await surveyPeers(local, listOtherServers(local));
+    const intact = peers.find(({ lineage, store }) => (lineage ? !lineage.needsRepair : store !== undefined));
+    if (intact === undefined) return peers;
+    throw refusal(
+      `${intact.name} has newer data than a backup; run nestor server ${intact.isServing ? 'repair here' : 'recover there'}`,
+      peers,
+    );
+  };
+  const peers = await check();
+  try {
+    const saved = await unpackSavedStore(local, backup);
+    console.log(`This makes ${local.self.name} the only server, with the objects of ${saved.createdAt}.${describePeers(peers)}
+
+What is kept:
+  - the files of all local volumes, and a copy of the damaged store
+What is lost:
+  - all later changes of objects. Later pods stop, and the directories of later claims stay without a claim
+`);
+    if (!yes) await confirm().then(check);
+    await whileStopped(local, () => replaceStore(local, address, peers, saved));
+  } finally {
+    await removeDirectory(local.directory.restore);
+  }
+}
+
 interface RecoveryPlan {
   readonly own: MemberSummary;
   readonly peers: readonly Peer[];
@@ -64,7 +106,7 @@ async function planRecovery(local: LocalServer): Promise<RecoveryPlan | undefine
   const { directory, self } = local;
   const own = await inspectOwnStore(directory);
   const peers = await surveyPeers(local, listOtherServers(local));
-  const elsewhere = 'Run nestor server recover on another server, or restore a backup';
+  const elsewhere = 'Run nestor server recover on another server. If no store is intact, add --from-backup';
   const repair = 'If this server does not work, run nestor server repair';
   if (peers.some(({ isServing }) => isServing)) throw refusal(`a majority of the servers responds. ${repair}`, peers);
   if (typeof own === 'string') throw refusal(`the store of this server is damaged: ${own}. ${elsewhere}`, peers);
@@ -117,17 +159,25 @@ async function confirm(): Promise<void> {
   if (!/^y(es)?$/i.test(answer.trim())) throw refusal('the recovery was not confirmed; type yes, or add --yes');
 }
 
-async function replaceStore(local: LocalServer, address: string, peers: readonly Peer[]): Promise<void> {
+async function replaceStore(
+  local: LocalServer,
+  address: string,
+  peers: readonly Peer[],
+  saved?: SavedStore,
+): Promise<void> {
   const { directory, self } = local;
   const id = createMaintenanceId();
   const staged = stagedStore(directory, id);
   const url = peerUrl(address);
   await removeDirectory(dirname(staged));
-  await salvageMember(directory.store, {
+  const member = {
     directory: staged,
     cluster: { initialCluster: [{ name: self.name, peerUrl: url }], peerUrls: [url], token: id },
     minRevision: systemClock.now() * revisionsPerMs,
-  });
+  };
+  await (saved === undefined
+    ? salvageMember(directory.store, member)
+    : restoreSnapshot({ ...member, file: saved.file }));
   const recovery = {
     id,
     time: formatTime(systemClock.now()),

@@ -36,7 +36,7 @@ const GRACE_MS = 3_000;
 const RETRY_MS = 500;
 const noMajority =
   'Start the other servers. If they have new addresses, name these with --servers. ' +
-  'If most are lost, run nestor server recover on one whose store is intact; without one, restore a backup';
+  'If most are lost, run nestor server recover on one whose store is intact; without one, add --from-backup';
 
 /** Brings this server back into its cluster: with a new copy of the store if its own is unusable, and at its current address. */
 export function repairServer(options: RepairOptions): Promise<void> {

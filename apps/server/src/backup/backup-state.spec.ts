@@ -1,6 +1,6 @@
 import { parseCronSchedule } from '#machinery';
 import { type BackupSummary } from './backup-catalog';
-import { describeState, dueAt } from './backup-state';
+import { describeState, dueAt, describeUnsavedVolumes } from './backup-state';
 import { gapsOf } from './read-backup';
 
 const hour = 3_600_000;
@@ -46,4 +46,13 @@ it('names the volumes of workers and of servers that are down', () => {
     problems: ['b: it does not respond'],
     namespaceProblems: [],
   });
+});
+
+it('reports volumes that are a day old and in no backup', () => {
+  const volumes = ['2026-03-01', '2026-03-05', '2026-03-10'].map((createdAt) => ({ createdAt }));
+  const after = (createdAt?: string) =>
+    describeUnsavedVolumes(volumes, { last: (createdAt && { createdAt }) as never }, Date.parse('2026-03-10T12:00Z'));
+  expect(after()).toEqual([expect.stringContaining('2 of 3')]);
+  expect(after('2026-03-03')).toEqual([expect.stringContaining('1 of 3')]);
+  expect(after('2026-03-06')).toEqual([]);
 });

@@ -6,6 +6,7 @@ import { type ClusterConfig } from '../../../composition';
 import { type LocalServer, type StatusSection } from '../machine/local-server';
 import { storeKeyOf } from '../machine/store-lock';
 import { type BackupSummary, describeGaps } from './backup-catalog';
+import { type ClusterVolume } from './cluster-volumes';
 
 /** What all servers know about backups. Written under the lock of backups. */
 export interface BackupState {
@@ -26,6 +27,7 @@ export interface Schedule {
 
 /** The wait before a failed backup is tried again, and the time after which a backup that is due counts as overdue. */
 const GRACE_MS = 3_600_000;
+const DAY_MS = 86_400_000;
 
 export async function readState(store: KeyValueStore, server: LocalServer): Promise<BackupState> {
   const [found] = (await store.range({ key: storeKeyOf(server, 'backups') })).kvs;
@@ -66,6 +68,22 @@ export function dueAt({ times, since }: Schedule, { last, attempt }: BackupState
   const after = (time: number): number => nextRun(times, time, localZone) ?? Infinity;
   if (attempt !== undefined) return Math.min(after(attempt.startedAt), attempt.startedAt + GRACE_MS);
   return after(last === undefined ? since : Date.parse(last.createdAt));
+}
+
+/** For a cluster without a schedule. Volumes count after a day, so that a new cluster is healthy. */
+export function describeUnsavedVolumes(
+  volumes: readonly Pick<ClusterVolume, 'createdAt'>[],
+  { last }: BackupState,
+  now: number,
+): string[] {
+  const savedAt = last === undefined ? 0 : Date.parse(last.createdAt);
+  const unsaved = volumes
+    .map(({ createdAt = '' }) => Date.parse(createdAt))
+    .filter((time) => time > savedAt && now - time > DAY_MS);
+  if (unsaved.length === 0) return [];
+  return [
+    `local volumes are in no backup: ${unsaved.length} of ${volumes.length}; set backupLocation to schedule backups, or backupSchedule to off`,
+  ];
 }
 
 export function describeState(

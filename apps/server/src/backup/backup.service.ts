@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { runSubcommand } from '#cluster';
-import { errorMessage, systemClock } from '#machinery';
+import { errorMessage, systemClock, waitAtMost } from '#machinery';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
@@ -12,16 +12,20 @@ import { ServerList } from '../machine/server-list';
 import { ServerStore } from '../machine/server-store';
 import { lockHolder } from '../machine/store-lock';
 import { administratorTls, NoResponseError } from '../machine/supervisor-client';
-import { describeState, dueAt, readState, scheduleOf } from './backup-state';
+import { describeState, describeUnsavedVolumes, dueAt, readState, scheduleOf } from './backup-state';
+import { type ClusterVolume, listClusterVolumes } from './cluster-volumes';
 import { awaitedMachines, expectVolumes, type Receiver, receiveVolumes } from './restored-volumes';
 
 const CHECK_MS = 10_000;
+const LIST_MS = 500;
 
 /** Starts scheduled backups, and fetches restored volumes. Backups run in child processes, so that their memory is returned. */
 @Injectable()
 export class BackupService implements OnApplicationBootstrap {
   /** The servers that may still hold restored volumes of this one, by address, with the problem of the last attempt. */
   private readonly holders = new Map<string, string | undefined>();
+  private volumes: readonly ClusterVolume[] = [];
+  private listing: Promise<void> | undefined;
 
   constructor(
     private readonly local: LocalServer,
@@ -102,9 +106,13 @@ export class BackupService implements OnApplicationBootstrap {
 
   async status(): Promise<StatusSection> {
     const { directory } = this.local;
-    const schedule = await scheduleOf(await readLocalServer(directory.root));
+    const server = await readLocalServer(directory.root);
+    const schedule = await scheduleOf(server);
     const { state, isRunning } = await this.readStore();
     const { lines, problems, details } = describeState(state, schedule, isRunning, systemClock.now());
+    // `backupSchedule: off` says that the administrator backs up in another way.
+    const isUnset = schedule === undefined && server.config.options.backupSchedule === undefined;
+    const unsaved = isUnset ? describeUnsavedVolumes(await this.recentVolumes(), state, systemClock.now()) : [];
     const awaited = (await awaitedMachines(directory)).map(
       (name) =>
         `restored volumes wait for the machine ${name}; join it with --node-name ${name}, or repeat an interrupted restore`,
@@ -112,7 +120,19 @@ export class BackupService implements OnApplicationBootstrap {
     const failures = [...this.holders].flatMap(([holder, problem]) =>
       problem === undefined ? [] : `cannot receive restored volumes from ${holder}: ${problem}`,
     );
-    return { lines: [...lines, ...awaited], problems: [...problems, ...failures], details };
+    return { lines: [...lines, ...awaited], problems: [...problems, ...unsaved, ...failures], details };
+  }
+
+  /** Commands poll the status while the API starts, so this does not wait long for it. The status reports an API that is down. */
+  private async recentVolumes(): Promise<readonly ClusterVolume[]> {
+    this.listing ??= listClusterVolumes(this.local)
+      .then(
+        (volumes) => void (this.volumes = volumes),
+        (err: unknown) => this.logger.debug({ err }, 'cannot list the volumes'),
+      )
+      .finally(() => (this.listing = undefined));
+    await waitAtMost(systemClock, LIST_MS, this.listing);
+    return this.volumes;
   }
 
   private readStore() {

@@ -4,7 +4,7 @@ import { type BackupManifest } from '#snapshot';
 import { localPath, volumeAnnotations } from '#volumes';
 import { type LocalServer } from '../machine/local-server';
 
-export type ClusterVolume = BackupManifest['volumes'][number] & { readonly path: string };
+export type ClusterVolume = BackupManifest['volumes'][number] & { readonly path: string; readonly createdAt?: string };
 
 /** The PersistentVolumes of the class `local-path`. */
 export async function listClusterVolumes({ directory }: Pick<LocalServer, 'directory'>): Promise<ClusterVolume[]> {
@@ -16,7 +16,13 @@ export async function listClusterVolumes({ directory }: Pick<LocalServer, 'direc
     const [term] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
     const [node = 'an unknown node'] = term?.matchExpressions?.[0]?.values ?? [];
     const claim = spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`;
-    return { name: metadata.name ?? '', node, claim, path: spec?.local?.path ?? '' };
+    return {
+      name: metadata.name ?? '',
+      node,
+      claim,
+      path: spec?.local?.path ?? '',
+      createdAt: metadata.creationTimestamp,
+    };
   });
 }
 

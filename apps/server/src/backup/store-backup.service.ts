@@ -33,9 +33,7 @@ export class StoreBackupService implements OnApplicationBootstrap {
     const hasFailed = failure !== undefined && !(last !== undefined && Date.parse(last.createdAt) > failure.startedAt);
     return {
       lines: last === undefined ? [] : [`last backup of the store: ${last.url}`],
-      problems: hasFailed
-        ? [`the backup of the store failed: ${failure.error}; run nestor server backup store on this server`]
-        : [],
+      problems: hasFailed ? [`the backup of the store failed: ${failure.error}`] : [],
     };
   }
 

@@ -27,6 +27,7 @@ const supervisorLog = 'journalctl -u nestor-server';
 /** The next steps for the problems in a module's section. Other sections refer to the supervisor's log. */
 const sectionSteps: Readonly<Record<string, string>> = {
   backup: 'run nestor server backup',
+  'store-backup': 'run nestor server backup store there',
   clock: 'run timedatectl set-ntp true on each server',
   alerts: 'start the receiver, or give another URL with nestor server config set',
   settings: 'correct cluster.yaml there if necessary, and run systemctl restart nestor-server',

@@ -3,6 +3,7 @@ import { peerUrl } from '#cluster';
 import { delay, errorMessage, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
+import { storeBackups } from '../backup/take-backup';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection, updateIdentity } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
@@ -98,7 +99,7 @@ export class OwnMembership implements OnApplicationBootstrap {
     const advice =
       this.servers.current().length > 1
         ? 'Run nestor server repair on it'
-        : 'There is no other server from which nestor server repair could copy it; nestor server restore reads a backup';
+        : `Run nestor server recover --from-backup, with the newest backup in ${storeBackups(this.local).urlOf('')} or at backupLocation`;
     return `its store is damaged: ${damage}. ${advice}`;
   }
 

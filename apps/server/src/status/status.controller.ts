@@ -2,6 +2,7 @@ import { Controller } from '@nestjs/common';
 import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../api/operation';
 import { BackupService } from '../backup/backup.service';
+import { StoreBackupService } from '../backup/store-backup.service';
 import { KeysService } from '../keys/keys.service';
 import { LocalServer } from '../machine/local-server';
 import { OwnMembership } from '../membership/own-membership';
@@ -19,6 +20,7 @@ export class StatusController {
     private readonly services: OptionalServices,
     private readonly membership: OwnMembership,
     private readonly backups: BackupService,
+    private readonly storeBackups: StoreBackupService,
     private readonly virtualAddress: VirtualAddress,
     private readonly keys: KeysService,
     private readonly settings: SettingsService,
@@ -32,6 +34,7 @@ export class StatusController {
       services,
       membership,
       backup: backups,
+      'store-backup': this.storeBackups,
       'virtual-address': virtualAddress,
       keys,
       settings,
