@@ -101,6 +101,17 @@ export function describePods(get: () => Pods): void {
     });
   });
 
+  test("gives a command the OOM score of its container, not the agent's", async () => {
+    const { id } = await run(['node', '-e', 'setInterval(Date, 1e6)'], { resources: { oomScoreAdj: 900 } });
+    await runtime.startContainer(id);
+    const { stdout } = await runtime.execSync(
+      id,
+      ['node', '-p', "fs.readFileSync('/proc/self/oom_score_adj', 'utf8')"],
+      20_000,
+    );
+    expect(stdout.toString().trim()).toBe('900');
+  });
+
   test('a container that exceeds its memory limit is OOMKilled', async () => {
     // containerd can miss that a container ran out of memory right after its start.
     const script = 'const a = []; setTimeout(() => { for (;;) a.push(Buffer.alloc(1e7, 1)); }, 1000)';

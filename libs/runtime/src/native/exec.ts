@@ -24,6 +24,12 @@ const notExecutable = 126;
 const terminalCommand = 'exec "$RUNTIME" --root "$ROOT" exec --tty --pid-file "$PID_FILE" --process "$PROCESS" "$ID"';
 
 /**
+ * Runs its arguments with the OOM score in `$0`. With crun and the launcher, a command would otherwise inherit the score of a server, which
+ * the OOM killer spares. If this process may not lower its score that far, the command runs with the higher one.
+ */
+const withOomScore = 'echo "$0" 2>/dev/null >/proc/self/oom_score_adj; exec "$@"';
+
+/**
  * Runs a command in a container and resolves with its exit code: 127 if the command does not exist, 126 if it cannot be executed.
  * If `signal` aborts, kills the command and rejects with the signal's reason.
  */
@@ -37,8 +43,9 @@ export async function execInContainer({ runtime, bundle, id, clock }: Target, op
   const env = tty ? ['TERM=xterm', ...main.env] : main.env;
   const command: OciProcess = { ...main, env, args: options.command, terminal: tty };
   await runtime.writeProcess(processFile, command, spec);
+  const shell = ['-c', withOomScore, String(main.oomScoreAdj ?? 0)];
   const child = tty
-    ? spawn('script', ['--quiet', '--return', '--command', terminalCommand, '/dev/null'], {
+    ? spawn('/bin/sh', [...shell, 'script', '--quiet', '--return', '--command', terminalCommand, '/dev/null'], {
         env: {
           PATH: process.env['PATH'],
           RUNTIME: runtime.program,
@@ -48,7 +55,11 @@ export async function execInContainer({ runtime, bundle, id, clock }: Target, op
           ID: id,
         },
       })
-    : spawn(runtime.program, runtime.args('exec', '--pid-file', pidFile, '--process', processFile, id));
+    : spawn('/bin/sh', [
+        ...shell,
+        runtime.program,
+        ...runtime.args('exec', '--pid-file', pidFile, '--process', processFile, id),
+      ]);
   const kill = async (): Promise<void> => {
     const pid = await readPid(pidFile);
     if (pid !== undefined) await killTree(pid);

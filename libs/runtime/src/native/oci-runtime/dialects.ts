@@ -69,12 +69,7 @@ export function launcher(hierarchies: CgroupHierarchies): Dialect {
       'config.json': JSON.stringify(spec),
       launch: encodeSteps(containerSteps(spec, hierarchies, filterOf(spec))),
     }),
-    process: (process, spec) =>
-      encodeSteps([
-        // The command would otherwise inherit the score of a server, which the OOM killer spares.
-        ['try-write', '/proc/self/oom_score_adj', process.oomScoreAdj ?? 0],
-        ...processSteps(restrictDevices(process, spec, hierarchies), filterOf(spec)),
-      ]),
+    process: (process, spec) => encodeSteps(processSteps(restrictDevices(process, spec, hierarchies), filterOf(spec))),
     resources: (resources, { linux }) => encodeSteps(limitWrites(hierarchies, linux.cgroupsPath, resources)),
     message: (said) => said.trim(),
     start: startLaunched,
