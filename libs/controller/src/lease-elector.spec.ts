@@ -248,7 +248,7 @@ describe('in an ElectionGroup', () => {
     }
   });
 
-  it('starts a new term if another replica has led and stopped unnoticed', async () => {
+  it('starts a new term at its next write if another replica has led and stopped unnoticed', async () => {
     const cluster = new FakeCluster();
     const a = startGroup(cluster, 'a', ['scheduler']);
     await settle();
@@ -256,7 +256,7 @@ describe('in an ElectionGroup', () => {
     await cluster.clock.advance(20_000);
     await old.elector.stop();
     expect(a.write()!.transitions).toBe(0);
-    await cluster.clock.advance(2000);
+    await settle();
     const { holderIdentity, leaseTransitions } = holder(cluster)!;
     expect(a.write()).toMatchObject({ holder: holderIdentity, transitions: leaseTransitions });
   });

@@ -120,13 +120,14 @@ class LeaseElection {
     let renewedAt = this.options.clock.monotonic();
     let isRenewed = true;
     while (!signal.aborted && !isOver) {
-      if (isRenewed && this.options.group !== undefined) {
-        await this.nextWrite(signal);
-        renewedAt = this.options.clock.monotonic();
-      }
+      const written = isRenewed && this.options.group !== undefined ? this.nextWrite(signal) : undefined;
       const pauseMs = untilNextPeriod(this.options.clock, isRenewed ? this.renewalPeriod() : this.periodMs);
       if (isRenewed && this.options.isAlone?.() === true) renewedAt += Math.max(0, pauseMs - this.periodMs);
       await this.pause(pauseMs, signal);
+      if (written !== undefined) {
+        await written;
+        renewedAt = this.options.clock.monotonic();
+      }
       if (signal.aborted) break;
       const startedAt = this.options.clock.monotonic();
       const left = this.deadlineMs - (startedAt - renewedAt);
