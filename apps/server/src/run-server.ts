@@ -30,7 +30,6 @@ import { ServerModule } from './server.module';
 export const restartVariable = 'NESTOR_PARENT_RESTARTS';
 /** EX_TEMPFAIL of sysexits(3). */
 export const RESTART_CODE = 75;
-const EXIT_MS = 2_000;
 
 /** A supervisor in this process. */
 export interface RunningServer {
@@ -126,8 +125,6 @@ export async function serveUntilStopped(server: RunningServer, root: string, int
 }
 
 /** `nestor server run`. */
-export async function runServer({ dataDir }: { readonly dataDir: string }): Promise<void> {
-  await withInterruption(async (signal) => serveUntilStopped(await startServer(dataDir), dataDir, signal));
-  // Connections from an address that the machine has lost would keep the process alive for minutes.
-  setTimeout(() => process.exit(), EXIT_MS).unref();
+export function runServer({ dataDir }: { readonly dataDir: string }): Promise<void> {
+  return withInterruption(async (signal) => serveUntilStopped(await startServer(dataDir), dataDir, signal));
 }

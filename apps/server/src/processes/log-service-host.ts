@@ -53,7 +53,7 @@ export class LogServiceHost implements OnApplicationBootstrap {
     const { name } = this.local.self;
     const host = await this.withApi(async (client) => {
       const running = await this.forgetRemovedServers(client);
-      // Servers of version 0.2.0 publish an endpoint, but write no Lease.
+      // Older servers publish an endpoint, but write no Lease.
       const spec = { holderIdentity: running[0] ?? name };
       await ignoring(client.create(resources.leases, { metadata: leaseKey, spec }), 'AlreadyExists');
       return (await client.get(resources.leases, leaseKey)).spec?.holderIdentity ?? name;

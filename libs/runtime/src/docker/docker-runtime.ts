@@ -105,8 +105,8 @@ export class DockerRuntime implements ContainerRuntime {
     const { socketPath, cluster, node, clock, nodeContainer } = options;
     this.engine = new Engine(socketPath === undefined ? undefined : { host: `unix://${socketPath}` });
     this.owner = { cluster, node };
-    // Pods get no cgroup of their own with the systemd driver: systemd would overwrite limits that it has not set itself.
     this.allocatableCgroup = new HostAllocatableCgroup(cluster, () => this.cgroupDriver());
+    // Pods get no cgroup of their own with the systemd driver: systemd would overwrite limits that it has not set itself.
     this.podCgroups = new HostPodCgroups(cluster, async () => (await this.cgroupDriver()) === 'cgroupfs');
     this.network = new PodNetwork(this.engine, options, options.logger);
     this.ownNetwork = nodeContainer && new NodeContainerNetwork(this.engine, options, nodeContainer);

@@ -68,8 +68,6 @@ export async function maintainServer(
     if (!isRunning) await (unitRoot() === directory.root ? controlUnit('start') : installUnit(directory));
     if (!awaitsOthers) await waitUntilReady(directory, foreground, signal).then(finish);
   });
-  // gRPC cannot cancel an attempt to connect to a silent server, which would keep the process alive for minutes.
-  setTimeout(() => process.exit(), POLL_MS).unref();
 }
 
 /**
