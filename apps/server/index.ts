@@ -18,7 +18,7 @@ export { writeToParent } from './src/backup/volume-command';
 export { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from './src/backup/volume-source';
 export { packFlaws, workerSource } from './src/backup/worker-source';
 export { type NodeReport, observeCluster, type ServerReport } from './src/health/observations';
-export { findProblems, formatProblem } from './src/health/problems';
+export { adviseRestore, findProblems, formatProblem } from './src/health/problems';
 export { caNames, ensureDeploymentPki } from './src/keys/deployment-pki';
 export { type EarlierOptions, readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';

@@ -78,7 +78,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
 
   it('makes a copy, keeps its changes, and retains its volume with --overwrite', async () => {
     expect(await restore('-n shop --as copy')).toMatch(/skip +Ingress copy.web/);
-    expect(await get('-n copy rolebinding/view', '.subjects[0].namespace')).toBe('copy');
+    expect(await get('-n copy rolebinding/view', '.subjects')).toMatch(/"copy".*serviceaccounts:copy/);
     await inDatabase('copy', 'fs.appendFileSync("/data/rows", " and changed")');
     await stopDatabase('copy');
     expect(await restore('-n shop --as copy')).toContain('Restored 0 objects');

@@ -27,7 +27,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: view, namespace: shop }
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: view }
-subjects: [{ kind: ServiceAccount, name: default, namespace: shop }]
+subjects:
+  [{ kind: ServiceAccount, name: default, namespace: shop }, { kind: Group, name: 'system:serviceaccounts:shop' }]
 ---
 apiVersion: batch/v1
 kind: Job

@@ -45,7 +45,12 @@ export interface BackupManifest {
   /** The other nodes that have local volumes. Absent if the backup has the volumes of servers only. */
   readonly workers?: readonly string[];
   /** All local volumes of the cluster, also those that the backup lacks. `claim` is `namespace/name`. */
-  readonly volumes: readonly { readonly name: string; readonly node: string; readonly claim?: string }[];
+  readonly volumes: readonly {
+    readonly name: string;
+    readonly node: string;
+    readonly claim?: string;
+    readonly isBound?: boolean;
+  }[];
 }
 
 /** The bytes are not a snapshot that this version can restore. The message continues a sentence that begins with the file. */

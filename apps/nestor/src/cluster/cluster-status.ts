@@ -28,7 +28,8 @@ export async function clusterStatus(directory: ServerDirectory): Promise<Cluster
 }
 
 function describeNode(node: NodeReport | undefined): string {
-  return node?.ready ? terminalText(node.pressure.join(', ')) || 'ready' : 'not ready';
+  if (node === undefined) return 'unknown';
+  return node.ready ? terminalText(node.pressure.join(', ')) || 'ready' : 'not ready';
 }
 
 export function describeCluster({ servers, nodes }: ClusterStatus): string {
@@ -43,7 +44,14 @@ export function describeCluster({ servers, nodes }: ClusterStatus): string {
     }),
     ...nodes
       .filter((node) => !servers.some(({ name }) => name === node.name))
-      .map((node) => [node.name, node.address, 'worker', describeNode(node), node.version ?? '-', '-']),
+      .map((node) => [
+        node.name,
+        node.address,
+        node.isFormerServer ? 'former server' : 'worker',
+        describeNode(node),
+        node.version ?? '-',
+        '-',
+      ]),
   ];
   const names = [...new Set(reports.flatMap(({ processes }) => processes.map(({ name }) => name)))];
   const components = names.map((name) => [
@@ -67,7 +75,7 @@ export function describeCluster({ servers, nodes }: ClusterStatus): string {
 function sectionLines(reports: readonly ServerStatus[]): string[] {
   const reporters = new Map<string, string[]>();
   for (const { name, sections } of reports) {
-    for (const line of Object.values(sections).flatMap((section) => section.lines))
+    for (const line of new Set(Object.values(sections).flatMap((section) => section.lines)))
       reporters.set(line, [...(reporters.get(line) ?? []), name]);
   }
   return [...reporters].map(([line, names]) => {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
 import { isDns1123Label, isDns1123Subdomain } from '#machinery';
 import { countOf, terminalText, UserError, withInterruption } from '#terminal';
@@ -31,6 +32,10 @@ export async function restoreFromBackup(backup: string, options: RestorePartOpti
   const part = parsePart(options);
   const server = await readLocalServer(options.dataDir);
   const { url, location, name } = backupAt(backup);
+  if (!url.includes('://') && !existsSync(url))
+    throw new UserError(
+      `${url} does not exist on ${server.self.name}; nestor server backup list shows which server has written each backup`,
+    );
   const key = await readKey(
     options.keyFile ?? (name.endsWith('.enc') ? server.config.options.backupKeyFile : undefined),
   );

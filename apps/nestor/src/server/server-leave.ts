@@ -14,7 +14,7 @@ import {
 } from '#cluster';
 import { errorMessage } from '#machinery';
 import { UserError, withInterruption } from '#terminal';
-import { askServer, drain, heldFolder, listClusterVolumes, Members } from '../../../server';
+import { askServer, drain, heldFolder, listClusterVolumes, Members, adviseRestore } from '../../../server';
 import { removeIncompleteServer, removeServer, withSetupLock } from './setup/removal';
 
 export interface LeaveOptions {
@@ -113,15 +113,15 @@ export async function removeFromCluster(name: string, { dataDir }: { readonly da
   if (!member.isLearner && (await members.isUp(member)))
     throw new UserError(`${name} is running; run nestor server leave there, which also moves its pods`);
   await members.checkRemoval(member);
-  const lost = (await listClusterVolumes({ directory })).filter(({ node }) => node === member.name);
+  const lost = (await listClusterVolumes({ directory })).filter(({ node, isBound }) => isBound && node === member.name);
   console.log('  removing it from the store, and its pods from Services');
   await members.remove(member);
   if (member.name !== '') await members.deleteNode(member.name);
   console.log(`Removed ${name}. ${quorumNote(all.length - 1)}`);
   if (lost.length > 0) {
     console.log(
-      `It had the local volumes of ${someOf(lost.map(({ claim, name: volume }) => claim ?? volume))}. Their pods wait until a machine of ` +
-        'this name has the data, or until you delete the claims. docs/backups.md says how to take the data from a backup.',
+      `It had the local volumes of ${someOf(lost.map(({ claim, name: volume }) => claim ?? volume))}. Their pods wait until you delete ` +
+        `the claims, or ${adviseRestore(member.name)}.`,
     );
   }
   console.log("Its disk has the cluster's keys. If others can read it, run nestor pki rotate-ca.");

@@ -4,14 +4,17 @@ import { type BackupManifest } from '#snapshot';
 import { localPath, volumeAnnotations } from '#volumes';
 import { type LocalServer } from '../machine/local-server';
 
-export type ClusterVolume = BackupManifest['volumes'][number] & { readonly path: string; readonly createdAt?: string };
+export type ClusterVolume = BackupManifest['volumes'][number] & {
+  readonly path: string;
+  readonly createdAt?: string;
+};
 
 /** The PersistentVolumes of the class `local-path`. */
 export async function listClusterVolumes({ directory }: Pick<LocalServer, 'directory'>): Promise<ClusterVolume[]> {
   const { items } = await asAdministrator({ dataDir: directory.root }, (client) =>
     client.list(resources.persistentVolumes),
   );
-  return items.flatMap(({ metadata, spec }) => {
+  return items.flatMap(({ metadata, spec, status }) => {
     if (metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return [];
     const [term] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
     const [node = 'an unknown node'] = term?.matchExpressions?.[0]?.values ?? [];
@@ -22,6 +25,7 @@ export async function listClusterVolumes({ directory }: Pick<LocalServer, 'direc
       claim,
       path: spec?.local?.path ?? '',
       createdAt: metadata.creationTimestamp,
+      isBound: status?.phase === 'Bound',
     };
   });
 }

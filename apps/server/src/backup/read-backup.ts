@@ -59,9 +59,10 @@ export function machinesOf({ servers, workers = [] }: BackupManifest): string[] 
 /** @param reports by machine */
 export function gapsOf(backup: BackupManifest, reports: ReadonlyMap<string, ServerReport>): BackupGaps {
   const machines = machinesOf(backup);
-  const missingVolumes = backup.volumes.flatMap(({ name, node, claim }) => {
+  const missingVolumes = backup.volumes.flatMap(({ name, node, claim, isBound }) => {
     const volume = `${claim ?? name} on ${node}`;
-    if (!machines.includes(node)) return `${volume}, which is not in the cluster`;
+    const released = isBound === false ? `; its claim no longer uses the PersistentVolume ${name}` : '';
+    if (!machines.includes(node)) return `${volume}, which is not in the cluster${released}`;
     return reports.get(node)?.skipped.includes(name) === false ? [] : volume;
   });
   const problems = machines.flatMap((machine) =>

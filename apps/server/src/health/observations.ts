@@ -10,6 +10,7 @@ import {
 } from '#cluster';
 import { errorMessage, findCondition, Semaphore, systemClock, unlessAborted } from '#machinery';
 import { type MemberStatus } from '#store';
+import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volumes';
 import { askServer } from '../machine/supervisor-client';
 import { Members } from '../membership/members';
 import { restoredServerAnnotation } from '../membership/protocol';
@@ -30,6 +31,8 @@ export interface NodeReport extends ServerAddress {
   readonly pressure: readonly string[];
   /** Nestor's version on a worker. Absent for servers, and for workers that do not report it. */
   readonly version?: string;
+  /** A recovery has dropped this server, and it has not rejoined. */
+  readonly isFormerServer?: boolean;
 }
 
 /** What the servers, the store and the API say about a cluster. */
@@ -46,6 +49,7 @@ export interface Observations {
 export interface ApiObjects {
   readonly nodes: readonly NodeReport[];
   readonly unavailableApis: readonly { readonly name: string; readonly message: string }[];
+  readonly volumes: readonly ClusterVolume[];
 }
 
 const RESPONSE_MS = 10_000;
@@ -96,10 +100,11 @@ async function readServer(directory: ServerDirectory, server: ServerAddress): Pr
   }
 }
 
-async function readApi({ root }: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [nodeList, apiList] = await asAdministrator({ dataDir: root }, (client) =>
-    Promise.all([client.list(resources.nodes), client.list(resources.apiServices)]),
+async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
+  const [nodeList, apiList, volumes] = await asAdministrator({ dataDir: directory.root }, (client) =>
+    Promise.all([client.list(resources.nodes), client.list(resources.apiServices), listClusterVolumes({ directory })]),
   );
+  const { recoveries = [] } = readServerIdentity(directory);
   const nodes = nodeList.items.map(({ metadata, status }): NodeReport => {
     const ready = findCondition(status, 'Ready');
     const name = metadata?.name ?? '';
@@ -107,8 +112,12 @@ async function readApi({ root }: ServerDirectory, servers: readonly ServerAddres
       metadata?.annotations?.[restoredServerAnnotation] !== undefined &&
       !servers.some((server) => server.name === name);
     const advice = `it was a server before the restore; join a machine with --node-name ${name}, or delete the node with kubectl`;
+    const wasDropped = recoveries.some(
+      ({ time, dropped }) => (metadata?.creationTimestamp ?? '') < time && dropped.some((one) => one.name === name),
+    );
     return {
       name,
+      isFormerServer: wasDropped && !servers.some((server) => server.name === name),
       address: status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
       ready: ready?.status === 'True',
       message: isAwaited ? advice : (ready?.message ?? 'it has not reported its status'),
@@ -121,7 +130,7 @@ async function readApi({ root }: ServerDirectory, servers: readonly ServerAddres
     const available = findCondition(status, 'Available');
     return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
   });
-  return { nodes, unavailableApis };
+  return { nodes, unavailableApis, volumes };
 }
 
 function addWorkerVersions(

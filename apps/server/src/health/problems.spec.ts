@@ -13,16 +13,22 @@ function server(name: string, more: Partial<ServerStatus> = {}): ServerStatus {
 }
 
 function find(seen: Partial<Observations>) {
-  const api = { nodes: [], unavailableApis: [] };
+  const api = { nodes: [], unavailableApis: [], volumes: [] };
   const healthy = { servers: [server('a')], members: new Map([['a', member]]), learners: [], api };
   return findProblems({ ...healthy, ...seen }, serverDirectory('/data'));
 }
 
 const node = { name: 'a', address: '', ready: true, message: '', pressure: ['DiskPressure'] };
+const volumes = ['a', 'b', 'c'].map((name) => ({ name, node: name, path: '', isBound: name !== 'c' }));
 const exited = { name: 'store', restarts: 3, problem: 'it exited' } as const;
 
 it.each<[string, Partial<Observations>]>([
-  ['df -h', { api: { nodes: [node], unavailableApis: [] } }],
+  ['df -h', { api: { nodes: [node], unavailableApis: [], volumes: [] } }],
+  ['restore <backup> --node b', { api: { nodes: [{ ...node, pressure: [] }], unavailableApis: [], volumes } }],
+  [
+    'kubectl delete node a',
+    { api: { nodes: [{ ...node, pressure: [], isFormerServer: true }], unavailableApis: [], volumes: [] } },
+  ],
   ['STORE_QUOTA_BYTES=200', { members: new Map([['a', { ...member, size: 80 }]]) }],
   ['alarm disarm', { members: new Map([['a', { ...member, errors: ['memberID:1 alarm:NOSPACE '] }]]) }],
   ['nestor server repair', { servers: [server('a'), server('b', { processes: [exited] })] }],

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type ServerDirectory, storeUrl } from '#cluster';
+import { type ServerDirectory, storeUrl, someOf } from '#cluster';
 import { groupBy } from '#machinery';
 import { bytes } from '#terminal';
 import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
@@ -43,6 +43,11 @@ const pressureSteps: Readonly<Record<string, string>> = {
 
 export function formatProblem({ summary, nextStep }: Problem): string {
   return `${summary.replace(/\.$/, '')}. Next: ${nextStep}`;
+}
+
+/** How to bring back the volumes of a machine that is no longer in the cluster. */
+export function adviseRestore(node: string): string {
+  return `run nestor server backup restore <backup> --node ${node} --to-node <machine> --overwrite`;
 }
 
 /** Decides what is wrong, and what to do about it. It leaves out what merely follows from a store without a leader. */
@@ -108,7 +113,7 @@ class ProblemFinder {
     this.add(
       `unreachable/${name}`,
       `${name}: ${error}`,
-      `run systemctl status nestor-server there; if its address has changed, run nestor server repair --address <ip> there${removal}`,
+      `run systemctl start nestor-server there; if its address has changed, run nestor server repair --address <ip> there${removal}`,
     );
   }
 
@@ -128,11 +133,11 @@ class ProblemFinder {
 
   private checkSections(): void {
     const found = this.reports.flatMap(({ name: server, sections }) =>
-      Object.entries(sections).flatMap(([section, { problems, isUnread }]) => {
+      Object.entries(sections).flatMap(([section, { problems, isUnread, nextStep }]) => {
         const prefix = sharedSections.has(section) ? `${section}/` : `servers/${server}/${section}/`;
         if (isUnread) this.unchecked.push(prefix);
         if (isUnread && !this.hasLeader) return [];
-        const step = (isUnread ? undefined : sectionSteps[section]) ?? `run ${supervisorLog} there`;
+        const step = nextStep ?? (isUnread ? undefined : sectionSteps[section]) ?? `run ${supervisorLog} there`;
         return problems.map((text) => ({ id: prefix + stablePart(text), server, text, step }));
       }),
     );
@@ -181,10 +186,14 @@ class ProblemFinder {
     }
   }
 
-  private checkObjects({ nodes, unavailableApis }: ApiObjects): void {
-    for (const { name, ready, message, pressure, version } of nodes) {
+  private checkObjects({ nodes, unavailableApis, volumes }: ApiObjects): void {
+    for (const { name, ready, message, pressure, version, isFormerServer } of nodes) {
       const why = `run nestor why node/${name}`;
-      if (!ready) {
+      if (isFormerServer) {
+        const step = `run nestor server repair there; if it is lost for good, run kubectl delete node ${name}`;
+        this.unchecked.push(`nodes/${name}/`);
+        this.add(`nodes/${name}/dropped`, `${name} has not rejoined since the recovery`, step);
+      } else if (!ready) {
         this.unchecked.push(`nodes/${name}/`);
         this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, why);
       }
@@ -194,6 +203,11 @@ class ProblemFinder {
       if (this.reports.some((server) => server.version === version)) continue;
       const step = 'install the newer version on all machines, and run nestor upgrade';
       this.add(`nodes/${name}/version`, `the worker ${name} runs version ${version}, unlike the servers`, step);
+    }
+    const stranded = volumes.filter(({ node, isBound }) => isBound && !nodes.some(({ name }) => name === node));
+    for (const [node, some] of groupBy(stranded, (volume) => volume.node)) {
+      const summary = `${node} is not in the cluster, but has the volumes of ${someOf(some.map(({ claim = '' }) => claim))}`;
+      this.add(`nodes/${node}/volumes`, summary, `delete the claims, or ${adviseRestore(node)}`);
     }
     for (const { name, message } of unavailableApis)
       this.add(`apis/${name}`, `the API ${name} is unavailable: ${message}`, `run nestor why apiservice/${name}`);

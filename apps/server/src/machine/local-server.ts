@@ -25,6 +25,8 @@ export interface StatusSection {
   readonly lines: readonly string[];
   /** Any problem makes `nestor status` fail. */
   readonly problems: readonly string[];
+  /** What to do about the problems, if the usual advice for the section does not apply. */
+  readonly nextStep?: string;
   /** For `--output json`. */
   readonly details?: unknown;
 }

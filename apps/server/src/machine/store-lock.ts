@@ -47,7 +47,10 @@ export async function withClusterLock<T>(
   try {
     const { id: lease } = await store.leaseGrant(TTL_SECONDS).catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error;
-      throw new UserError(`the store is not available: ${error.message}; see nestor status`, { cause: error });
+      throw new UserError(
+        `the ${activity} has not begun, because the store is not available (${error.message}); see nestor status`,
+        { cause: error },
+      );
     });
     const value = Buffer.from(self.name);
     const [held] = (await store.range({ key })).kvs;

@@ -41,7 +41,8 @@ export class OwnMembership implements OnApplicationBootstrap {
 
   status(): StatusSection {
     const { lines, problems } = this.fencing.status();
-    return { lines, problems: [this.describeDamage() ?? this.problem ?? [], problems].flat() };
+    const damage = this.describeDamage();
+    return { lines, problems: [damage?.summary ?? this.problem ?? [], problems].flat(), nextStep: damage?.nextStep };
   }
 
   /** Makes this server's member a voter. Stops the processes if the others have removed it. Rejects when the supervisor stops. */
@@ -93,14 +94,14 @@ export class OwnMembership implements OnApplicationBootstrap {
     await processes.remove('store');
   }
 
-  private describeDamage(): string | undefined {
+  private describeDamage(): { summary: string; nextStep: string } | undefined {
     const damage = findStoreDamage(this.local.directory);
     if (damage === undefined) return undefined;
-    const advice =
+    const nextStep =
       this.servers.current().length > 1
-        ? 'Run nestor server repair on it'
-        : `Run nestor server recover --from-backup, with the newest backup in ${storeBackups(this.local).urlOf('')} or at backupLocation`;
-    return `its store is damaged: ${damage}. ${advice}`;
+        ? 'run nestor server repair on it'
+        : `run nestor server recover --from-backup, with the newest backup in ${storeBackups(this.local).urlOf('')} or at backupLocation`;
+    return { summary: `its store is damaged: ${damage}`, nextStep };
   }
 
   /** Restarts cannot help a damaged store. The other processes go on with the members of the other servers. */
@@ -111,7 +112,7 @@ export class OwnMembership implements OnApplicationBootstrap {
     if (problem !== undefined && (await this.members.isUp(this.local.self))) return;
     this.isStoreStopped = problem !== undefined;
     if (problem === undefined) return this.processes.start('store');
-    this.logger.error(`${this.local.self.name}: ${problem}`);
+    this.logger.error(`${this.local.self.name}: ${problem.summary}. Next: ${problem.nextStep}`);
     await this.processes.remove('store');
   }
 

@@ -6,6 +6,8 @@ import { MachineModule } from '../machine/machine.module';
 import { serverStatus, type ServerStatus } from '../processes/server-status';
 import { type Lineage, readOwnLineage } from './lineage';
 
+const nextStep = 'run nestor server repair on it, to rejoin with its volumes';
+
 @Controller()
 class SupersededController implements OnApplicationBootstrap {
   private readonly problem: string;
@@ -15,18 +17,16 @@ class SupersededController implements OnApplicationBootstrap {
     @Inject(LOGGER) private readonly logger: Logger,
   ) {
     const { survivor, time } = local.self.recoveries!.at(-1)!;
-    this.problem =
-      `this server has stood down, because the cluster was recovered on ${survivor.name} at ${time}. ` +
-      'To rejoin with its volumes, run nestor server repair on it';
+    this.problem = `this server has stood down, because the cluster was recovered on ${survivor.name} at ${time}`;
   }
 
   onApplicationBootstrap(): void {
-    this.logger.error(this.problem);
+    this.logger.error(`${this.problem}. Next: ${nextStep}`);
   }
 
   @Operation('supervisor/status')
   status(): Promise<ServerStatus> {
-    const membership = { status: () => ({ lines: [], problems: [this.problem] }) };
+    const membership = { status: () => ({ lines: [], problems: [this.problem], nextStep }) };
     return serverStatus(this.local, Promise.resolve([]), { membership });
   }
 

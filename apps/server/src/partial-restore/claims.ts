@@ -11,7 +11,8 @@ import { type ClaimName, type Step } from './plan';
 
 /** On a restored PersistentVolume: the backup, the original volume, the claim and the machine. A repeated run finds its volume by it. */
 const sourceAnnotation = 'backup.nestor.dev/restored-from';
-const WAIT_MS = 60_000;
+/** Includes the minute in which the pods of a removed machine are deleted. */
+const WAIT_MS = 120_000;
 
 /** Data of the backup that goes to a machine. */
 export interface Transfer {
@@ -59,7 +60,10 @@ export class ClaimRestorer {
         return { ...step, problem: errorMessage(error) };
       }
     }
-    if (step.action === 'keep') return step;
+    if (step.action === 'keep') {
+      const isElsewhere = into !== undefined && (toNode ?? into.node) !== into.node;
+      return isElsewhere ? { ...step, problem: `its volume is on ${into.node}; add --overwrite to replace it` } : step;
+    }
     if (step.action === 'replace') await this.checkUnused(claimName(step));
     return withData({ volume, machine: await this.machines.find(toNode ?? into?.node ?? volume.node) });
   }
@@ -167,10 +171,13 @@ export class ClaimRestorer {
     }
   }
 
-  /** Pods that are not scheduled do not keep a claim from being deleted. */
+  /** Pods that are not scheduled, or whose machine was removed, do not keep a claim from being deleted. */
   private async checkUnused({ namespace, name }: ClaimName): Promise<void> {
     const { items } = await this.client.list(resources.pods, { namespace, fieldSelector: 'spec.nodeName!=' });
-    const user = items.find(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
+    const nodes = new Set((await this.client.list(resources.nodes)).items.map(({ metadata }) => metadata?.name));
+    const user = items
+      .filter(({ spec }) => nodes.has(spec?.nodeName))
+      .find(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
     if (user !== undefined)
       throw new UserError(
         `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; scale its workload to 0 or delete it, or restore a copy with --as`,

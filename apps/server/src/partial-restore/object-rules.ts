@@ -119,7 +119,11 @@ const cleaners: Readonly<Record<string, (manifest: never, original: KubernetesOb
       removeKeys(labels, 'controller-uid', 'batch.kubernetes.io/controller-uid');
   },
   'rbac.authorization.k8s.io/rolebindings'({ metadata, subjects = [] }: RoleBinding, original) {
-    for (const subject of subjects)
-      if (subject.namespace === original.metadata?.namespace) subject.namespace = metadata?.namespace;
+    const [from, to = ''] = [original.metadata?.namespace, metadata?.namespace];
+    for (const subject of subjects) {
+      if (subject.namespace === from) subject.namespace = to;
+      // Users and groups name ServiceAccounts too.
+      subject.name = subject.name.replace(/(?<=^system:serviceaccounts?:)[^:]+/, (name) => (name === from ? to : name));
+    }
   },
 };

@@ -162,8 +162,10 @@ export async function waitUntilReady(
     const needsRepair = readServerIdentity(directory).isSuperseded || findStoreDamage(directory) !== undefined;
     const status = await readStatus(directory, address);
     earlier ??= status;
-    const [membershipProblem] = status?.sections['membership']?.problems ?? [];
-    if (needsRepair && membershipProblem !== undefined) throw new UserError(`${name}: ${membershipProblem}`);
+    const membership = status?.sections['membership'];
+    const [membershipProblem] = membership?.problems ?? [];
+    if (needsRepair && membership?.nextStep !== undefined)
+      throw new UserError(`${name}: ${membershipProblem}. Next: ${membership.nextStep}`);
     const waiting = status?.processes.find(({ problem }) => problem !== undefined);
     const subject = status === undefined ? 'supervisor' : (waiting?.name ?? 'node');
     const problem =
