@@ -194,7 +194,7 @@ async function register(dataDir: string, name: string, registration: Registratio
   }
 }
 
-/** Saves the flags without the token, starts the unit, and waits until the node is ready. */
+/** Saves the join flags except the bootstrap token, starts the systemd unit, and waits until the node is ready. */
 async function installWorker(
   options: JoinOptions & { readonly nodeName: string },
   settings: Readonly<Record<string, string>>,

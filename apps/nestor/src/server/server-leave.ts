@@ -66,7 +66,9 @@ export async function leaveCluster(options: LeaveOptions): Promise<void> {
   if (held.length > 0) console.log(`  deleted the restored volumes of other machines: ${describeVolumes(held)}`);
   const { foreign } = await inspectDirectory(directory.root);
   if (foreign.length > 0) console.log(`  kept what Nestor did not create in ${directory.root}: ${someOf(foreign)}`);
-  console.log(`${self.name} is no longer a server. ${note} Backups are kept.`);
+  console.log(
+    `${self.name} is no longer a server. ${note} Backups are kept, except those in its folder server/store-backups.`,
+  );
 }
 
 /** @returns a note on the remaining cluster */

@@ -125,7 +125,7 @@ async function replaceMember(
 ): Promise<MaintenanceResult> {
   const { directory, self } = local;
   const isHere = (member: ServerMember): boolean => [self.address, address].includes(member.address);
-  // The learner of a killed repair has no name.
+  // An interrupted repair may have added a Raft learner that never started. It has no name, so it is matched by address.
   const previous = all.filter((member) => member.name === self.name || (member.name === '' && isHere(member)));
   const others = all.filter((member) => !previous.includes(member) && !member.isLearner);
   const members = new Members(directory, () => [source, ...others]);

@@ -74,7 +74,7 @@ export class AlertPeers implements OnModuleInit {
     const responses = await Promise.allSettled(
       others.map(({ address }) => askServer<PeerState>(this.local.directory, address, 'alerts/exchange', this.state())),
     );
-    // The status reports the servers that are down.
+    // Failed requests are ignored here, because `nestor status` already reports unreachable servers.
     const peers = responses.flatMap((response) => (response.status === 'fulfilled' ? response.value : []));
     for (const { ledger } of peers) await this.merge(ledger);
     return peers;

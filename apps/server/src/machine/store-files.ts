@@ -6,7 +6,7 @@ import { writeFileAtomically } from '#pki';
 import { readOptionalSync, runProgram } from '#process/host';
 import { damageFile } from '#store';
 
-// New and replaced stores are inside the folder `store`, because it may be a disk of its own.
+// Staged and replaced stores stay inside the folder `store`: it may be a mount point, and a rename cannot cross file systems.
 
 /** The log moves first: a snapshot without a log counts as damage, so no member starts from half a store. */
 const parts = ['wal', 'snapshot'];

@@ -105,7 +105,11 @@ export class ClaimRestorer {
     );
   }
 
-  /** Creates a volume that nothing can bind while it lacks its data, or finds the one of an interrupted run. @returns its name */
+  /**
+   * Creates a PersistentVolume with a placeholder `claimRef`, so that no claim binds it before its data has arrived. Reuses the
+   * PersistentVolume of an interrupted restore.
+   * @returns its name
+   */
   private async reserveVolume(claim: ClaimName, original: PersistentVolume, machine: Machine): Promise<string> {
     const source = `${this.contents.createdAt} ${original.metadata?.name} ${claim.namespace}/${claim.name} ${machine.name}`;
     const { items } = await this.client.list(resources.persistentVolumes);

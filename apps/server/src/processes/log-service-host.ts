@@ -48,7 +48,7 @@ export class LogServiceHost implements OnApplicationBootstrap {
     void this.servers.voting.then(cleanUp);
   }
 
-  /** Makes this server the host. Waits while the API is down. @throws LogsElsewhereError */
+  /** Takes the Lease for running the log service, and retries while the API is down. @throws LogsElsewhereError if another server has it */
   async claim(): Promise<void> {
     const { name } = this.local.self;
     const host = await this.withApi(async (client) => {

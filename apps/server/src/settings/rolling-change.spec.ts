@@ -5,7 +5,7 @@ class Servers implements ConfiguredCluster {
   readonly servers = ['a', 'b', 'c'];
   readonly restarts: string[] = [];
   readonly changing = new Set<string>();
-  /** The servers that have the new value in their file, and those that run with it. */
+  /** `saved`: servers with the new value in cluster.yaml. `running`: servers that have restarted with it. */
   readonly saved = new Set<string>();
   readonly running = new Set<string>();
 

@@ -67,7 +67,10 @@ export class AddressLease {
     if (this.namesThisServer) await this.write(client, { ...this.observed?.spec, holderIdentity: '' });
   }
 
-  /** Waits for an expiry that is near. If the holder renews the Lease meanwhile, the following write conflicts. */
+  /**
+   * Whether this server may acquire the Lease. If the Lease is about to expire, waits until then. If the holder renews it during the wait,
+   * the caller's update fails with a conflict.
+   */
   private async isFree(): Promise<boolean> {
     const { clock, leaseDurationMs, retryPeriodMs, isAddressServed } = this.options;
     const { holderIdentity, leaseDurationSeconds = 0 } = this.observed?.spec ?? {};
