@@ -120,4 +120,9 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     expect(await get('namespaces', '..name')).not.toContain('copy');
     expect(await sh(files)).toBe(before);
   });
+
+  it('keeps the backups of the store when the last server leaves', async () => {
+    await sh('nestor server backup store; nestor server leave --force --delete-volumes');
+    expect(await sh('nestor server backup list /var/lib/nestor-backups/store')).toContain('.tar.enc');
+  });
 });

@@ -1,4 +1,6 @@
 import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import {
   asAdministrator,
   describeVolumes,
@@ -11,8 +13,10 @@ import {
   type ServerDirectory,
   someOf,
   storedVolumes,
+  pathsIn,
 } from '#cluster';
 import { errorMessage } from '#machinery';
+import { runProgram } from '#process/host';
 import { UserError, withInterruption } from '#terminal';
 import { askServer, drain, heldFolder, listClusterVolumes, Members, adviseRestore } from '../../../server';
 import { removeIncompleteServer, removeServer, withSetupLock } from './setup/removal';
@@ -54,21 +58,32 @@ export async function leaveCluster(options: LeaveOptions): Promise<void> {
   if (isLast && !options.force)
     throw new UserError(`${self.name} is the last server; nestor server leave --force deletes the cluster`);
   let note = 'The cluster is deleted.';
+  let hasResigned = false;
   try {
     if (!isLast) note = await withInterruption((signal) => resign(directory, self, options, signal));
+    hasResigned = !isLast;
   } catch (error) {
     if (!options.force) throw error;
     console.error(`nestor: ${errorMessage(error)}`);
     note = `The cluster may still list it; run nestor server remove ${self.name} on another server.`;
   }
+  if (!hasResigned) await rescueStoreBackups(directory);
   // A pod may have got a new volume since the check.
   await removeServer(directory, selection ?? []);
   if (held.length > 0) console.log(`  deleted the restored volumes of other machines: ${describeVolumes(held)}`);
   const { foreign } = await inspectDirectory(directory.root);
   if (foreign.length > 0) console.log(`  kept what Nestor did not create in ${directory.root}: ${someOf(foreign)}`);
-  console.log(
-    `${self.name} is no longer a server. ${note} Backups are kept, except those in its folder server/store-backups.`,
-  );
+  console.log(`${self.name} is no longer a server. ${note}`);
+}
+
+/** No working cluster is known to remain, so the backups in the data directory may be the only ones. */
+async function rescueStoreBackups({ root, server }: ServerDirectory): Promise<void> {
+  const [source, target] = [join(server, 'store-backups'), join(`${root}-backups`, 'store')];
+  const backups = pathsIn(source).filter((file) => /\.tar(\.enc)?(\.json)?$/.test(file));
+  if (backups.length === 0) return;
+  await mkdir(target, { recursive: true, mode: 0o700 });
+  await runProgram('mv', ['--target-directory', target, ...backups]);
+  console.log(`  moved the backups of the store to ${target}; they contain the cluster's keys`);
 }
 
 /** @returns a note on the remaining cluster */
