@@ -51,3 +51,10 @@ it('limits the alerts of workloads, and still sends problems of the cluster', ()
   expect(sender.settle(causes)).toHaveLength(200);
   expect(sender.settle([...causes, 'store'])).toEqual(['+store']);
 });
+
+it('leaves room for other namespaces when one has many problems', () => {
+  const sender = new Sender();
+  const causes = Array.from({ length: 500 }, (_, index) => `why/noisy/pod/${index}`);
+  expect(sender.settle(causes)).toHaveLength(40);
+  expect(sender.settle([...causes, 'why/shop/pod/web'])).toEqual(['+why/shop/pod/web']);
+});

@@ -22,6 +22,8 @@ export const causePrefix = 'why/';
 const MAX_CHANGES = 20;
 /** Applies to causes and to the problems of the status separately, so that broken workloads cannot hide a broken cluster. */
 const MAX_FIRING = 200;
+/** So that the causes in one namespace cannot hide the causes in all others. */
+const MAX_FIRING_IN_NAMESPACE = 40;
 /** Resolved alerts are kept, so that a returning server with an old copy does not make them fire again. */
 const MAX_RESOLVED = 300;
 const MAX_TEXT_LENGTH = 600;
@@ -38,8 +40,17 @@ export function planChanges({ alerts }: Ledger, previous: Findings, current: Fin
   const resolved = firing
     .filter(({ id }) => !found.has(id) && !before.has(id) && !unchecked.some((prefix) => id.startsWith(prefix)))
     .map((alert) => ({ ...alert, isResolved: true, changedAt: changeTime(alert.id) }));
+  const counts = new Map<string, number>();
+  const takePlace = ({ id }: Problem): boolean => {
+    if (!id.startsWith(causePrefix)) return true;
+    const [, namespace = ''] = id.split('/');
+    counts.set(namespace, (counts.get(namespace) ?? 0) + 1);
+    return counts.get(namespace)! <= MAX_FIRING_IN_NAMESPACE;
+  };
+  firing.forEach(takePlace);
   const fresh = [...found.values()]
     .filter(({ id }) => before.has(id) && known.get(id)?.isResolved !== false)
+    .filter(takePlace)
     .map(({ id, summary, nextStep }) => ({
       id,
       summary: summary.slice(0, MAX_TEXT_LENGTH),
