@@ -44,8 +44,8 @@ export interface ServerJoinOptions {
   readonly foreground: boolean;
 }
 
-/** Settings that describe the inviting machine. */
-const machineKeys = /^components\.(node-agent\.NODE_(NAME|IP)|dashboard\.LISTEN_ADDRESS)$/;
+/** The name and the addresses of the inviting machine, which a joining one must not copy. */
+const inviterKeys = /^components\.(node-agent\.NODE_(NAME|IP)|dashboard\.LISTEN_ADDRESS)$/;
 
 /** Makes this machine a server of an existing cluster. */
 export async function joinServer(text: string, options: ServerJoinOptions): Promise<void> {
@@ -123,7 +123,7 @@ export function localSettings(
 ): { config: ClusterConfig; files: Map<string, string> } {
   try {
     const file = new ConfigFile(saved.text, "the cluster's cluster.yaml");
-    const shared = [...file.values].filter(([path]) => !machineKeys.test(path));
+    const shared = [...file.values].filter(([path]) => !inviterKeys.test(path));
     const hasDatabase = shared.some(([path]) => path.startsWith('components.logs.DATABASE_URL'));
     const config = new ClusterConfig(new Map(shared.filter(([path]) => !(path in saved.files)))).with(
       {

@@ -63,6 +63,8 @@ async function restore(server: LocalServer, client: ObjectClient, request: Resto
     for (const step of await planObjects(client, contents, part, request.overwrite))
       steps.push(step.saved.resource === CLAIMS ? await claims.plan(step, request.toNode) : step);
     const transfers = steps.flatMap(({ transfer }) => transfer ?? []);
+    if (request.toNode !== undefined && transfers.length === 0)
+      say('--to-node has no effect, because no data of a volume is restored.');
     await checkRoom(server, transfers);
     say(alignColumns(steps.map((step) => [step.action, terminalText(describeObject(step)), step.note ?? ''])));
     const actions = steps.map(({ action }) => action);

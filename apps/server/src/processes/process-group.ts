@@ -130,7 +130,10 @@ export async function checkHealth(name: ProcessName): Promise<string | undefined
     const body = await text(response);
     if (response.statusCode === 200) return undefined;
     const failed = body.split('\n').filter((line) => line.startsWith('[-]'));
-    return failed.map((line) => line.slice(3)).join('; ') || `its health check responds with ${response.statusCode}`;
+    return (
+      failed.map((line) => `its check ${line.slice(3).replace(': reason withheld', '')}`).join('; ') ||
+      `its health check responds with ${response.statusCode}`
+    );
   } catch (error) {
     if (signal.aborted) return `its health check timed out after ${CHECK_MS / 1000} s`;
     return (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? 'it is starting' : errorMessage(error);

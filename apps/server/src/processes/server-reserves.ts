@@ -1,4 +1,4 @@
-import { appendFile, stat, statfs, writeFile } from 'node:fs/promises';
+import { appendFile, stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage } from '#machinery';
 import { runProgram } from '#process/host';
@@ -38,13 +38,14 @@ export class ServerReserves implements OnApplicationBootstrap {
     }
   }
 
-  /** Enlarges the file of the store's `DiskReserve`, which shrinks it in small steps when a write finds the disk full. */
+  /** Sets the size of the file of the store's `DiskReserve`, which shrinks it in small steps when a write finds the disk full. */
   private async fillDiskReserve(): Promise<void> {
     const { root, reserveFile } = this.local.directory;
     await appendFile(reserveFile, '', { mode: 0o600 });
     const [{ size }, { blocks, bavail, bsize }] = await Promise.all([stat(reserveFile), statfs(root)]);
     const spare = Math.floor(bavail - blocks * FREE_SHARE) * bsize;
     const wanted = Math.min(this.local.config.options.storeReserve * 2 ** 20, Math.floor(blocks * MAX_SHARE) * bsize);
+    if (size > wanted) await truncate(reserveFile, wanted);
     if (size >= wanted || wanted - size > spare) return;
     await runProgram('fallocate', ['--length', String(wanted), reserveFile], { limitMs: 30_000 });
   }
