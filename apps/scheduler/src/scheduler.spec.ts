@@ -133,11 +133,13 @@ describe('the scheduler', () => {
         return cluster.client.update(...update);
       },
     });
-    const bind = () =>
+    const bind = (volumeSpec = {}) => {
+      cluster.add({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv' }, spec: volumeSpec } as never);
       cluster.edit(claims, key, ({ metadata, spec }) => {
         metadata!.annotations = { ...metadata!.annotations, 'pv.kubernetes.io/bind-completed': 'yes' };
         spec!.volumeName = 'pv';
       });
+    };
 
     beforeEach(() => {
       const storageClass: StorageClass = {
@@ -166,6 +168,18 @@ describe('the scheduler', () => {
       bind();
       await quiet();
       expect(cluster.takeWrites()).toEqual(['create pods/binding default/a']);
+    });
+
+    it('does not bind the pod if the volume was provisioned for another node', async () => {
+      await start();
+      bind({
+        nodeAffinity: {
+          required: { nodeSelectorTerms: [{ matchExpressions: [{ key: 'other', operator: 'Exists' }] }] },
+        },
+      });
+      await quiet();
+      expect(cluster.takeWrites()).not.toContain('create pods/binding default/a');
+      expect(cluster.events[0]).toContain(`pv "pv" node affinity doesn't match node "n1"`);
     });
 
     it('selects the node again if the claim has changed meanwhile', async () => {

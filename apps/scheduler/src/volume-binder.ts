@@ -1,8 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type ControllerDependencies } from '#controller';
-import { type DeepReadonly, hasReason, keyOf, parseKey } from '#machinery';
-import { volumeAnnotations, volumeBoundTo } from '#volumes';
+import { type DeepReadonly, hasReason, keyOf, parseKey, objectKey } from '#machinery';
+import { volumeAnnotations, volumeBoundTo, isReachableFrom } from '#volumes';
 import { AssumeCache } from './assume-cache';
 import { type Snapshot } from './framework';
 import { type PodInfo } from './pod-info';
@@ -86,6 +86,20 @@ export class VolumeBinder {
     const written = new Map(bindings.map(({ claim }) => [keyOf(claim), 0]));
     for (const claim of saved) written.set(keyOf(claim), Number(claim.metadata?.resourceVersion ?? 0));
     await this.bound(written, wait);
+    for (const claim of provisions) await this.checkReachable(claim, wait.node);
+  }
+
+  /** The selected node is only a preference: a provisioner may create the volume elsewhere. */
+  private async checkReachable(claim: Claim, nodeName: string): Promise<void> {
+    const { client, informers } = this.deps;
+    const { namespace, name: claimName } = objectKey(claim);
+    const name =
+      informers.informer(resources.persistentVolumeClaims).lister.get(namespace, claimName)?.spec?.volumeName ?? '';
+    const volume =
+      informers.informer(resources.persistentVolumes).lister.get('', name) ??
+      (await client.get(resources.persistentVolumes, { namespace: '', name }));
+    if (!isReachableFrom(volume, informers.informer(resources.nodes).lister.get('', nodeName) ?? {}))
+      throw new Error(`pv "${name}" node affinity doesn't match node "${nodeName}": no matching NodeSelectorTerms`);
   }
 
   /** The update is conditional: if another claim got the volume, it ends in a conflict. */
