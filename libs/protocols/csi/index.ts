@@ -7,6 +7,7 @@ export {
   NodeServiceCapability_RPC_Type as NodeCapability,
   type VolumeCapability,
   VolumeCapability_AccessMode_Mode as AccessMode,
+  VolumeUsage_Unit as UsageUnit,
 } from './src/generated/csi';
 export { connectSocket, isNotFound, isRefusal, type SocketClient } from './src/socket-client';
 

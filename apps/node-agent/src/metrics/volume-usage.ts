@@ -1,5 +1,5 @@
 import { type PodObject, uidOf } from '../pod-model/pod-containers';
-import { isPodDirectory, type VolumeSpec } from '../volumes/volume';
+import { isPodDirectory, type MountedVolume, type VolumeSpec } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';
@@ -31,10 +31,25 @@ export async function claimUsages(
     const { namespace = '', name = '' } = pod.metadata ?? {};
     const claim =
       volume.persistentVolumeClaim?.claimName ?? (volume.ephemeral == null ? undefined : `${name}-${volume.name}`);
-    const usage = claim === undefined ? undefined : await fileSystems.usageOf(hostPath);
-    if (claim === undefined || usage === undefined) return [];
+    if (claim === undefined) return [];
+    const { measure } = volumes?.mountedFor(uidOf(pod)).get(volume.name) ?? {};
+    const usage = await (measure === undefined ? fileSystems.usageOf(hostPath) : askDriver(measure));
+    if (usage === undefined) return [];
     return [{ podUid: uidOf(pod), volume: volume.name, namespace, claim, isEphemeral: false, ...usage }];
   });
+}
+
+async function askDriver(measure: NonNullable<MountedVolume['measure']>): Promise<FileSystemUsage | undefined> {
+  const { bytes, inodes } = (await measure()) ?? {};
+  if (bytes === undefined || inodes === undefined) return undefined;
+  return {
+    capacityBytes: bytes.total,
+    availableBytes: bytes.available,
+    usedBytes: bytes.used,
+    inodes: inodes.total,
+    inodesFree: inodes.available,
+    inodesUsed: inodes.used,
+  };
 }
 
 /** Volumes that are directories on the node's disk, or in memory. Their files are counted. */

@@ -37,6 +37,10 @@ export interface MountedVolume {
   readonly isLocal?: boolean;
   /** Rejects if the volume's data has gone. A runtime would create a missing directory anew, empty. */
   readonly verify?: () => Promise<unknown>;
+  /** Asks the CSI driver, which may know a quota that the file system does not show. Undefined if it does not respond in time. */
+  readonly measure?: () => Promise<
+    Record<'bytes' | 'inodes', Record<'total' | 'available' | 'used', number>> | undefined
+  >;
 }
 
 export interface VolumeContext {

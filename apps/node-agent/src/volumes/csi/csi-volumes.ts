@@ -3,7 +3,7 @@ import path from 'node:path';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CSIDriver, type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type Clock, type DeepReadonly, ignoring, KeyedMutex, Semaphore } from '#machinery';
+import { type Clock, type DeepReadonly, ignoring, KeyedMutex, Semaphore, waitAtMost } from '#machinery';
 import { type SocketClient, type VolumeCapability } from '#protocols/csi';
 import { attachmentName, uniqueVolumeName } from '#volumes';
 import { type NodeConfig } from '../../config';
@@ -59,6 +59,7 @@ interface Mounting {
 
 /** How often to look whether a mounted volume has grown, or has to be published again: about as often as the kubelet. */
 const refreshMs = 60_000;
+const statsMs = 2_000;
 const tokensAttribute = 'csi.storage.k8s.io/serviceAccount.tokens';
 
 /**
@@ -197,7 +198,30 @@ export class CsiVolumes {
       isReadOnly: volume.isReadOnly,
       ...(isLive ? { refreshAt: this.clock.now() + refreshMs } : {}),
       ...(volume.isBlock ? { isDevice: true } : {}),
+      ...(has(NodeCapability.GET_VOLUME_STATS) ? { measure: this.meterOf(volume, forDriver(targetPath)) } : {}),
     };
+  }
+
+  /** One request runs at a time. A driver that fails or hangs costs only the metrics of its volumes. */
+  private meterOf({ driver, volumeHandle: volumeId }: CsiVolume, volumePath: string): MountedVolume['measure'] {
+    const ask: NonNullable<MountedVolume['measure']> = async () => {
+      const { nodeService, UsageUnit } = await import('#protocols/csi');
+      const { usage } = await this.drivers.get(driver).call(nodeService.nodeGetVolumeStats, { volumeId, volumePath });
+      const [bytes, inodes] = [UsageUnit.BYTES, UsageUnit.INODES].map((wanted) => {
+        const { total = 0, available = 0, used = 0 } = usage.find(({ unit }) => unit === wanted) ?? {};
+        return { total: Number(total), available: Number(available), used: Number(used) };
+      });
+      return { bytes: bytes!, inodes: inodes! };
+    };
+    let asking: ReturnType<typeof ask> | undefined;
+    return () =>
+      waitAtMost(
+        this.clock,
+        statsMs,
+        (asking ??= ask()
+          .catch(() => undefined)
+          .finally(() => (asking = undefined))),
+      );
   }
 
   private async unpublish(directory: string, data: VolumeData): Promise<void> {
