@@ -21,6 +21,16 @@ export const component = electedComponent({
       user: users.controller('local-path-provisioner'),
       rules: [rule(`${read} patch`, 'core', 'nodes'), rule('create', 'storage.k8s.io', 'storageclasses')],
     },
+    // For a failover it reads the heartbeat of a node, and deletes pods there.
+    {
+      name: 'nestor:replicated-volumes',
+      user: users.controller('local-path-provisioner'),
+      rules: [
+        rule('create delete get list update', 'volumes.nestor.dev', 'replicatedvolumes'),
+        rule('get', 'coordination.k8s.io', 'leases'),
+        rule('delete', 'core', 'pods'),
+      ],
+    },
   ],
   settings: {},
   async create(_settings, dependencies) {

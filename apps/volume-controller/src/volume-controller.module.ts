@@ -5,6 +5,11 @@ import { EphemeralVolumeReconciler } from './ephemeral-volume.reconciler';
 import { ExpandReconciler } from './expand.reconciler';
 import { DefaultClassReconciler } from './local-path/default-class.reconciler';
 import { LocalVolumes } from './local-path/local-volumes';
+import { VolumePlacer } from './replicated/placer';
+import { ReplicatedProvisioner } from './replicated/provisioner';
+import { ReplicatedReconciler } from './replicated/replicated.reconciler';
+import { VolumeReporter } from './replicated/reporter';
+import { VolumeCache } from './replicated/volume-cache';
 import { VolumeBinder } from './volume-binder';
 import { VolumeMetrics } from './volume-metrics';
 import { VolumeReconciler } from './volume.reconciler';
@@ -20,6 +25,11 @@ import { VolumeReconciler } from './volume.reconciler';
     EphemeralVolumeReconciler,
     ExpandReconciler,
     AttachmentReconciler,
+    VolumeCache,
+    ReplicatedProvisioner,
+    VolumePlacer,
+    VolumeReporter,
+    ReplicatedReconciler,
   ],
 })
 export class VolumeControllerModule {}

@@ -44,6 +44,12 @@ describe('computeOverlay', () => {
     expect(plan.forwarding.map(({ ip }) => ip)).toEqual(['192.0.2.2', '192.0.2.3']);
   });
 
+  it('sends nothing to the pods of a fenced node', () => {
+    const nodes = [n1, { ...n2, metadata: { name: 'n2', labels: { 'volumes.nestor.dev/fenced': 'true' } } }, n3];
+    expect(computeOverlay(nodes, options).forwarding.map(({ ip }) => ip)).toEqual(['192.0.2.3']);
+    expect(destinations(computeOverlay(nodes, { ...options, backend: 'host-gw' }))).toEqual(['10.244.2.0/24']);
+  });
+
   it('computes the same addresses for a host as that host itself', () => {
     const plan = computeOverlay([n1, n2], options);
     const other = computeOverlay([n1, n2], { ...options, localNodes: new Set(['n2']), localIp: '192.0.2.2' });

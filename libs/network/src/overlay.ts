@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Node } from '#api';
 import { type DeepReadonly, groupBy } from '#machinery';
+import { replicated } from '#volumes/replicated';
 import { formatAddress, formatBlock, nthAddress, parseBlock } from './address-block';
 import { ipFamily } from './ip';
 import { blocksOverlap, formatIpv4Block, type Ipv4Block, isIpv4, parseIpv4Block } from './ipv4';
@@ -86,9 +87,12 @@ export function computeOverlay(nodes: readonly DeepReadonly<Node>[], options: Ov
   const isLocal = ({ name, ip }: Member): boolean => options.localNodes.has(name) || ip === options.localIp;
   const local = members.filter(isLocal);
   const remote = members.filter((member) => !isLocal(member));
+  // A fenced node keeps its routes into the tunnel, where its packets end. Otherwise they would follow the default route.
+  const fenced = nodes.flatMap(({ metadata }) => (metadata?.labels?.[replicated.fencedLabel] ? metadata.name : []));
+  const reachable = remote.filter(({ name }) => !fenced.includes(name));
   if (options.backend === 'host-gw') {
     const hasIpv6 = local.some(({ ipv6 }) => ipv6?.ip !== undefined);
-    const routes = remote.flatMap((member) =>
+    const routes = reachable.flatMap((member) =>
       routesTo(member, { address: member.ip, ...(hasIpv6 ? { ipv6Address: member.ipv6?.ip } : {}) }),
     );
     return { ...nothing, routes };
@@ -110,7 +114,9 @@ export function computeOverlay(nodes: readonly DeepReadonly<Node>[], options: Ov
     neighbours: [...endpoints.values()].flatMap(({ address, ipv6Address, mac }) =>
       [address, ...(ipv6Address === undefined ? [] : [ipv6Address])].map((ip) => ({ ip, mac })),
     ),
-    forwarding: [...endpoints].map(([ip, { mac }]) => ({ mac, ip })),
+    forwarding: [...endpoints]
+      .filter(([ip]) => reachable.some((member) => member.ip === ip))
+      .map(([ip, { mac }]) => ({ mac, ip })),
   };
 }
 

@@ -15,16 +15,13 @@ export function localVolume(
   storageClass: DeepReadonly<StorageClass>,
   node: DeepReadonly<Node>,
 ): PersistentVolume {
-  const { accessModes = [], resources, selector, volumeMode, dataSource, dataSourceRef } = claim.spec ?? {};
+  const { accessModes = [], resources, dataSource, dataSourceRef } = claim.spec ?? {};
   const { name: nodeName = '', annotations, labels } = node.metadata ?? {};
   const directory = annotations?.[localPath.directory];
   if (directory === undefined) throw new Error(`node ${nodeName} has no directory for volumes`);
-  if (selector !== undefined) throw new Error('claims with a selector are not supported');
+  checkSupported(claim);
   // The user expects a copy of the source, and would get an empty volume.
   if ((dataSource ?? dataSourceRef) !== undefined) throw new Error('claims with a dataSource are not supported');
-  if (volumeMode === 'Block') throw new Error('volumes with volumeMode Block are not supported');
-  const isShared = accessModes.some((mode) => mode !== 'ReadWriteOnce' && mode !== 'ReadWriteOncePod');
-  if (isShared) throw new Error('only the access modes ReadWriteOnce and ReadWriteOncePod are supported');
   const name = `pvc-${claim.metadata?.uid}`;
   const policy = storageClass.reclaimPolicy ?? 'Delete';
   const affinity = { key: hostname, operator: 'In', values: [labels?.[hostname] ?? nodeName] };
@@ -47,6 +44,15 @@ export function localVolume(
       volumeMode: 'Filesystem',
     },
   };
+}
+
+/** @throws if a directory on one node cannot serve the claim */
+export function checkSupported({ spec }: ClaimView): void {
+  const { accessModes = [], selector, volumeMode } = spec ?? {};
+  if (selector !== undefined) throw new Error('claims with a selector are not supported');
+  if (volumeMode === 'Block') throw new Error('volumes with volumeMode Block are not supported');
+  const isShared = accessModes.some((mode) => mode !== 'ReadWriteOnce' && mode !== 'ReadWriteOncePod');
+  if (isShared) throw new Error('only the access modes ReadWriteOnce and ReadWriteOncePod are supported');
 }
 
 /** Whether the provisioner of `local-path` has created the volume. */

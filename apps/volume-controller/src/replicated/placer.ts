@@ -1,0 +1,123 @@
+import { Injectable } from '@nestjs/common';
+import { type Node, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { deepEqualSemantic, type EventRecorder, InjectClient, InjectClock, InjectRecorder } from '#controller';
+import { appendTo, type Clock, findCondition, formatTime, ignoring, keyOf, objectKey, type Stored } from '#machinery';
+import { copyAgeMs, isPrimaryLost, replicated, type ReplicatedVolume, type VolumeSpec } from '#volumes/replicated';
+import { decide, schedulableNodes, type Situation } from './decide';
+import { PROVISIONER, VolumeCache } from './volume-cache';
+
+/** Three missed heartbeats of the node. */
+const SILENCE_MS = 35_000;
+/** After an outage of the control plane all heartbeats are old, so a new leader gives the nodes time to renew them. */
+const NEW_LEADER_MS = 30_000;
+
+/** Collects the facts for `decide`, and carries out its decisions. */
+@Injectable()
+export class VolumePlacer {
+  /** Monotonic time at which this controller became the leader. */
+  leadingSince = 0;
+
+  constructor(
+    private readonly cache: VolumeCache,
+    @InjectClient(PROVISIONER) private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectRecorder(replicated.driver) private readonly recorder: EventRecorder,
+  ) {}
+
+  async place(group: readonly ReplicatedVolume[]): Promise<void> {
+    const situation = this.situationOf(group);
+    const machines = new Map(situation.machines);
+    for (const volume of group) {
+      const { primary, policy } = volume.spec;
+      const machine = machines.get(primary);
+      if (machine && policy.failoverMaxAgeSeconds && isPrimaryLost(volume, this.cache.isReady))
+        machines.set(primary, { ...machine, silentSince: await this.readSilence(primary) });
+    }
+    const specs = decide(group, { ...situation, machines });
+    const names = group.map(({ metadata }) => metadata.name);
+    for (const volume of group) {
+      const claim = this.cache.claimOf(volume);
+      const spec = {
+        ...(specs.get(volume.metadata.name) ?? volume.spec),
+        group: names,
+        ...(claim && { claim: keyOf(claim) }),
+      };
+      // An empty source is a request too.
+      if (deepEqualSemantic(spec, volume.spec) && spec.source === volume.spec.source) continue;
+      await this.cache.write(volume, spec);
+      if (spec.primary !== volume.spec.primary) this.announceMove(volume, spec);
+    }
+  }
+
+  /** The labels that replicated volumes need, by node. */
+  wantedLabels(): Map<string, string[]> {
+    const labels = new Map<string, string[]>();
+    for (const group of this.cache.groups()) {
+      const situation = this.situationOf(group);
+      for (const volume of group) {
+        for (const node of schedulableNodes(volume, situation))
+          appendTo(labels, node, replicated.nodeLabel + volume.metadata.name);
+        // No pod uses the database of logs and dashboard, so its failover need not cut off any.
+        if (volume.spec.claim === replicated.databaseClaim) continue;
+        for (const node of volume.spec.fenced) appendTo(labels, node, replicated.fencedLabel);
+      }
+    }
+    return labels;
+  }
+
+  async label(node: Stored<Node>, wanted: readonly string[] = []): Promise<void> {
+    const present = Object.keys(node.metadata.labels ?? {}).filter(
+      (key) => key.startsWith(replicated.nodeLabel) || key === replicated.fencedLabel,
+    );
+    const labels: Record<string, string | null> = {};
+    for (const key of present) if (!wanted.includes(key)) labels[key] = null;
+    for (const key of wanted) if (!present.includes(key)) labels[key] = 'true';
+    if (Object.keys(labels).length > 0)
+      await this.client.patch(resources.nodes, objectKey(node), 'merge', { metadata: { labels } });
+  }
+
+  /** Deletes the pods on a former primary without waiting for its agent, so that their controllers replace them. */
+  async deleteFencedPods(volume: ReplicatedVolume): Promise<void> {
+    for (const pod of this.cache.podsOf(this.cache.claimOf(volume))) {
+      if (!volume.spec.fenced.includes(pod.spec?.nodeName ?? '')) continue;
+      await this.client.delete(resources.pods, objectKey(pod), {
+        gracePeriodSeconds: 0,
+        preconditions: { uid: pod.metadata.uid },
+      });
+    }
+  }
+
+  private situationOf(group: readonly ReplicatedVolume[]): Situation {
+    const pods = group.flatMap((volume) => this.cache.podsOf(this.cache.claimOf(volume)));
+    return {
+      machines: this.cache.machines(pods),
+      podNodes: pods.flatMap(({ spec }) => spec?.nodeName || []).sort(),
+      isPodWaiting: pods.some(({ status }) => findCondition(status, 'PodScheduled')?.reason === 'Unschedulable'),
+      now: this.clock.now(),
+    };
+  }
+
+  private async readSilence(name: string): Promise<number | undefined> {
+    if (this.clock.monotonic() - this.leadingSince < NEW_LEADER_MS) return undefined;
+    const lease = await ignoring(this.client.get(resources.leases, { namespace: 'kube-node-lease', name }), 'NotFound');
+    const renewedAt = Date.parse(lease?.spec?.renewTime ?? '');
+    return this.clock.now() - renewedAt > SILENCE_MS ? renewedAt : undefined;
+  }
+
+  private announceMove(volume: ReplicatedVolume, { primary }: VolumeSpec): void {
+    const { spec, status } = volume;
+    const claim = this.cache.claimOf(volume);
+    if (claim === undefined || spec.move === undefined) return;
+    const text = `The volume has moved from ${spec.primary} to ${primary}`;
+    if (!spec.move.isForced) return this.recorder.event(claim, 'Normal', 'VolumeMoved', `${text}, with every write`);
+    const now = this.clock.now();
+    const until = formatTime(now - copyAgeMs(status.copies[primary], false, now));
+    this.recorder.event(
+      claim,
+      'Warning',
+      'VolumeFailedOver',
+      `${text}. Writes after ${until} may be only on ${spec.primary}`,
+    );
+  }
+}

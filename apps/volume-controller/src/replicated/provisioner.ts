@@ -1,0 +1,183 @@
+import { Injectable } from '@nestjs/common';
+import { type PersistentVolume, type PersistentVolumeClaim, resources, type StorageClass } from '#api';
+import { type ObjectClient } from '#client';
+import {
+  type EventRecorder,
+  InjectClient,
+  InjectLister,
+  InjectRecorder,
+  type Lister,
+  removeFinalizer,
+} from '#controller';
+import { errorMessage, ignoring, keyOf, objectKey, type Stored } from '#machinery';
+import { referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
+import {
+  newPersistentVolume,
+  newReplicatedVolume,
+  replicated,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  reservedBytes,
+  storageBytes,
+  type VolumeSpec,
+  holdersOf,
+} from '#volumes/replicated';
+import { checkSupported } from '../local-path/local-volume';
+import { PROVISIONER, VolumeCache } from './volume-cache';
+
+type Claim = Stored<PersistentVolumeClaim>;
+
+const mebibytes = (count: number): string => `${Math.max(0, Math.floor(count / 2 ** 20))}Mi`;
+
+/** Creates, expands and deletes replicated volumes. Its methods must not run concurrently, because they reserve space. */
+@Injectable()
+export class ReplicatedProvisioner {
+  constructor(
+    private readonly cache: VolumeCache,
+    @InjectClient() private readonly binder: ObjectClient,
+    @InjectClient(PROVISIONER) private readonly client: ObjectClient,
+    @InjectRecorder(replicated.driver) private readonly recorder: EventRecorder,
+    @InjectLister(resources.storageClasses) private readonly classes: Lister<StorageClass>,
+    @InjectLister(resources.persistentVolumes) private readonly volumes: Lister<PersistentVolume>,
+    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
+  ) {}
+
+  /** A clone does not wait for its first pod, because its snapshot could expire meanwhile. */
+  async provision(claim: Claim): Promise<void> {
+    const { metadata, spec } = claim;
+    const name = `pvc-${metadata.uid}`;
+    const storageClass = this.classes.get('', storageClassOf(claim));
+    if (storageClass?.provisioner !== replicated.driver || metadata.deletionTimestamp || this.volumes.get('', name))
+      return;
+    if ((metadata.annotations?.[volumeAnnotations.storageProvisioner] ?? spec?.dataSourceRef) === undefined) return;
+    const volume = newPersistentVolume(
+      name,
+      {
+        accessModes: spec?.accessModes,
+        capacity: { storage: spec?.resources?.requests?.storage ?? '0' },
+        claimRef: referenceTo(claim),
+        persistentVolumeReclaimPolicy: storageClass.reclaimPolicy,
+        storageClassName: storageClass.metadata.name,
+      },
+      storageClass.parameters,
+    );
+    if (this.cache.get(name) === undefined) {
+      let planned: ReplicatedVolume;
+      try {
+        checkSupported(claim);
+        if (storageClass.mountOptions?.length || storageClass.allowedTopologies?.length)
+          throw new Error('mountOptions and allowedTopologies are not supported');
+        planned = newReplicatedVolume(volume, { claim: keyOf(claim), ...this.chooseStart(claim) });
+      } catch (error) {
+        const text = `failed to provision volume with StorageClass "${storageClass.metadata.name}": ${errorMessage(error)}`;
+        return this.recorder.event(claim, 'Warning', 'ProvisioningFailed', text);
+      }
+      // The next pass creates the PersistentVolume, when the node has its label.
+      return this.cache.write(planned);
+    }
+    if (await ignoring(this.binder.create(resources.persistentVolumes, volume), 'AlreadyExists'))
+      this.recorder.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
+  }
+
+  /** The claim shows its new capacity when the primary has raised the quota. */
+  async expand(volume: ReplicatedVolume): Promise<void> {
+    const { metadata, spec, status } = volume;
+    const claim = this.cache.claimOf(volume);
+    const storage = claim?.spec?.resources?.requests?.storage ?? '0';
+    const bytes = storageBytes(storage);
+    if (claim === undefined || bytes <= storageBytes(claim.status?.capacity?.storage)) return;
+    if (bytes > spec.bytes) {
+      const machines = this.cache.machines();
+      const needed = reservedBytes({ bytes }) - reservedBytes(spec);
+      const full = [spec.primary, ...spec.standbys].find(
+        (node) => (machines.get(node)?.freeBytes ?? Infinity) < needed,
+      );
+      if (full === undefined) return this.cache.write(volume, { bytes });
+      const text = `the pool on ${full} cannot reserve another ${mebibytes(needed)}; enlarge it, or lower the request`;
+      return this.recorder.event(claim, 'Warning', 'VolumeResizeFailed', text);
+    }
+    const persistent = this.volumes.get('', metadata.name);
+    if (persistent === undefined || status.copies[spec.primary]?.limitBytes !== spec.bytes) return;
+    const capacity = { storage };
+    await this.binder.update(resources.persistentVolumes, { ...persistent, spec: { ...persistent.spec, capacity } });
+    const resized = { ...claim, status: { ...claim.status, capacity } };
+    await this.binder.update(resources.persistentVolumeClaims, resized, { subresource: 'status' });
+    this.recorder.event(claim, 'Normal', 'VolumeResizeSuccessful', 'Resize volume succeeded');
+  }
+
+  /** Applies the reclaim policy. Machines that are down delete their copies when they return. */
+  async reclaim(persistent: Stored<PersistentVolume>): Promise<void> {
+    const { metadata, spec, status } = persistent;
+    if (spec?.csi?.driver !== replicated.driver || status?.phase === 'Bound') return;
+    if (status?.phase === 'Released' && spec.persistentVolumeReclaimPolicy === 'Delete') {
+      if (this.cache.list().some((other) => other.spec.source?.volume === metadata.name && !other.spec.isDeleted))
+        return;
+      if (metadata.deletionTimestamp === undefined) {
+        const preconditions = { resourceVersion: metadata.resourceVersion };
+        return this.binder.delete(resources.persistentVolumes, objectKey(persistent), { preconditions });
+      }
+      const volume = this.cache.get(metadata.name);
+      if (volume !== undefined) await this.cache.write(volume, { isDeleted: true });
+    }
+    if (metadata.deletionTimestamp !== undefined)
+      await removeFinalizer(this.binder, resources.persistentVolumes, persistent, replicated.finalizer, 'update');
+  }
+
+  /** Deleting a ReplicatedVolume deletes its data only once its PersistentVolume is gone. The object goes with its last copy. */
+  async finalize(volume: ReplicatedVolume): Promise<void> {
+    const { metadata, spec, status } = volume;
+    if (this.volumes.get('', metadata.name) !== undefined) return;
+    if (!spec.isDeleted) return metadata.deletionTimestamp ? this.cache.write(volume, { isDeleted: true }) : undefined;
+    const machines = this.cache.machines();
+    if (Object.keys(status.copies).some((node) => machines.has(node))) return;
+    if (metadata.deletionTimestamp === undefined) await this.client.delete(replicatedVolumes, objectKey(volume));
+    else await removeFinalizer(this.client, replicatedVolumes, volume, replicated.finalizer, 'update');
+  }
+
+  /** Prefers the node that the scheduler has selected. If the volume is elsewhere, the scheduler chooses again. @throws */
+  private chooseStart(claim: Claim): Pick<VolumeSpec, 'primary' | 'source'> {
+    const bytes = storageBytes(claim.spec?.resources?.requests?.storage);
+    const { source = {}, nodes } = this.findSource(claim, bytes) ?? {};
+    const usable = [...this.cache.machines(this.cache.podsOf(claim))]
+      .filter(
+        ([node, { isReady, isGivenUp, suitsPods }]) => isReady && !isGivenUp && (nodes?.includes(node) ?? suitsPods),
+      )
+      .sort(([, a], [, b]) => b.freeBytes - a.freeBytes);
+    const where = nodes === undefined ? 'that the pod may run on' : 'that has the source';
+    if (usable[0] === undefined) throw new Error(`no server ${where} has a working pool`);
+    const needed = reservedBytes({ bytes });
+    const roomy = usable.filter(([, { freeBytes }]) => freeBytes >= needed).map(([node]) => node);
+    const primary =
+      roomy.find((node) => node === claim.metadata.annotations?.[volumeAnnotations.selectedNode]) ?? roomy[0];
+    if (primary !== undefined) return { primary, source };
+    throw new Error(
+      `it needs ${mebibytes(needed)} for data and snapshots, and no server ${where} has more than ${mebibytes(usable[0][1].freeBytes)} left in its pool`,
+    );
+  }
+
+  /** Sources are claims of the same namespace, so that no tenant reads another's snapshots. @throws */
+  private findSource(
+    { metadata, spec }: Claim,
+    bytes: number,
+  ): { source: VolumeSpec['source']; nodes: string[] } | undefined {
+    const snapshot = metadata.annotations?.[replicated.snapshotAnnotation];
+    if ((spec?.dataSourceRef ?? snapshot) === undefined) return undefined;
+    const { kind, apiGroup, name = '', namespace = metadata.namespace } = spec?.dataSourceRef ?? {};
+    if (kind !== 'PersistentVolumeClaim' || apiGroup || namespace !== metadata.namespace)
+      throw new Error('dataSource must name a PersistentVolumeClaim in the same namespace');
+    const original = this.claims.get(namespace ?? '', name);
+    const volume = this.cache.get(original?.spec?.volumeName ?? '');
+    if (
+      volume === undefined ||
+      this.volumes.get('', volume.metadata.name)?.spec?.claimRef?.uid !== original?.metadata.uid
+    )
+      throw new Error(`the claim ${name} is not bound to a replicated volume`);
+    if (bytes < volume.spec.bytes) throw new Error(`the request is smaller than the claim ${name}`);
+    const nodes = holdersOf(volume).filter((node) => {
+      const { history = [], kept = [] } = volume.status.copies[node] ?? {};
+      return snapshot === undefined ? node === volume.spec.primary : [...history, ...kept].includes(snapshot);
+    });
+    if (nodes.length === 0) throw new Error(`the claim ${name} has no snapshot ${snapshot}`);
+    return { source: { volume: volume.metadata.name, snapshot }, nodes };
+  }
+}

@@ -1,0 +1,145 @@
+import { Injectable } from '@nestjs/common';
+import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
+import { type ObjectClient } from '#client';
+import {
+  type Informer,
+  InjectClient,
+  InjectClock,
+  InjectInformer,
+  InjectLister,
+  type Lister,
+  type Watches,
+} from '#controller';
+import { type Clock, findCondition, formatKey, groupBy, isConditionTrue, keyOf, type Stored } from '#machinery';
+import { isPodTerminal, requiredNodeAffinity, untoleratedTaint } from '#pods';
+import { claimNameOf } from '#volumes';
+import {
+  type ReplicatedVolume,
+  replicatedVolumes,
+  freeBytesIn,
+  type VolumePool,
+  volumePools,
+  type VolumeSpec,
+} from '#volumes/replicated';
+import { type Machine, REBUILD_AFTER_MS } from './decide';
+
+export const PROVISIONER = 'local-path-provisioner';
+const BY_CLAIM = 'replicated-claim';
+const BY_VOLUME = 'replicated-volume';
+
+export function claimKeys(pod: Stored<Pod>): string[] {
+  const names = (pod.spec?.volumes ?? []).flatMap((volume) => claimNameOf(pod, volume) ?? []);
+  return names.map((name) => formatKey(pod.metadata.namespace ?? '', name));
+}
+
+/** The cached replicated volumes, with their pools, nodes and pods. It is empty until `open`, because most clusters lack the CRDs. */
+@Injectable()
+export class VolumeCache {
+  private volumes?: Informer<ReplicatedVolume>;
+  private pools?: Informer<VolumePool>;
+
+  constructor(
+    @InjectClient(PROVISIONER) private readonly client: ObjectClient,
+    @InjectClock() private readonly clock: Clock,
+    @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
+    @InjectInformer(resources.persistentVolumeClaims) private readonly claims: Informer<PersistentVolumeClaim>,
+  ) {}
+
+  /** Resolves when the caches have all earlier writes. */
+  async open(watches: Watches, key: string): Promise<void> {
+    this.pods.addIndex(BY_CLAIM, claimKeys);
+    this.claims.addIndex(BY_VOLUME, ({ spec }) => [spec?.volumeName ?? '']);
+    const { metadata } = await this.client.list(replicatedVolumes, { limit: 1 });
+    this.volumes = watches.mapped(replicatedVolumes, () => [key]);
+    this.pools = watches.mapped(volumePools, () => [key]);
+    await Promise.all([this.volumes.waitFor(Number(metadata.resourceVersion)), this.pools.waitFor(0)]);
+  }
+
+  close(): void {
+    this.volumes = this.pools = undefined;
+  }
+
+  list(): ReplicatedVolume[] {
+    const all = (this.volumes?.lister.list() ?? []) as readonly ReplicatedVolume[];
+    return all.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name));
+  }
+
+  get(name: string): ReplicatedVolume | undefined {
+    return this.volumes?.lister.get('', name) as ReplicatedVolume | undefined;
+  }
+
+  /** Creates or updates the volume, and resolves when the cache shows that, so that no space is reserved twice. */
+  async write(volume: ReplicatedVolume, change: Partial<VolumeSpec> = {}): Promise<void> {
+    const next = { ...volume, spec: { ...volume.spec, ...change } };
+    const { metadata } = await this.client[volume.metadata.uid === undefined ? 'create' : 'update'](
+      replicatedVolumes,
+      next,
+    );
+    await this.volumes?.waitFor(Number(metadata.resourceVersion));
+  }
+
+  readonly isReady = (node: string): boolean => isConditionTrue(this.nodes.get('', node)?.status, 'Ready');
+
+  unboundClaims(): readonly Stored<PersistentVolumeClaim>[] {
+    return this.claims.lister.byIndex(BY_VOLUME, '');
+  }
+
+  /** Anybody can name a volume in a claim, so only the bound one counts. */
+  claimOf({ metadata }: ReplicatedVolume): Stored<PersistentVolumeClaim> | undefined {
+    return this.claims.lister.byIndex(BY_VOLUME, metadata.name).find(({ status }) => status?.phase === 'Bound');
+  }
+
+  /** The pods of the claim that have not ended. */
+  podsOf(claim: Stored<PersistentVolumeClaim> | undefined): Stored<Pod>[] {
+    return claim === undefined
+      ? []
+      : this.pods.lister.byIndex(BY_CLAIM, keyOf(claim)).filter((pod) => !isPodTerminal(pod));
+  }
+
+  /** Volumes that pods use together. Volumes without pods stay in their last group. */
+  groups(): ReplicatedVolume[][] {
+    const volumes = this.list().filter(({ spec }) => !spec.isDeleted);
+    const links = volumes.flatMap((volume) => {
+      const pods = this.podsOf(this.claimOf(volume)).map(({ metadata }) => metadata.uid);
+      return (pods.length > 0 ? pods : [volume.spec.group.join()]).map((link) => ({ link, volume }));
+    });
+    const groups = new Map(volumes.map((volume) => [volume, [volume]]));
+    for (const linked of groupBy(links, ({ link }) => link).values()) {
+      const merged = [...new Set(linked.flatMap(({ volume }) => groups.get(volume)!))];
+      for (const volume of merged) groups.set(volume, merged);
+    }
+    return [...groupBy(volumes, (volume) => groups.get(volume)).values()];
+  }
+
+  /** The nodes with pools, as places for the volumes of these pods. */
+  machines(pods: readonly Stored<Pod>[] = []): Map<string, Machine> {
+    const machines = new Map<string, Machine>();
+    const volumes = (this.volumes?.lister.list() ?? []) as readonly ReplicatedVolume[];
+    for (const pool of this.pools?.lister.list() ?? []) {
+      const { name } = pool.metadata;
+      const node = this.nodes.get('', name);
+      if (node === undefined) continue;
+      const { taints = [], unschedulable = false } = node.spec ?? {};
+      const isReady = this.isReady(name);
+      const downMs = isReady
+        ? 0
+        : this.clock.now() - Date.parse(findCondition(node.status, 'Ready')?.lastTransitionTime ?? '');
+      const isOutOfService = taints.some(({ key }) => key === 'node.kubernetes.io/out-of-service');
+      // Taints for conditions pass, and are no reason to copy a volume elsewhere.
+      const lasting = taints.filter(({ key }) => !key.startsWith('node.kubernetes.io/'));
+      const suits = ({ spec }: Stored<Pod>): boolean =>
+        (requiredNodeAffinity(spec)?.(node) ?? true) &&
+        !untoleratedTaint(spec?.tolerations, lasting, ['NoSchedule', 'NoExecute']);
+      machines.set(name, {
+        isReady,
+        isOutOfService,
+        isGivenUp: downMs > REBUILD_AFTER_MS || isOutOfService || pool.status.error !== undefined,
+        isCordoned: unschedulable || isOutOfService,
+        suitsPods: pods.every(suits),
+        freeBytes: freeBytesIn(pool, volumes),
+      });
+    }
+    return machines;
+  }
+}

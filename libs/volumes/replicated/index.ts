@@ -1,0 +1,17 @@
+/** The objects of replicated volumes, and what they say. docs/adr/0054-replicated-volumes.md explains the protocol. */
+export { findVolumeProblem, copyAgeMs, describeAge, freshestCopy, isPrimaryLost, isPromotable } from './src/health';
+export { newPersistentVolume, newReplicatedVolume } from './src/new-volume';
+export {
+  type CopyStatus,
+  type Move,
+  pendingSwitch,
+  replicated,
+  type Switch,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  type VolumePool,
+  volumePools,
+  type VolumeSpec,
+} from './src/objects';
+export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
+export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';

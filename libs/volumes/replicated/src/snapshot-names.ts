@@ -1,0 +1,18 @@
+/** `g2-20260301T030005.123Z`. @param time in milliseconds since the epoch */
+export function snapshotName(generation: number, time: number): string {
+  return `g${generation}-${new Date(time).toISOString().replace(/[-:]/g, '')}`;
+}
+
+/** @throws if it is not a result of `snapshotName` */
+export function parseSnapshot(name: string): { readonly generation: number; readonly time: number } {
+  const match = /^g(\d+)-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)$/.exec(name);
+  if (match === null) throw new Error(`${JSON.stringify(name)} is not the name of a snapshot`);
+  const [, generation, year, month, dayAndHour, minute, second] = match;
+  return { generation: Number(generation), time: Date.parse(`${year}-${month}-${dayAndHour}:${minute}:${second}`) };
+}
+
+/** Only times of the same generation are compared, because those come from the same clock. */
+export function isLaterSnapshot(name: string, other: string): boolean {
+  const [a, b] = [parseSnapshot(name), parseSnapshot(other)];
+  return (a.generation - b.generation || a.time - b.time) > 0;
+}
