@@ -39,4 +39,4 @@ export {
   type SocketPlace,
 } from './src/native/rootless/relay';
 export { purgeNative } from './src/native/purge-native';
-export { whileNativeWritersPause } from './src/native/pause-containers';
+export { whileContainersStop, whileNativeWritersPause } from './src/native/pause-containers';

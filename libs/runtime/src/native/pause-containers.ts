@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
@@ -10,6 +12,8 @@ const pollMs = 2;
 /** A process stops only when its system call has returned. */
 const stopLimitMs = 10_000;
 const isGone = ignoreCodes('ENOENT', 'ESRCH');
+/** Reads process IDs, and resumes them in reverse order when its input ends. */
+const resumeScript = 'while read -r pid; do set -- "$pid" "$@"; done; kill -CONT "$@"';
 
 /**
  * Runs `work` while the containers that may write to certain paths of the host are stopped. Uses SIGSTOP, because containers have no
@@ -24,21 +28,37 @@ export async function whileNativeWritersPause<T>(
   work: (containers: number) => Promise<T>,
 ): Promise<T> {
   const writers = await findWriters(directory, isProtected);
+  return whileContainersStop(writers, clock, () => work(writers.length));
+}
+
+/** Runs `work` while the containers of these processes are stopped. They are resumed even if this process is killed. */
+export async function whileContainersStop<T>(
+  writers: readonly Pick<ProcessRef, 'pid'>[],
+  clock: Clock,
+  work: () => Promise<T>,
+): Promise<T> {
+  if (writers.length === 0) return work();
   const stopped = new Map<number, ProcessRef>();
+  const guard = spawn('/bin/sh', ['-c', resumeScript], { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+  await once(guard, 'spawn');
+  // Without the guard, this process still resumes them.
+  guard.stdin.on('error', () => undefined);
   try {
     // A process may start another one until it has stopped.
-    for (const deadline = clock.monotonic() + stopLimitMs; writers.length > 0; await delay(clock, pollMs)) {
+    for (const deadline = clock.monotonic() + stopLimitMs; ; await delay(clock, pollMs)) {
       const areAllStopped = (await Promise.all([...stopped.keys()].map(isStopped))).every(Boolean);
       const running = (await processesOf(writers)).filter(({ pid }) => !stopped.has(pid));
       if (areAllStopped && running.length === 0) break;
       if (clock.monotonic() > deadline) throw new Error(`containers have not paused within ${stopLimitMs / 1000} s`);
       for (const one of running) stopped.set(one.pid, one);
+      guard.stdin.write(running.map(({ pid }) => `${pid}\n`).join(''));
       for (const one of stopped.values()) await signalProcess(one, 'SIGSTOP');
     }
-    return await work(writers.length);
+    return await work();
   } finally {
     // Resume children before their parents: a shell with job control would treat a stopped child as a suspended job.
     for (const one of [...stopped.values()].reverse()) await signalProcess(one, 'SIGCONT');
+    guard.kill('SIGKILL');
   }
 }
 
@@ -57,14 +77,14 @@ async function findWriters(directory: string, isProtected: (hostPath: string) =>
 }
 
 /** The processes in the containers' mount namespaces, which include those of exec, and their descendants. Parents come first. */
-async function processesOf(mains: readonly ProcessRef[]): Promise<ProcessRef[]> {
+async function processesOf(mains: readonly Pick<ProcessRef, 'pid'>[]): Promise<ProcessRef[]> {
   const namespaces = new Set(await Promise.all(mains.map(({ pid }) => mountNamespaceOf(pid))));
   namespaces.delete(undefined);
   namespaces.delete(await mountNamespaceOf(process.pid));
   const pids = (await readdir('/proc')).map(Number).filter(Number.isInteger);
   const all = (await Promise.all(pids.map(processWithParent))).filter((one) => one !== undefined);
-  const found = new Set<ProcessRef>();
-  for (const one of all) if (namespaces.has(await mountNamespaceOf(one.pid))) found.add(one);
+  const ofEach = await Promise.all(all.map(({ pid }) => mountNamespaceOf(pid)));
+  const found = new Set<ProcessRef>(all.filter((_, index) => namespaces.has(ofEach[index])));
   for (const { pid } of found) for (const one of all) if (one.parent === pid) found.add(one);
   return [...found].sort((a, b) => Number(a.startTime) - Number(b.startTime));
 }
