@@ -31,7 +31,8 @@ const ONLINE = /^test\/package\//;
 const HEAVY =
   /^test\/(server|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
 /** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
-const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/failover\/|package\/fresh-clone\.)/;
+const ALONE =
+  /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures))|package\/fresh-clone\.)/;
 /** Suites that mostly wait for a timer. */
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
 /** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
@@ -41,6 +42,7 @@ const PARTS = {
   docker: ({ usesDocker }) => usesDocker,
   endurance: ({ name }) => name.startsWith('test/endurance/'),
   failover: ({ name }) => name.startsWith('test/server/failover/chaos'),
+  volumes: ({ name }) => name.startsWith('test/server/volumes/'),
   servers: ({ name }) => name.startsWith('test/server/'),
   processes: ({ name }) => /^test\/(cluster|network)\//.test(name),
   store: ({ name }) => /^test\/(store|chaos|bus)\//.test(name),
@@ -104,7 +106,7 @@ const environment = {
 /** For jobs that download nothing. Each start of Node takes three times as long if it must parse a system's CAs. */
 const OFFLINE = { NODE_EXTRA_CA_CERTS: undefined };
 /** Ends a job that hangs. */
-const jobLimitMs = (options.long ? 60 : 20) * 60_000;
+const jobLimitMs = (options.long ? 75 : 20) * 60_000;
 
 function isSelected(path) {
   return patterns.length === 0 || patterns.some((pattern) => new RegExp(pattern).test(path));

@@ -6,7 +6,7 @@ export {
   listBackups,
 } from './src/backup/backup-catalog';
 export { type BackupState, dueAt, scheduleOf } from './src/backup/backup-state';
-export { listClusterVolumes } from './src/backup/cluster-volumes';
+export { checkPoolRoom, listClusterVolumes, listReplicatedVolumes, localVolumeOf } from './src/backup/cluster-volumes';
 export { decrypt } from './src/backup/encryption';
 export { exportVolumes } from './src/backup/export-volumes';
 export { type LocationOptions, locationOptionsOf, readKey, withLocation } from './src/backup/open-location';
@@ -63,6 +63,7 @@ export { type RestartedCluster, type ServerHealth } from './src/upgrade/rolling-
 export { rollingUpgrade, type UpgradedCluster } from './src/upgrade/rolling-upgrade';
 export { relaxLease } from './src/upgrade/upgrade.controller';
 export { checkNewVirtualAddress, checkVirtualAddress } from './src/virtual-address/address-checks';
+export { checkPool, hasPool, poolPaths, readRecords, removePool } from './src/volumes/pool/pool-files';
 export { agentProblems, parseRegistration, registerNode, type Registration } from './src/worker/node-object';
 export { agentEnvironment, agentProgram, identityDirectory, runChild } from './src/worker/node-process';
 export { workerFlags } from './src/worker/worker-flags';

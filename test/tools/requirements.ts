@@ -25,6 +25,7 @@ const checks = {
     if (process.getuid?.() !== 0) throw new Error('not root');
   },
   nft: () => execFileSync('nft', ['--version'], { stdio: 'pipe' }),
+  btrfs: () => execFileSync('btrfs', ['--version'], { stdio: 'pipe' }),
   /** The CNI project's plugins, where Debian installs them. */
   cni: () => {
     if (!existsSync('/usr/lib/cni/bridge')) throw new Error('containernetworking-plugins is not installed');

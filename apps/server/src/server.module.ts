@@ -26,6 +26,10 @@ import { VirtualAddressModule } from './virtual-address/virtual-address.module';
 })
 export class ServerModule {
   static forRoot(local: LocalServer, logger: Logger): DynamicModule {
-    return { module: ServerModule, imports: [MachineModule.forRoot(local, logger)] };
+    const loadVolumes = async (): Promise<DynamicModule> => ({
+      module: (await import('./volumes/volumes.module.js')).VolumesModule,
+    });
+    const volumes = local.config.options.replicatedVolumes === undefined ? [] : [loadVolumes()];
+    return { module: ServerModule, imports: [MachineModule.forRoot(local, logger), ...volumes] };
   }
 }

@@ -50,6 +50,8 @@ export interface BackupManifest {
     readonly node: string;
     readonly claim?: string;
     readonly isBound?: boolean;
+    /** `node` is then its primary. The archive has its files like those of a local volume. */
+    readonly isReplicated?: boolean;
   }[];
 }
 

@@ -115,6 +115,8 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres'], 'an application on three
     await faults.killed(lab, 'host3');
     await eventually(() => lab.sh('host1', 'kubectl create namespace brief --dry-run=server'));
     await lab.sh('host1', 'kubectl create namespace brief; kubectl delete namespace brief --timeout 100s');
+    // The earlier lines are lost with their database.
+    await lab.sh('host1', runScript('late', 'console.log("listening")', {}, { nodeName: 'host1' }));
     await expect(search('host1')).rejects.toThrow('nestor server remove host3');
     expect(await lab.sh('host1', 'nestor dashboard --url')).toContain('/login#code=');
     await lab.sh('host1', 'nestor server remove host3');

@@ -39,6 +39,7 @@ const olderVersionNote =
 const serverFlags: Readonly<Record<string, string>> = {
   clusterCidr: '--cluster-cidr',
   serviceCidr: '--service-cidr',
+  replicatedVolumes: '--replicated-volumes',
   tlsSan: '--tls-san',
   virtualAddress: '--virtual-address',
 };

@@ -45,6 +45,17 @@ export const serverOptions = {
     default: '400ms',
     help: 'nestor server: time between attempts to acquire or renew the Lease of the virtual address',
   },
+  replicatedVolumes: {
+    kind: 'string',
+    optional: true,
+    help: "nestor server: each server's pool for the StorageClass replicated: the size of a file, such as 200Gi, or a directory on btrfs",
+  },
+  volumeRebuildRate: {
+    kind: 'integer',
+    bounds: [1, 100_000],
+    default: '50',
+    help: 'nestor server: limit for the full copies of replicated volumes that a server sends, in MiB/s',
+  },
   storeReserve: {
     kind: 'integer',
     bounds: [8, 2 ** 20],

@@ -109,6 +109,14 @@ export const chinese: Catalogue = {
       summary: 'PersistentVolume“{name}”已预留给另一个申领 {claim}。',
       nextStep: '请使用其他卷。若要连同数据重用 Released 状态的卷，请删除其 spec.claimRef。',
     },
+    'replicated-volume-problem': {
+      summary: '复制卷存在问题：{problem}。',
+      nextStep: '管理员可以执行：{step}。',
+    },
+    'volume-node-missing': {
+      summary: '卷位于节点 {node}，而该节点不在集群中。',
+      nextStep: '请恢复该机器，或从备份还原申领，或删除申领以从空卷开始。',
+    },
     'no-matching-volume': {
       summary: '没有与申领匹配的 PersistentVolume，也没有制备器来创建。',
       nextStep: '请创建存储类和访问模式相同、容量不小于 {size} 的卷，或使用带制备器的存储类。',

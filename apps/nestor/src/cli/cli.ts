@@ -17,6 +17,7 @@ import { addStoreCommands } from '../store/store-commands';
 import { addSupportCommands } from '../support/support-commands';
 import { addTokenCommands } from '../token/token-commands';
 import { addUserCommands } from '../user/user-commands';
+import { addVolumeCommands } from '../volume/volume-commands';
 import { addClusterNote, addContextOption } from './context-option';
 import { addGeneralCommands } from './general-commands';
 import { addNameOption } from './name-option';
@@ -53,6 +54,7 @@ export function program(): Command {
   addMonitoringCommands(root);
   addDiagnosisCommands(root);
   addServerCommands(root);
+  addVolumeCommands(root.command('volume').description('the replicated volumes of a cluster of servers'));
   addTokenCommands(root.command('token').description('bootstrap tokens for joining nodes'));
   addNodeCommands(root.command('node').description('join this machine to a cluster as a node, or clean up after it'));
   addSnapshotCommands(

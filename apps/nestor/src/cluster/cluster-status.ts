@@ -9,6 +9,7 @@ import {
   type ServerReport,
   type ServerStatus,
 } from '../../../server';
+import { describeSummaries, summarize, type VolumeSummary } from '../volume/list';
 
 /** The output of `nestor status --output json` on a server. */
 export interface ClusterStatus {
@@ -17,6 +18,8 @@ export interface ClusterStatus {
   readonly servers: readonly ServerReport[];
   /** Servers and workers. */
   readonly nodes: readonly NodeReport[];
+  /** Absent if there are none. */
+  readonly replicatedVolumes?: readonly VolumeSummary[];
 }
 
 /** Asks every server and the API. What does not respond is one of the problems. */
@@ -24,7 +27,15 @@ export async function clusterStatus(directory: ServerDirectory): Promise<Cluster
   const observations = await observeCluster(directory);
   const { servers, api } = observations;
   const problems = findProblems(observations, directory).problems.map(formatProblem);
-  return { healthy: problems.length === 0, problems, servers, nodes: 'error' in api ? [] : api.nodes };
+  const { nodes = [], replicatedVolumes = [] } = 'error' in api ? {} : api;
+  const volumes = summarize(replicatedVolumes, (node) => nodes.some(({ name, ready }) => name === node && ready));
+  return {
+    healthy: problems.length === 0,
+    problems,
+    servers,
+    nodes,
+    ...(volumes.length > 0 && { replicatedVolumes: volumes }),
+  };
 }
 
 function describeNode(node: NodeReport | undefined): string {
@@ -32,7 +43,7 @@ function describeNode(node: NodeReport | undefined): string {
   return node.ready ? terminalText(node.pressure.join(', ')) || 'ready' : 'not ready';
 }
 
-export function describeCluster({ servers, nodes }: ClusterStatus): string {
+export function describeCluster({ servers, nodes, replicatedVolumes }: ClusterStatus): string {
   const reports = servers.filter((server): server is ServerStatus => !('error' in server));
   const machines = [
     ...servers.map((server) => {
@@ -67,6 +78,7 @@ export function describeCluster({ servers, nodes }: ClusterStatus): string {
   return [
     alignColumns([['MACHINE', 'ADDRESS', 'ROLE', 'STATUS', 'VERSION', 'CERTIFICATES EXPIRE'], ...machines]),
     ...(reports.length === 0 ? [] : [alignColumns([['COMPONENT', ...reports.map(({ name }) => name)], ...components])]),
+    ...(replicatedVolumes === undefined ? [] : [describeSummaries(replicatedVolumes)]),
     ...(lines.length === 0 ? [] : [lines.join('\n')]),
   ].join('\n\n');
 }

@@ -13,6 +13,7 @@ import {
   restorePart,
   withLocation,
 } from '../../../server';
+import { parseClaim, validName } from '../options/claim-name';
 import { backupAt } from './server-backup';
 
 interface RestorePartOptions extends Omit<LocationOptions, 'location'> {
@@ -62,7 +63,7 @@ function parsePart({ namespace, claim, node, as }: RestorePartOptions): Part {
       throw new UserError('--node cannot be combined with --namespace or --claim');
     if (as !== undefined)
       throw new UserError(`to restore the volumes onto another machine, use --to-node ${as} --overwrite`);
-    return { node: checked(node, isDns1123Subdomain) };
+    return { node: validName(node, isDns1123Subdomain) };
   }
   if (claim !== undefined) {
     const original = parseClaim(claim, namespace ?? 'default');
@@ -74,16 +75,5 @@ function parsePart({ namespace, claim, node, as }: RestorePartOptions): Part {
     throw new UserError(
       'choose a part with --namespace, --claim or --node; nestor server restore restores a whole cluster',
     );
-  return { namespace: checked(namespace, isDns1123Label), as: checked(as ?? namespace, isDns1123Label) };
-}
-
-function parseClaim(text: string, defaultNamespace: string): { namespace: string; name: string } {
-  const [, namespace = defaultNamespace, name = ''] = /^(?:(.*)\/)?(.*)$/.exec(text) ?? [];
-  return { namespace: checked(namespace, isDns1123Label), name: checked(name, isDns1123Subdomain) };
-}
-
-function checked(name: string, validate: (name: string) => readonly string[]): string {
-  const [problem] = validate(name);
-  if (problem !== undefined) throw new UserError(`${JSON.stringify(name)} is not a valid name: ${problem}`);
-  return name;
+  return { namespace: validName(namespace, isDns1123Label), as: validName(as ?? namespace, isDns1123Label) };
 }

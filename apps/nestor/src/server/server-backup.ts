@@ -101,7 +101,12 @@ export async function sendVolumes({ dataDir }: ServerOptions): Promise<void> {
   await withInterruption(async (signal) => {
     const source = worker
       ? await workerSource(directory, worker, signal)
-      : await localSource(directory, { ...self, cluster: cluster.name }, signal);
+      : await localSource(
+          directory,
+          { ...self, cluster: cluster.name },
+          signal,
+          claims.flatMap(({ name, isReplicated }) => (isReplicated ? name : [])),
+        );
     await exportVolumes({ dataDir }, source, claims, writeToParent, signal);
   });
 }

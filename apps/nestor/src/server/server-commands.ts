@@ -41,6 +41,10 @@ export function addServerCommands(root: Command): void {
     )
     .option('--virtual-address <ip>', 'an unused address for the API and the ingress, which moves to a healthy server')
     .option('--ingress', 'serve Ingresses on the ports 80 and 443 of each server')
+    .option(
+      '--replicated-volumes <size|directory>',
+      'a pool on each server for volumes with a standby copy: 200Gi, or a directory on btrfs',
+    )
     .option('--logs', 'collect the logs of all containers')
     .option('--dashboard', 'start the dashboard, too')
     .option('--log-level <level>', 'trace, debug, info, warn (default), error or silent')
@@ -56,7 +60,7 @@ export function addServerCommands(root: Command): void {
     .addOption(
       new Option('--timeout <duration>', 'time for the evictions').argParser(durationMs).default(300_000, '5m'),
     )
-    .option('--delete-volumes', 'also delete local volumes', false)
+    .option('--delete-volumes', 'also delete local volumes, and replicated data that only this server may have', false)
     .option('--force', 'evict nothing, and clean this machine even if it is the last server or cannot leave', false)
     .action(lazyCommand(async () => (await import('./server-leave.js')).leaveCluster));
   command('remove', 'take a lost server out of the cluster')

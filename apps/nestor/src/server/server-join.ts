@@ -24,6 +24,7 @@ import {
   NoResponseError,
   parseJoinToken,
   withServerPorts,
+  checkPool,
 } from '../../../server';
 import { LEAVE_MS, quorumNote } from './server-leave';
 import { launchServer, resumeServer, type Setup } from './setup/launch';
@@ -79,6 +80,7 @@ async function planServer(
   const runtime = await checkedRuntime(config.options.runtime);
   const self: ServerIdentity = { name, address, runtime, storeState: 'existing', recoveries: invitation.recoveries };
   checkNetworks(checkedPlan(invitation.cluster, config.options), 'remove that network from this machine');
+  await checkPool(directory, config.options.replicatedVolumes);
   checkVirtualAddress(config, self);
   const hasVxlan = runtime !== 'fake' && (config.environmentOf('node-agent')['OVERLAY'] ?? 'vxlan') === 'vxlan';
   await withServerPorts(config, () => client.checkPorts(self, invitation.servers, config.options.port, hasVxlan));

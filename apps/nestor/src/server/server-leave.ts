@@ -19,6 +19,7 @@ import { errorMessage } from '#machinery';
 import { runProgram } from '#process/host';
 import { UserError, withInterruption } from '#terminal';
 import { askServer, drain, heldFolder, listClusterVolumes, Members, adviseRestore } from '../../../server';
+import { checkPoolCanMove, checkPoolIsEmpty, waitForVolumes } from './leave-pool';
 import { removeIncompleteServer, removeServer, withSetupLock } from './setup/removal';
 
 export interface LeaveOptions {
@@ -57,6 +58,7 @@ export async function leaveCluster(options: LeaveOptions): Promise<void> {
   const isLast = readKnownServers(directory, self).length === 1;
   if (isLast && !options.force)
     throw new UserError(`${self.name} is the last server; nestor server leave --force deletes the cluster`);
+  if (options.force && !options.deleteVolumes) await checkPoolIsEmpty(directory);
   let note = 'The cluster is deleted.';
   let hasResigned = false;
   try {
@@ -90,21 +92,27 @@ async function rescueStoreBackups({ root, server }: ServerDirectory): Promise<vo
 async function resign(
   directory: ServerDirectory,
   self: ServerAddress,
-  { force, timeout }: LeaveOptions,
+  { force, timeout, deleteVolumes }: LeaveOptions,
   signal: AbortSignal,
 ): Promise<string> {
   const members = new Members(directory, () => readKnownServers(directory, self).slice(1));
   const all = await members.list();
   const own = all.find(({ address }) => address === self.address);
-  if (own === undefined) return quorumNote(all.length);
+  if (own === undefined) {
+    if (!deleteVolumes) await checkPoolIsEmpty(directory);
+    return quorumNote(all.length);
+  }
   if ((await holderOf(directory)) === undefined)
     throw new UserError(
       `${self.name} is not running; start it, or run nestor server remove ${self.name} on another server`,
     );
   await members.checkRemoval(own);
   if (!force) {
-    console.log('  evicting pods');
-    await asAdministrator({ dataDir: directory.root }, (client) => drain(client, self.name, timeout, signal));
+    await asAdministrator({ dataDir: directory.root }, async (client) => {
+      if (!deleteVolumes) await checkPoolCanMove(client, directory, self.name);
+      console.log('  evicting pods');
+      await drain(client, self.name, timeout, signal, () => waitForVolumes(client, self.name, timeout, signal));
+    });
   }
   console.log('  leaving the store');
   await askServer(directory, self.address, 'membership/leave', {}, { timeoutMs: LEAVE_MS });
@@ -130,7 +138,10 @@ export async function removeFromCluster(name: string, { dataDir }: { readonly da
   if (!member.isLearner && (await members.isUp(member)))
     throw new UserError(`${name} is running; run nestor server leave there, which also moves its pods`);
   await members.checkRemoval(member);
-  const lost = (await listClusterVolumes({ directory })).filter(({ node, isBound }) => isBound && node === member.name);
+  const volumes = (await listClusterVolumes({ directory })).filter(
+    ({ node, isBound }) => isBound && node === member.name,
+  );
+  const lost = volumes.filter(({ isReplicated }) => !isReplicated);
   console.log('  removing it from the store, and its pods from Services');
   await members.remove(member);
   if (member.name !== '') await members.deleteNode(member.name);
@@ -141,5 +152,7 @@ export async function removeFromCluster(name: string, { dataDir }: { readonly da
         `the claims, or ${adviseRestore(member.name)}.`,
     );
   }
+  for (const { claim } of volumes.filter(({ isReplicated }) => isReplicated))
+    console.log(`It was the primary of ${claim}. To continue from a standby, run nestor volume promote ${claim}.`);
   console.log("Its disk has the cluster's keys. If others can read it, run nestor pki rotate-ca.");
 }

@@ -1,6 +1,5 @@
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { pathsIn, peerUrl } from '#cluster';
 import { formatTime, systemClock } from '#machinery';
 import { removeDirectory } from '#process/host';
@@ -14,6 +13,7 @@ import {
   stagedStore,
   updateIdentity,
 } from '../../../server';
+import { isConfirmed } from '../options/confirmation';
 import {
   chooseAddress,
   createMaintenanceId,
@@ -152,11 +152,8 @@ Pods with local volumes on the dropped servers wait until those rejoin.
 }
 
 async function confirm(): Promise<void> {
-  process.stdout.write('Recover the cluster from this server? Type yes: ');
-  const lines = createInterface({ input: process.stdin });
-  const answer = await new Promise<string>((resolve) => lines.once('line', resolve).once('close', () => resolve('')));
-  lines.close();
-  if (!/^y(es)?$/i.test(answer.trim())) throw refusal('the recovery was not confirmed; type yes, or add --yes');
+  if (!(await isConfirmed('Recover the cluster from this server?')))
+    throw refusal('the recovery was not confirmed; type yes, or add --yes');
 }
 
 async function replaceStore(

@@ -7,7 +7,12 @@ import { type Findings, type Problem } from '../health/problems';
 import { causePrefix } from './ledger';
 
 const limits = { limitMs: 60_000, maxOutput: 32 << 20 };
-const reportedByStatus: readonly CauseId[] = ['node-not-ready', 'node-pressure', 'api-service-unavailable'];
+const reportedByStatus: readonly CauseId[] = [
+  'node-not-ready',
+  'node-pressure',
+  'api-service-unavailable',
+  'replicated-volume-problem',
+];
 
 /** Runs `nestor why` in a child process, because diagnosing a large cluster would block the supervisor. A failure is a problem too. */
 export async function findCriticalCauses({ root }: ServerDirectory, signal: AbortSignal): Promise<Findings> {

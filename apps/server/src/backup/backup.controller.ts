@@ -38,7 +38,7 @@ export class BackupController {
 
   @Operation('bound', 'node')
   async bound(@Body('node') node: string): Promise<ClusterVolume[]> {
-    return (await listClusterVolumes(this.local)).filter((volume) => volume.node === node);
+    return (await listClusterVolumes(this.local)).filter((volume) => volume.node === node && !volume.isReplicated);
   }
 
   @Operation('held', 'node')

@@ -1,7 +1,11 @@
-import { resources } from '#api';
+import { type PersistentVolume, resources } from '#api';
+import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
+import { type DeepReadonly, ignoring } from '#machinery';
 import { type BackupManifest } from '#snapshot';
+import { bytes, UserError } from '#terminal';
 import { localPath, volumeAnnotations } from '#volumes';
+import { replicated, type ReplicatedVolume, replicatedVolumes, freeBytesIn, volumePools } from '#volumes/replicated';
 import { type LocalServer } from '../machine/local-server';
 
 export type ClusterVolume = BackupManifest['volumes'][number] & {
@@ -9,25 +13,58 @@ export type ClusterVolume = BackupManifest['volumes'][number] & {
   readonly createdAt?: string;
 };
 
-/** The PersistentVolumes of the class `local-path`. */
-export async function listClusterVolumes({ directory }: Pick<LocalServer, 'directory'>): Promise<ClusterVolume[]> {
-  const { items } = await asAdministrator({ dataDir: directory.root }, (client) =>
-    client.list(resources.persistentVolumes),
-  );
-  return items.flatMap(({ metadata, spec, status }) => {
-    if (metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return [];
-    const [term] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-    const [node = 'an unknown node'] = term?.matchExpressions?.[0]?.values ?? [];
-    const claim = spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`;
-    return {
-      name: metadata.name ?? '',
-      node,
-      claim,
-      path: spec?.local?.path ?? '',
-      createdAt: metadata.creationTimestamp,
-      isBound: status?.phase === 'Bound',
-    };
+/** The PersistentVolumes of the class `local-path`, and the replicated ones. */
+export function listClusterVolumes({ directory }: Pick<LocalServer, 'directory'>): Promise<ClusterVolume[]> {
+  return asAdministrator({ dataDir: directory.root }, async (client) => {
+    const { items } = await client.list(resources.persistentVolumes);
+    const all = items.some(({ spec }) => spec?.csi?.driver === replicated.driver)
+      ? await listReplicatedVolumes(client)
+      : [];
+    const primaries = new Map(all.map(({ metadata, spec }) => [metadata.name, spec.primary]));
+    return items.flatMap((volume) => {
+      const node = primaries.get(volume.metadata?.name ?? '');
+      return node === undefined
+        ? (localVolumeOf(volume) ?? [])
+        : { ...describeVolume(volume, node), isReplicated: true };
+    });
   });
+}
+
+/** Undefined unless it is a volume of `local-path`. */
+export function localVolumeOf(volume: DeepReadonly<PersistentVolume>): ClusterVolume | undefined {
+  if (volume.metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return undefined;
+  const [term] = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  return describeVolume(volume, term?.matchExpressions?.[0]?.values?.[0] ?? 'an unknown node');
+}
+
+/** Empty in a cluster without pools. */
+export async function listReplicatedVolumes(
+  client: ObjectClient,
+  includesDeleted = false,
+): Promise<ReplicatedVolume[]> {
+  const { items = [] } = (await ignoring(client.list(replicatedVolumes), 'NotFound')) ?? {};
+  return items.filter(({ spec }) => includesDeleted || !spec.isDeleted) as ReplicatedVolume[];
+}
+
+/** @throws UserError unless the node has a working pool in which `needed` bytes are not reserved */
+export async function checkPoolRoom(client: ObjectClient, node: string, needed: number): Promise<void> {
+  const pool = await ignoring(client.get(volumePools, { namespace: '', name: node }), 'NotFound');
+  if (pool === undefined || pool.status.error !== undefined)
+    throw new UserError(`${node} has no working pool for replicated volumes`);
+  const free = Math.max(0, freeBytesIn(pool, await listReplicatedVolumes(client)));
+  if (free < needed)
+    throw new UserError(`data and snapshots need ${bytes(needed)}, and the pool on ${node} has ${bytes(free)} left`);
+}
+
+function describeVolume({ metadata, spec, status }: DeepReadonly<PersistentVolume>, node: string): ClusterVolume {
+  return {
+    name: metadata?.name ?? '',
+    node,
+    claim: spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`,
+    path: spec?.local?.path ?? '',
+    createdAt: metadata?.creationTimestamp,
+    isBound: status?.phase === 'Bound',
+  };
 }
 
 /** The nodes that have one of the volumes, and are no servers. */

@@ -4,6 +4,7 @@ import { type DataDirectory } from '#cluster';
 import { errorMessage } from '#machinery';
 import { exists, measureDirectory } from '#process/host';
 import { findLocalVolumes, type LocalVolume, type Manifest, packVolumeData, whileWritersPause } from '#snapshot';
+import { BackupSnapshots } from '../volumes/pool/backup-snapshots';
 import { type WriteChunk } from './location';
 
 /** The node agent evicts pods when less than a tenth of the disk is free. */
@@ -50,45 +51,71 @@ export async function listVolumes(directory: Pick<DataDirectory, 'nodes'>, node:
   return Promise.all(volumes.map(async (volume) => ({ ...volume, exists: await exists(volume.directory) })));
 }
 
-/** The volumes of a node on this machine. A copy that `signal` aborts still resumes the containers that it has paused. */
+/**
+ * The volumes of a node on this machine. A copy that `signal` aborts still resumes the containers that it has paused.
+ * @param replicated names of volumes in this server's pool. They are read from snapshots, while their pods run
+ */
 export async function localSource(
   directory: DataDirectory,
   node: LocalNode,
   signal: AbortSignal,
+  replicated: readonly string[] = [],
 ): Promise<VolumeSource> {
-  const all = await listVolumes(directory, node.name);
+  const all = (await listVolumes(directory, node.name)).filter(({ name }) => !replicated.includes(name));
+  const snapshots = new BackupSnapshots(directory);
+  const inPool = await Promise.all(
+    replicated.map(async (name) => ({
+      node: node.name,
+      name,
+      path: '',
+      directory: snapshots.folderOf(name),
+      exists: await snapshots.has(name),
+    })),
+  );
   return {
     node: node.name,
-    volumes: all,
+    volumes: [...all, ...inPool],
     async copy({ volumes: names, mayPause }, write, { notes, flaws }, around) {
       const volumes = all.filter(({ name }) => names.includes(name));
       const spool = await openSpool(join(directory.nodes, node.name), volumes);
       const target: WriteChunk = spool === undefined ? write : (chunk) => spool.writeFile(chunk);
-      let hasBegun = false;
-      const pack = async (): Promise<void> => {
-        hasBegun = true;
-        for (const volume of volumes) {
+      const snapshotted = inPool.filter(({ name }) => names.includes(name));
+      const packAll = async (some: readonly LocalVolume[], to: WriteChunk): Promise<void> => {
+        for (const volume of some) {
           const entries = packVolumeData(
             volume,
             (note) => notes.push(note),
             (flaw) => flaws.set(volume.name, flaw),
           );
-          await writeAll(target, entries, signal);
+          await writeAll(to, entries, signal);
         }
       };
+      let hasBegun = false;
+      const pack = async (): Promise<void> => {
+        hasBegun = true;
+        if (snapshotted.length > 0) await snapshots.take(snapshotted.map(({ name }) => name));
+        await packAll(volumes, target);
+      };
       const notPaused = (reason: string): void => names.forEach((name) => flaws.set(name, reason));
+      // A single snapshot is atomic. Several volumes are from one moment only if their pod pauses.
       const packPaused = (): Promise<void> =>
-        whileWritersPause(directory, { ...node, volumes }, notPaused, pack).catch((error: unknown) => {
-          if (hasBegun) throw error;
-          notPaused(`cannot pause containers: ${errorMessage(error)}`);
-          return pack();
-        });
+        snapshots
+          .withPauseLock(names.length > 1 ? snapshotted : [], (mounted) =>
+            whileWritersPause(directory, { ...node, volumes: [...volumes, ...mounted] }, notPaused, pack),
+          )
+          .catch((error: unknown) => {
+            if (hasBegun) throw error;
+            notPaused(`cannot pause containers: ${errorMessage(error)}`);
+            return pack();
+          });
       try {
         await around(mayPause ? packPaused : pack);
         if (spool !== undefined)
           await writeAll(write, spool.createReadStream({ start: 0, autoClose: false, highWaterMark: 1 << 20 }), signal);
+        if (hasBegun) await packAll(snapshotted, write);
       } finally {
         await spool?.close();
+        if (snapshotted.length > 0) await snapshots.clear();
       }
     },
   };

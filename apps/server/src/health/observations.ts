@@ -8,9 +8,18 @@ import {
   type ServerDirectory,
   storeAddressOf,
 } from '#cluster';
-import { errorMessage, findCondition, Semaphore, systemClock, unlessAborted } from '#machinery';
+import {
+  errorMessage,
+  findCondition,
+  Semaphore,
+  systemClock,
+  unlessAborted,
+  type DeepReadonly,
+  ignoring,
+} from '#machinery';
 import { type MemberStatus } from '#store';
-import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volumes';
+import { type ReplicatedVolume, type VolumePool, volumePools } from '#volumes/replicated';
+import { type ClusterVolume, listClusterVolumes, listReplicatedVolumes } from '../backup/cluster-volumes';
 import { askServer } from '../machine/supervisor-client';
 import { Members } from '../membership/members';
 import { restoredServerAnnotation } from '../membership/protocol';
@@ -50,6 +59,8 @@ export interface ApiObjects {
   readonly nodes: readonly NodeReport[];
   readonly unavailableApis: readonly { readonly name: string; readonly message: string }[];
   readonly volumes: readonly ClusterVolume[];
+  readonly replicatedVolumes?: readonly ReplicatedVolume[];
+  readonly pools?: readonly DeepReadonly<VolumePool>[];
 }
 
 const RESPONSE_MS = 10_000;
@@ -101,8 +112,16 @@ async function readServer(directory: ServerDirectory, server: ServerAddress): Pr
 }
 
 async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [nodeList, apiList, volumes] = await asAdministrator({ dataDir: directory.root }, (client) =>
-    Promise.all([client.list(resources.nodes), client.list(resources.apiServices), listClusterVolumes({ directory })]),
+  const [nodeList, apiList, volumes, replicatedVolumes, pools] = await asAdministrator(
+    { dataDir: directory.root },
+    (client) =>
+      Promise.all([
+        client.list(resources.nodes),
+        client.list(resources.apiServices),
+        listClusterVolumes({ directory }),
+        listReplicatedVolumes(client),
+        ignoring(client.list(volumePools), 'NotFound'),
+      ]),
   );
   const { recoveries = [] } = readServerIdentity(directory);
   const nodes = nodeList.items.map(({ metadata, status }): NodeReport => {
@@ -130,7 +149,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     const available = findCondition(status, 'Available');
     return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
   });
-  return { nodes, unavailableApis, volumes };
+  return { nodes, unavailableApis, volumes, replicatedVolumes, pools: pools?.items };
 }
 
 function addWorkerVersions(

@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import { type ServerDirectory, storeUrl, someOf } from '#cluster';
-import { groupBy } from '#machinery';
+import { groupBy, systemClock } from '#machinery';
 import { bytes } from '#terminal';
+import { findVolumeProblem } from '#volumes/replicated';
 import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
 import { findDifferences } from '../settings/differences';
+import { poolPaths } from '../volumes/pool/pool-files';
 import { type ApiObjects, type Observations } from './observations';
 
 export interface Problem {
@@ -79,9 +81,12 @@ class ProblemFinder {
     this.checkSections();
     this.checkStore();
     if ('error' in api) {
-      this.unchecked.push('nodes/', 'apis/');
+      this.unchecked.push('nodes/', 'apis/', 'volumes/');
       if (this.hasLeader) this.add('apis/core', `the API is unavailable: ${api.error}`, this.readLog('gateway'));
-    } else this.checkObjects(api);
+    } else {
+      this.checkObjects(api);
+      this.checkReplicatedVolumes(api);
+    }
     this.compareServers();
     return { problems: this.problems, unchecked: this.unchecked };
   }
@@ -204,13 +209,47 @@ class ProblemFinder {
       const step = 'install the newer version on all machines, and run nestor upgrade';
       this.add(`nodes/${name}/version`, `the worker ${name} runs version ${version}, unlike the servers`, step);
     }
-    const stranded = volumes.filter(({ node, isBound }) => isBound && !nodes.some(({ name }) => name === node));
+    const stranded = volumes.filter(
+      ({ node, isBound, isReplicated }) => isBound && !isReplicated && !nodes.some(({ name }) => name === node),
+    );
     for (const [node, some] of groupBy(stranded, (volume) => volume.node)) {
       const summary = `${node} is not in the cluster, but has the volumes of ${someOf(some.map(({ claim = '' }) => claim))}`;
       this.add(`nodes/${node}/volumes`, summary, `delete the claims, or ${adviseRestore(node)}`);
     }
     for (const { name, message } of unavailableApis)
       this.add(`apis/${name}`, `the API ${name} is unavailable: ${message}`, `run nestor why apiservice/${name}`);
+  }
+
+  private checkReplicatedVolumes({ nodes, replicatedVolumes = [], pools = [] }: ApiObjects): void {
+    const isReady = (node: string): boolean => nodes.some(({ name, ready }) => name === node && ready);
+    for (const volume of replicatedVolumes) {
+      const problem = findVolumeProblem(volume, isReady, systemClock.now());
+      if (problem !== undefined)
+        this.add(
+          `volumes/${volume.metadata.name}/${problem.reason}`,
+          `the volume of ${volume.spec.claim}: ${problem.summary}`,
+          problem.nextStep,
+        );
+    }
+    for (const {
+      metadata: { name = '' } = {},
+      status: { error, unknownVolumes },
+    } of pools) {
+      if (!isReady(name)) continue;
+      const { data, volumes } = poolPaths(this.directory);
+      if (error !== undefined)
+        this.add(
+          `nodes/${name}/pool`,
+          `${name}: its pool of replicated volumes: ${error}`,
+          `run df -h ${data} and dmesg there; nestor server config set replicatedVolumes=<size> enlarges pools`,
+        );
+      if (unknownVolumes.length > 0)
+        this.add(
+          `nodes/${name}/unknown-volumes`,
+          `${name}: its pool has volumes that the cluster does not know: ${someOf(unknownVolumes)}`,
+          `save their files there, and run btrfs subvolume delete ${volumes}/<volume>/*`,
+        );
+    }
   }
 
   private compareServers(): void {

@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { delay, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
@@ -18,7 +19,10 @@ export class Lifetime implements OnModuleDestroy {
   /** Resolves at the first call of `end`. The owner of the application then closes it. */
   readonly ended = new Promise<EndReason>((resolve) => (this.end = resolve));
 
-  constructor(@Inject(LOGGER) private readonly logger: Logger) {}
+  constructor(@Inject(LOGGER) private readonly logger: Logger) {
+    // Each loop and each of its requests listens.
+    setMaxListeners(0, this.signal);
+  }
 
   /** @param loop must resolve soon after `signal` aborts. If it rejects before that, the process exits. */
   track(loop: Promise<void>): void {

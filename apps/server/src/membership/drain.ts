@@ -7,9 +7,16 @@ const POLL_MS = 500;
 
 /**
  * Like `kubectl drain --ignore-daemonsets --delete-emptydir-data`: cordons the node, and evicts its pods within their PodDisruptionBudgets.
+ * @param afterwards runs when the pods are gone
  * @throws UserError if pods are left after the timeout. The node is schedulable again after any failure
  */
-export async function drain(client: ObjectClient, name: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
+export async function drain(
+  client: ObjectClient,
+  name: string,
+  timeoutMs: number,
+  signal: AbortSignal,
+  afterwards: () => Promise<void>,
+): Promise<void> {
   const { items: nodes } = await client.list(resources.nodes, { fieldSelector: `metadata.name=${name}` });
   if (nodes.length === 0) return;
   await cordon(client, name, true);
@@ -18,7 +25,7 @@ export async function drain(client: ObjectClient, name: string, timeoutMs: numbe
     for (;;) {
       const { items } = await client.list(resources.pods, { fieldSelector: `spec.nodeName=${name}` });
       const pods = items.filter((pod) => controllerOf(pod)?.kind !== 'DaemonSet');
-      if (pods.length === 0) return;
+      if (pods.length === 0) return await afterwards();
       const reasons: string[] = [];
       for (const pod of pods)
         reasons.push(`${pod.metadata?.namespace}/${pod.metadata?.name}: ${await evict(client, pod)}`);

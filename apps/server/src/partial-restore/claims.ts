@@ -2,9 +2,17 @@ import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, delay, errorMessage, ignoring, systemClock } from '#machinery';
+import { type DeepReadonly, delay, errorMessage, ignoring, systemClock, keyOf } from '#machinery';
 import { bytes, UserError } from '#terminal';
-import { type ClusterVolume } from '../backup/cluster-volumes';
+import {
+  newPersistentVolume,
+  newReplicatedVolume,
+  replicated,
+  replicatedVolumes,
+  reservedBytes,
+  storageBytes,
+} from '#volumes/replicated';
+import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
 import { type BackupContents, type SavedVolume } from './backup-contents';
 import { type Machine, type Machines } from './machines';
 import { type ClaimName, type Step } from './plan';
@@ -26,6 +34,9 @@ export type ClaimStep = Step & { readonly transfer?: Transfer };
 
 /** Restores the data of claims. It never changes files that exist: a claim that is replaced gets a new volume, and its old one is retained. */
 export class ClaimRestorer {
+  /** What the planned volumes need in each pool. */
+  private readonly reserved = new Map<Machine, number>();
+
   constructor(
     private readonly client: ObjectClient,
     private readonly machines: Machines,
@@ -51,7 +62,8 @@ export class ClaimRestorer {
       problem: volume.isPartial ? 'the backup has an incomplete copy of its volume' : undefined,
     });
     const into = this.currentVolumes.find(({ name }) => name === boundVolume(step.existing));
-    if (into !== undefined && (toNode ?? into.node) === into.node) {
+    // A replicated volume is never filled, because its standbys may have newer data.
+    if (into !== undefined && !into.isReplicated && (toNode ?? into.node) === into.node) {
       try {
         const machine = await this.machines.find(into.node);
         if (!machine.volumes.includes(into.name)) return { ...withData({ volume, machine, into }), action: 'fill' };
@@ -65,7 +77,15 @@ export class ClaimRestorer {
       return isElsewhere ? { ...step, problem: `its volume is on ${into.node}; add --overwrite to replace it` } : step;
     }
     if (step.action === 'replace') await this.checkUnused(claimName(step));
-    return withData({ volume, machine: await this.machines.find(toNode ?? into?.node ?? volume.node) });
+    const machine = await this.machines.find(toNode ?? into?.node ?? volume.node);
+    const original = this.originalOf(volume);
+    if (isReplicated(original)) {
+      const needed =
+        (this.reserved.get(machine) ?? 0) + reservedBytes({ bytes: storageBytes(original.spec?.capacity?.storage) });
+      this.reserved.set(machine, needed);
+      await checkPoolRoom(this.client, machine.name, needed);
+    }
+    return withData({ volume, machine });
   }
 
   /**
@@ -79,12 +99,17 @@ export class ClaimRestorer {
       return step;
     }
     const claim = claimName(step);
-    const original = this.contents.objects.find(
-      ({ resource, object }) => resource === 'core/persistentvolumes' && object.metadata?.name === transfer.volume.name,
-    )?.object as PersistentVolume;
+    const original = this.originalOf(transfer.volume);
     const name = await this.reserveVolume(claim, original, machine);
-    if (!machine.volumes.includes(name))
+    // The pool takes the delivered files when their ReplicatedVolume appears.
+    const isInPool = this.currentVolumes.some((one) => one.name === name && one.isReplicated);
+    if (!machine.volumes.includes(name) && !isInPool)
       await this.machines.deliver(machine, { name, path: posix.join(machine.folder, name) }, source);
+    if (isReplicated(original) && !isInPool)
+      await this.client.create(
+        replicatedVolumes,
+        newReplicatedVolume(asReplicated(name, original), { claim: keyOf(step.manifest), primary: machine.name }),
+      );
     await this.patchVolume(name, {
       metadata: { finalizers: original.metadata?.finalizers },
       spec: { claimRef: claim },
@@ -120,6 +145,12 @@ export class ClaimRestorer {
     if (earlier?.metadata?.name !== undefined) return earlier.metadata.name;
     const name = `pvc-${randomUUID()}`;
     const onMachine = { key: 'kubernetes.io/hostname', operator: 'In', values: [machine.name] };
+    const place = isReplicated(original)
+      ? asReplicated(name, original).spec
+      : {
+          local: { path: posix.join(machine.folder, name) },
+          nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onMachine] }] } },
+        };
     await this.client.create(resources.persistentVolumes, {
       metadata: {
         name,
@@ -128,9 +159,8 @@ export class ClaimRestorer {
       },
       spec: {
         ...original.spec,
+        ...place,
         claimRef: { namespace: 'kube-system', name: 'unfinished-restore' },
-        local: { path: posix.join(machine.folder, name) },
-        nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onMachine] }] } },
       },
     });
     return name;
@@ -154,6 +184,12 @@ export class ClaimRestorer {
     }
     await ignoring(this.client.delete(resources.persistentVolumeClaims, claim, { preconditions: { uid } }), 'NotFound');
     await this.waitFor(claim, 'is still being deleted', (found) => found?.metadata?.uid !== uid);
+  }
+
+  private originalOf({ name }: SavedVolume): PersistentVolume {
+    return this.contents.objects.find(
+      ({ resource, object }) => resource === 'core/persistentvolumes' && object.metadata?.name === name,
+    )?.object as PersistentVolume;
   }
 
   private readClaim(claim: ClaimName): Promise<DeepReadonly<PersistentVolumeClaim> | undefined> {
@@ -191,6 +227,14 @@ export class ClaimRestorer {
   private async patchVolume(name: string, patch: PersistentVolume): Promise<void> {
     await this.client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', patch);
   }
+}
+
+function isReplicated({ spec }: PersistentVolume): boolean {
+  return spec?.csi?.driver === replicated.driver;
+}
+
+function asReplicated(name: string, { spec }: PersistentVolume): DeepReadonly<PersistentVolume> {
+  return newPersistentVolume(name, spec, spec?.csi?.volumeAttributes);
 }
 
 function boundVolume(claim: PersistentVolumeClaim | undefined): string | undefined {

@@ -16,10 +16,14 @@ export const logsApiKey = { namespace: '', name: 'v1alpha1.logs.nestor.dev' };
 const RETRY_MS = 5_000;
 
 export class LogsElsewhereError extends UserError {
-  constructor(readonly server: string) {
+  constructor(
+    readonly server: string,
+    message?: string,
+  ) {
     super(
-      `${server} has the stored logs, and its log service does not respond. Start that server, and run nestor logs there. ` +
-        `If it is lost, run nestor server remove ${server} and try again. kubectl logs works meanwhile`,
+      message ??
+        `${server} has the stored logs, and its log service does not respond. Start that server, and run nestor logs there. ` +
+          `If it is lost, run nestor server remove ${server} and try again. kubectl logs works meanwhile`,
     );
   }
 }
@@ -59,6 +63,19 @@ export class LogServiceHost implements OnApplicationBootstrap {
       return (await client.get(resources.leases, leaseKey)).spec?.holderIdentity ?? name;
     });
     if (host !== name) throw new LogsElsewhereError(host);
+  }
+
+  /** Takes the Lease from another server, because the database has moved here. */
+  async takeOver(): Promise<void> {
+    const lease = {
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      metadata: leaseKey,
+      spec: { holderIdentity: this.local.self.name },
+    };
+    await this.withApi((client) =>
+      client.patch(resources.leases, leaseKey, 'apply', lease, { fieldManager: 'nestor', force: true }),
+    );
   }
 
   /**

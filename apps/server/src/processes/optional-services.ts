@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { Inject, Injectable } from '@nestjs/common';
 import { resources } from '#api';
 import { asAdministrator, type ClusterReport } from '#cluster';
@@ -12,6 +13,9 @@ import { ProcessGroup } from './process-group';
 
 export type ServiceName = 'logs' | 'dashboard';
 
+/** Where the supervisor keeps the database, or why this server must not run it. Undefined makes the services wait. */
+type DatabasePlace = { readonly directory: string; readonly logsSpace?: number } | Error | undefined;
+
 /** Whether `cluster.yaml` names a PostgreSQL server for the service. Otherwise the supervisor runs one. */
 function hasExternalDatabase(config: ClusterConfig, name: ServiceName): boolean {
   const { DATABASE_URL: url, DATABASE_URL_FILE: file } = config.environmentOf(name);
@@ -21,16 +25,18 @@ function hasExternalDatabase(config: ClusterConfig, name: ServiceName): boolean 
 /** Starts the log service, the dashboard and their database when `cluster.yaml` enables them or a command needs them. */
 @Injectable()
 export class OptionalServices {
-  private readonly database: DatabaseOnDemand;
+  private place: DatabasePlace;
+  private database: DatabaseOnDemand | undefined;
   private readonly states = new Map<ServiceName, 'starting' | 'ready' | Error>();
 
   constructor(
     private readonly local: LocalServer,
     private readonly processes: ProcessGroup,
     private readonly logsHost: LogServiceHost,
-    @Inject(LOGGER) logger: Logger,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {
-    this.database = new DatabaseOnDemand({ directory: local.directory.postgres, clock: systemClock, logger });
+    // With a pool, the database may be on a replicated volume, which only the API can tell.
+    if (local.config.options.replicatedVolumes === undefined) this.place = { directory: local.directory.postgres };
   }
 
   /** Starts those of `cluster.yaml`. A log service that has collected lines here continues. */
@@ -44,10 +50,36 @@ export class OptionalServices {
   request(name: ServiceName): void {
     if (typeof this.states.get(name) === 'string') return;
     this.states.set(name, 'starting');
-    this.start(name).then(
-      () => this.states.set(name, 'ready'),
-      (error: unknown) => this.states.set(name, asError(error)),
+    const { place } = this;
+    const isExternal = hasExternalDatabase(this.local.config, name);
+    if (place === undefined && !isExternal) return;
+    const isCurrent = (): boolean => isExternal || this.place === place;
+    this.start(name, isCurrent).then(
+      () => isCurrent() && this.states.set(name, 'ready'),
+      (error: unknown) => isCurrent() && this.states.set(name, asError(error)),
     );
+  }
+
+  /** Stops the database and its services, and starts them again for the new place. Calls must not overlap. */
+  async placeDatabase(place: DatabasePlace): Promise<void> {
+    if (isDeepStrictEqual(place, this.place)) return;
+    const users = (): ServiceName[] =>
+      [...this.states.keys()].filter((name) => !hasExternalDatabase(this.local.config, name));
+    this.place = undefined;
+    for (const name of users()) this.states.set(name, 'starting');
+    await Promise.all(users().map((name) => this.processes.end(name)));
+    await this.stop();
+    this.database = undefined;
+    this.place = place;
+    for (const name of users()) {
+      this.states.delete(name);
+      this.request(name);
+    }
+  }
+
+  /** Whether the log service runs here, with the supervisor's database. */
+  storesLogs(): boolean {
+    return this.states.get('logs') === 'ready' && !hasExternalDatabase(this.local.config, 'logs');
   }
 
   report(): Pick<ClusterReport, 'dashboard' | 'logsError'> {
@@ -72,21 +104,30 @@ export class OptionalServices {
     return { lines: [], problems };
   }
 
-  stop(): Promise<void> {
-    return this.database.stop();
+  async stop(): Promise<void> {
+    await this.database?.stop();
   }
 
-  private async start(name: ServiceName): Promise<void> {
+  /** @param isCurrent turns false when the database has moved */
+  private async start(name: ServiceName, isCurrent: () => boolean): Promise<void> {
     const { config, directory } = this.local;
     if (!hasExternalDatabase(config, name)) {
+      const place = this.place!;
+      if (place instanceof Error) throw place;
       if (name === 'logs') await this.logsHost.claim();
+      if (!isCurrent()) return;
+      this.database ??= new DatabaseOnDemand({ directory: place.directory, clock: systemClock, logger: this.logger });
       const { host, port, username, database } = await this.database.address();
       const socket = host.replace('/proc/self/', `/proc/${process.pid}/`);
       const url = `postgres://${username}@${encodeURIComponent(socket)}:${port}/${database}`;
-      this.processes.variables.set(name, { DATABASE_URL: url });
+      this.processes.variables.set(name, {
+        DATABASE_URL: url,
+        ...(place.logsSpace && { LOGS_SPACE: String(place.logsSpace) }),
+      });
     }
     if (name === 'dashboard' && !(await this.hasLogService())) this.request('logs');
     if (name === 'logs' && !config.options.logs) await writeFile(directory.logsMarker, '');
+    if (!isCurrent()) return;
     this.processes.startUnlessRemoved(name);
     await this.processes.waitUntilReady(name);
   }

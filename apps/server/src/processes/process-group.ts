@@ -35,7 +35,7 @@ export class ProcessGroup {
   readonly variables = new Map<ProcessName, Readonly<Record<string, string>>>();
   private readonly processes = new Map<ProcessName, SupervisedProcess>();
   private readonly removed = new Set<ProcessName>();
-  private readonly logs: RotatingLog[] = [];
+  private readonly logs = new Map<ProcessName, RotatingLog>();
 
   constructor(
     private readonly local: LocalServer,
@@ -93,6 +93,11 @@ export class ProcessGroup {
 
   async remove(name: ProcessName): Promise<void> {
     this.removed.add(name);
+    await this.end(name);
+  }
+
+  /** Unlike `remove`, this lets `startUnlessRemoved` start the process again. */
+  async end(name: ProcessName): Promise<void> {
     await this.processes.get(name)?.stop();
     this.processes.delete(name);
   }
@@ -106,14 +111,17 @@ export class ProcessGroup {
     const others = this.names().filter((name) => !base.includes(name));
     await Promise.all(others.map((name) => this.remove(name)));
     for (const name of base) await this.remove(name);
-    await Promise.all(this.logs.map((log) => log.end()));
+    await Promise.all([...this.logs.values()].map((log) => log.end()));
   }
 
   private create(name: ProcessName): SupervisedProcess {
     const { logger } = this;
     const onError = (error: Error): void => logger.error({ err: error }, `cannot write the log of ${name}`);
-    const log = new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...logLimits, onError });
-    this.logs.push(log);
+    const log = getOrCreate(
+      this.logs,
+      name,
+      () => new RotatingLog(join(this.local.directory.logs, `${name}.log`), { ...logLimits, onError }),
+    );
     const command = (): ProcessCommand =>
       commandOf(name, this.local, this.servers.current(), this.variables.get(name) ?? {});
     return superviseProcess({ name, command, log, clock: systemClock, logger });

@@ -7,6 +7,6 @@ import { Supervisor } from './supervisor';
 
 @Module({
   providers: [LogServiceHost, OptionalServices, ProcessGroup, ServerReserves, Supervisor],
-  exports: [OptionalServices, ProcessGroup, Supervisor],
+  exports: [LogServiceHost, OptionalServices, ProcessGroup, Supervisor],
 })
 export class ProcessesModule {}

@@ -13,7 +13,8 @@ export interface SettingsDetails {
 export const machineKeys =
   /^(runtime|logs|dashboard|components\.(node-agent\.NODE_(NAME|IP\w*)|dashboard\.LISTEN_ADDRESS))$/;
 /** Servers may differ in these keys on purpose, for example because of their hardware. */
-const freeKeys = /^(backup(Location|Schedule)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
+const freeKeys =
+  /^((backup(Location|Schedule)|replicatedVolumes)$|components\.(logs|dashboard|node-agent)\.(?!OVERLAY$))/;
 
 /** Compares the `cluster.yaml` of the servers that report it. Values are not shown, because they may be secrets. */
 export function findDifferences(servers: readonly ServerStatus[]) {

@@ -11,6 +11,7 @@ import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type 
 import { locationOptionsOf, withLocation } from '../backup/open-location';
 import { LocalServer, readLocalServer, type StatusSection } from '../machine/local-server';
 import { checkVirtualAddress } from '../virtual-address/address-checks';
+import { checkPool } from '../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
 import { type SettingsDetails } from './differences';
 
@@ -72,6 +73,7 @@ export class SettingsService {
       const config = new ClusterConfig(withTexts(readConfigFile(directory).values, await copyFiles(change, drafts)));
       await checkConfig(config, directory);
       await checkServerSettings(config, 'the new settings');
+      if ('replicatedVolumes' in change.texts) await checkPool(directory, config.options.replicatedVolumes);
       if ('virtualAddress' in change.texts) checkVirtualAddress(config, self);
       if (Object.keys(change.texts).some((path) => path.startsWith('backup')))
         await withLocation(locationOptionsOf({ ...this.local, config }), () => Promise.resolve());

@@ -2,7 +2,8 @@ import { resources, type StorageClass } from '#api';
 import { type ObjectClient } from '#client';
 import { InjectClient, type Lister, InjectLister, InjectWatches, KeyReconciler, type Watches } from '#controller';
 import { ignoring } from '#machinery';
-import { localPath } from '#volumes';
+import { defaultStorageClass, localPath } from '#volumes';
+import { replicated } from '#volumes/replicated';
 
 const name = 'local-path';
 /** Keys of the queue. */
@@ -36,7 +37,10 @@ export class DefaultClassReconciler implements KeyReconciler {
   }
 
   async reconcile(key: string): Promise<void> {
-    const classes = this.classes.list();
+    // Servers with a pool create their classes at the first start too.
+    const classes = this.classes
+      .list()
+      .filter((one) => one.provisioner !== replicated.driver || defaultStorageClass([one]));
     if (classes.some(({ metadata }) => key === started || metadata.name === name)) return;
     // The newest of several default classes would win.
     const wanted = classes.length === 0 ? defaultClass : { ...defaultClass, metadata: { name } };

@@ -1,5 +1,7 @@
-import { appendTo } from '#machinery';
+import { appendTo, findCondition } from '#machinery';
 import { isPodTerminal } from '#pods';
+import { isReachableFrom, localPath, volumeAnnotations } from '#volumes';
+import { replicated } from '#volumes/replicated';
 import { refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Context } from '../context';
@@ -45,12 +47,34 @@ function deletionProblem(view: ClusterView, claim: Claim, pods: readonly Of<'Pod
 }
 
 function claimProblem(view: ClusterView, claim: Claim, isUsed: boolean): Problem | undefined {
-  if (claim.status?.phase === 'Bound') return undefined;
+  if (claim.status?.phase === 'Bound') return replicationProblem(claim) ?? strandedProblem(view, claim);
   const [event] = view.eventsOf(claim, 'ProvisioningFailed', 'FailedBinding', 'VolumeMismatch', 'ClaimLost');
   const found = claim.spec?.volumeName
     ? namedVolumeProblem(view, claim, claim.spec.volumeName)
     : classProblem(view, claim, isUsed, event);
   return found && { since: claim.metadata?.creationTimestamp, ...found, evidence: quote('event', event?.message) };
+}
+
+function replicationProblem({ status }: Claim): Problem | undefined {
+  const { reason, message, lastTransitionTime: since } = findCondition(status, replicated.claimCondition) ?? {};
+  if (message === undefined) return undefined;
+  const [summary = '', step = ''] = message.split(replicated.nextStepMark);
+  return problem(
+    'replicated-volume-problem',
+    { problem: summary, step },
+    { since, severity: reason === 'StandbyBehind' ? 'warning' : 'critical' },
+  );
+}
+
+function strandedProblem(view: ClusterView, { spec }: Claim): Problem | undefined {
+  const volume = view.find('PersistentVolume', '', spec?.volumeName ?? '');
+  if (volume?.metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return undefined;
+  const [node] = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values ?? [];
+  const isStranded =
+    node !== undefined &&
+    view.isMissing('Node', '', node) &&
+    !view.all('Node').some((one) => isReachableFrom(volume, one));
+  return isStranded ? problem('volume-node-missing', { node }) : undefined;
 }
 
 function namedVolumeProblem(view: ClusterView, claim: Claim, name: string): Problem | undefined {

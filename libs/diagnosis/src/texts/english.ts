@@ -127,6 +127,14 @@ export const englishCauses = {
     summary: 'PersistentVolume "{name}" is reserved for another claim, {claim}.',
     nextStep: 'Use another volume. To reuse a Released volume with its data, remove its spec.claimRef.',
   },
+  'replicated-volume-problem': {
+    summary: 'The replicated volume has a problem: {problem}.',
+    nextStep: 'An administrator can {step}.',
+  },
+  'volume-node-missing': {
+    summary: 'The volume is on the node {node}, which is not in the cluster.',
+    nextStep: 'Bring that machine back, restore the claim from a backup, or delete the claim to start empty.',
+  },
   'no-matching-volume': {
     summary: 'No PersistentVolume matches the claim, and nothing provisions one.',
     nextStep:

@@ -11,6 +11,7 @@ import {
 } from '#cluster';
 import { holdHostMutex } from '#process';
 import { UserError } from '#terminal';
+import { hasPool, poolPaths, readRecords, removePool } from '../../../../server';
 import { stopCluster } from '../../cluster/down';
 import { removeUnit } from './systemd';
 
@@ -22,7 +23,16 @@ export async function removeServer(directory: ServerDirectory, volumes: VolumeSe
   await stopCluster(directory);
   // An empty file needs no room on a full disk.
   if (existsSync(directory.serverFile)) await writeFile(directory.incompleteFile, '');
+  if (hasPool(directory)) await removeSparePool(directory, volumes);
   await purge(directory, await inspectDirectory(directory.root), volumes, say);
+}
+
+async function removeSparePool(directory: ServerDirectory, volumes: VolumeSelection): Promise<void> {
+  const records = volumes === 'all' ? [] : Object.entries(await readRecords(directory));
+  if (records.some(([name, { hasLive, kept }]) => (hasLive || kept.length > 0) && !volumes.includes(name)))
+    return say(`kept ${poolPaths(directory).folder}, which has data that no other server has`);
+  await removePool(directory);
+  say('deleted the pool of replicated volumes');
 }
 
 /**

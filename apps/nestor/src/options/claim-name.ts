@@ -1,0 +1,14 @@
+import { isDns1123Label, isDns1123Subdomain } from '#machinery';
+import { UserError } from '#terminal';
+
+/** @param text `namespace/name` or `name`. @throws UserError */
+export function parseClaim(text: string, defaultNamespace: string): { namespace: string; name: string } {
+  const [, namespace = defaultNamespace, name = ''] = /^(?:(.*)\/)?(.*)$/.exec(text) ?? [];
+  return { namespace: validName(namespace, isDns1123Label), name: validName(name, isDns1123Subdomain) };
+}
+
+export function validName(name: string, validate: (name: string) => readonly string[]): string {
+  const [problem] = validate(name);
+  if (problem !== undefined) throw new UserError(`${JSON.stringify(name)} is not a valid name: ${problem}`);
+  return name;
+}

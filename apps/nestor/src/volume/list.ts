@@ -1,0 +1,73 @@
+import { type AdministratorOptions, asAdministrator } from '#cluster';
+import { systemClock } from '#machinery';
+import { alignColumns, bytes, type OutputOptions, printJson, terminalText } from '#terminal';
+import { copyAgeMs, describeAge, findVolumeProblem, type ReplicatedVolume } from '#volumes/replicated';
+import { listReplicatedVolumes } from '../../../server';
+import { readReadiness } from './cluster-volumes';
+
+/** A replicated volume in the JSON output of `nestor volume list` and `nestor status`. */
+export interface VolumeSummary {
+  readonly claim: string;
+  readonly volume: string;
+  readonly bytes: number;
+  readonly usedBytes?: number;
+  readonly primary: string;
+  readonly movingTo?: string;
+  /** The age is null for a standby that has no copy yet. */
+  readonly standbys: readonly { readonly node: string; readonly ageSeconds: number | null }[];
+  /** How many snapshots failovers have kept. */
+  readonly kept: number;
+  readonly problem?: string;
+}
+
+/** `nestor volume list`. */
+export async function listVolumes(options: AdministratorOptions & OutputOptions): Promise<void> {
+  const all = await asAdministrator(options, async (client) =>
+    summarize(await listReplicatedVolumes(client), await readReadiness(client)),
+  );
+  if (options.output === 'json') return printJson(all);
+  if (all.length === 0) return console.log('There are no replicated volumes.');
+  console.log(describeSummaries(all));
+  for (const { claim, problem } of all) if (problem !== undefined) console.log(`\n${claim}: ${terminalText(problem)}`);
+}
+
+export function summarize(volumes: readonly ReplicatedVolume[], isReady: (node: string) => boolean): VolumeSummary[] {
+  const now = systemClock.now();
+  const summaries = volumes.map((volume): VolumeSummary => {
+    const {
+      metadata,
+      spec,
+      status: { copies },
+    } = volume;
+    const problem = findVolumeProblem(volume, isReady, now);
+    return {
+      claim: spec.claim,
+      volume: metadata.name,
+      bytes: spec.bytes,
+      usedBytes: copies[spec.primary]?.usedBytes,
+      primary: spec.primary,
+      movingTo: spec.move?.to,
+      standbys: spec.standbys.map((node) => {
+        const ageMs = copyAgeMs(copies[node], isReady(node), now);
+        return { node, ageSeconds: ageMs === Infinity ? null : ageMs / 1000 };
+      }),
+      kept: Object.values(copies).flatMap(({ kept = [] }) => kept).length,
+      problem: problem && `${problem.summary}. Next: ${problem.nextStep}`,
+    };
+  });
+  return summaries.sort((a, b) => a.claim.localeCompare(b.claim));
+}
+
+export function describeSummaries(volumes: readonly VolumeSummary[]): string {
+  const rows = volumes.map((volume) => [
+    volume.claim,
+    bytes(volume.bytes),
+    volume.usedBytes === undefined ? '-' : bytes(volume.usedBytes),
+    volume.primary + (volume.movingTo === undefined ? '' : ` (moving to ${volume.movingTo})`),
+    volume.standbys
+      .map(({ node, ageSeconds }) => `${node} (${describeAge((ageSeconds ?? Infinity) * 1000)})`)
+      .join(', ') || 'none',
+    String(volume.kept),
+  ]);
+  return alignColumns([['CLAIM', 'SIZE', 'USED', 'PRIMARY', 'STANDBYS', 'KEPT SNAPSHOTS'], ...rows]);
+}

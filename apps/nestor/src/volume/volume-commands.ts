@@ -1,0 +1,32 @@
+import { type Command } from 'commander';
+import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
+import { lazyCommand } from '../options/lazy-command';
+
+export function addVolumeCommands(volume: Command): void {
+  const command = (name: string, description: string): Command =>
+    volume.command(name).description(description).addOption(dataDir()).option('--kubeconfig <file>', kubeconfigHelp);
+  const forClaim = (name: string, description: string): Command =>
+    command(name, description).argument('<claim>', 'namespace/name; without a namespace, in default');
+
+  command('list', 'print where the copies are, and their age')
+    .addOption(outputOption())
+    .action(lazyCommand(async () => (await import('./list.js')).listVolumes));
+  forClaim('promote', 'continue from a standby, without the last writes of a lost machine')
+    .option('--to <server>', 'default: the server with the youngest copy')
+    .option('--yes', 'do not ask for confirmation', false)
+    .action(lazyCommand(async () => (await import('./promote.js')).promoteVolume));
+  forClaim('snapshots', 'print the hourly and daily snapshots, and those that failovers have kept')
+    .addOption(outputOption())
+    .action(lazyCommand(async () => (await import('./snapshots.js')).listSnapshots));
+  forClaim('restore', 'create a new claim from a snapshot')
+    .argument('<snapshot>', 'its name; or an age such as 1h, for the latest snapshot that is at least so old')
+    .requiredOption('--as <name>', 'name of the new claim, in the same namespace')
+    .action(lazyCommand(async () => (await import('./snapshots.js')).restoreSnapshot));
+  forClaim('delete-snapshot', 'delete a snapshot that a failover has kept')
+    .argument('<snapshot>', 'its name')
+    .action(lazyCommand(async () => (await import('./snapshots.js')).deleteSnapshot));
+  forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume')
+    .option('--class <name>', 'the new StorageClass', 'replicated')
+    .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
+    .action(lazyCommand(async () => (await import('./migrate.js')).migrateClaim));
+}

@@ -1,0 +1,108 @@
+import { statfs } from 'node:fs/promises';
+import { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { errorMessage, systemClock } from '#machinery';
+import { tryProgram } from '#process/host';
+import { type Logger } from '#telemetry';
+import { bytes } from '#terminal';
+import { reservedBytes } from '#volumes/replicated';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer, LOGGER } from '../machine/local-server';
+import { Bandwidth } from './bandwidth';
+import { type OpenPool, PoolService } from './pool.service';
+import { BtrfsError, sendSnapshot } from './pool/btrfs';
+import { refillImage } from './pool/pool-files';
+import { essentialSubvolumes, historyOf, LIVE } from './protocol/records';
+
+/** No volume reserves this part of a pool. btrfs needs it for metadata, and for snapshots whose deletion it has not completed. */
+export const SPARE_SHARE = 0.1;
+const PAUSE_MS = 30_000;
+const VERIFY_MS = 7 * 24 * 3_600_000;
+const MEASURE_MS = 300_000;
+
+/** The slow work on a pool: it keeps space free, and finds standby copies that can no longer be read. */
+@Injectable()
+export class Housekeeper implements OnApplicationBootstrap {
+  /** By task. */
+  readonly errors: Partial<Record<'makeRoom' | 'verify', string>> = {};
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly pool: PoolService,
+    private readonly bandwidth: Bandwidth,
+    private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
+  ) {}
+
+  onApplicationBootstrap(): void {
+    const repeat = async (task: 'makeRoom' | 'verify'): Promise<void> => {
+      for (; !this.lifetime.signal.aborted; await this.lifetime.pause(PAUSE_MS))
+        if (this.pool.open) this.errors[task] = await this[task](this.pool.open).then(() => undefined, errorMessage);
+    };
+    this.lifetime.track(repeat('makeRoom'));
+    this.lifetime.track(repeat('verify'));
+  }
+
+  /**
+   * Snapshots may use free space beyond their volume's reservation, as long as all volumes can still grow to their size. After that, each
+   * volume above its reservation loses its oldest snapshot. Measuring is slow, so it happens only then.
+   */
+  async makeRoom({ copies, disk }: OpenPool): Promise<void> {
+    const { bavail, blocks, bsize } = await statfs(disk.root);
+    const held = [...copies.specs].flatMap(([name, spec]) =>
+      copies.records[name] ? { name, spec, record: copies.records[name] } : [],
+    );
+    const growth = held.reduce((sum, { name, spec, record }) => {
+      const used = disk.inventory.get(name)?.get(record.hasLive ? LIVE : (record.current ?? ''))?.usedBytes ?? 0;
+      return sum + Math.max(0, spec.bytes - used);
+    }, 0);
+    for (const { name, spec, record } of (bavail - blocks * SPARE_SHARE) * bsize < growth ? held : []) {
+      const essential = essentialSubvolumes(record, spec);
+      const oldest = historyOf(record, spec, systemClock.now()).find((snapshot) => !essential.includes(snapshot));
+      if (oldest === undefined || !(await this.exceeds(disk, name, reservedBytes(spec)))) continue;
+      this.logger.warn(
+        `the pool is short of space, and ${spec.claim} uses more than twice its size: deleting its snapshot ${oldest}`,
+      );
+      await copies.update(({ [name]: latest }) => {
+        if (latest) latest.snapshots = latest.snapshots.filter((snapshot) => snapshot !== oldest);
+      });
+    }
+    await refillImage(this.local.directory);
+    if (bavail < (blocks * SPARE_SHARE) / 2) throw new Error(`the pool of ${bytes(blocks * bsize)} is almost full`);
+  }
+
+  /** Nothing else reads a standby's data, so only this checks its checksums before a failover needs it. */
+  async verify({ copies, disk }: OpenPool): Promise<void> {
+    const { signal } = this.lifetime;
+    for (const name of Object.keys(copies.records)) {
+      const { hasLive, current, verifiedAt = 0 } = copies.records[name] ?? {};
+      if (hasLive || current === undefined || systemClock.now() - verifiedAt < VERIFY_MS) continue;
+      let isDamaged = false;
+      await copies.using([`${name}/${current}`], async () => {
+        const chunks = this.bandwidth.limit(sendSnapshot(disk.path(name, current), undefined, signal), signal);
+        await pipeline(chunks, new Writable({ write: (_chunk, _encoding, done) => done() })).catch((error: unknown) => {
+          if (!(error instanceof BtrfsError)) throw error;
+          this.logger.error({ err: error }, `the copy of ${name} is damaged, and will be replaced`);
+          isDamaged = true;
+        });
+      });
+      await copies.update(({ [name]: record }) => {
+        if (record) record.verifiedAt = systemClock.now();
+        if (record && isDamaged && !record.hasLive) Object.assign(record, { isDamaged, current: undefined });
+      });
+    }
+  }
+
+  /** Quota groups give bounds only, because they do not tell which subvolumes share an extent. */
+  private async exceeds(disk: OpenPool['disk'], volume: string, limit: number): Promise<boolean> {
+    const subvolumes = [...(disk.inventory.get(volume)?.values() ?? [])];
+    if (subvolumes.reduce((sum, { usedBytes }) => sum + usedBytes, 0) <= limit) return false;
+    if (subvolumes.reduce((sum, { exclusiveBytes }) => sum + exclusiveBytes, 0) > limit) return true;
+    const options = { limitMs: MEASURE_MS, signal: this.lifetime.signal };
+    // It fails if a file is deleted meanwhile. A volume that cannot be measured must not be able to fill the pool.
+    const { stdout } = await tryProgram('btrfs', ['filesystem', 'du', '-s', '--raw', disk.path(volume)], options);
+    const [, exclusive, shared] = /^ *\d+ +(\d+) +(\d+)/m.exec(stdout) ?? [];
+    return exclusive === undefined || Number(exclusive) + Number(shared) > limit;
+  }
+}

@@ -1,0 +1,92 @@
+import { realpathSync } from 'node:fs';
+import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { errorMessage, systemClock } from '#machinery';
+import { UserError } from '#terminal';
+import { replicated, reservedBytes } from '#volumes/replicated';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer } from '../machine/local-server';
+import { BtrfsDisk } from './pool/btrfs-disk';
+import { openPool, poolPaths, readRecords } from './pool/pool-files';
+import { Copies } from './protocol/copies';
+import { LIVE } from './protocol/records';
+import { Ticker } from './ticker';
+import { VolumeApi } from './volume-api';
+
+export interface OpenPool {
+  readonly disk: BtrfsDisk;
+  readonly copies: Copies;
+}
+
+/** Opens this server's pool, and runs a pass of the protocol at each interval and after each change. */
+@Injectable()
+export class PoolService implements OnApplicationBootstrap {
+  /** Undefined until the pool is mounted. */
+  open: OpenPool | undefined;
+  /** Why the pool is not open, or the last pass has failed. */
+  error: string | undefined;
+  /** Ticks after each pass. */
+  readonly passes = new Ticker();
+  /** A tick starts a pass. */
+  readonly requests = new Ticker();
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly api: VolumeApi,
+    private readonly lifetime: Lifetime,
+  ) {}
+
+  onApplicationBootstrap(): void {
+    this.lifetime.track(this.api.follow(() => this.requests.tick()));
+    this.lifetime.track(this.run());
+  }
+
+  /** @throws UserError */
+  require(): OpenPool {
+    if (this.open !== undefined) return this.open;
+    throw new UserError(`the pool of ${this.local.self.name} is not open: ${this.error ?? 'the server is starting'}`);
+  }
+
+  private async run(): Promise<void> {
+    const { signal } = this.lifetime;
+    for (let dueAt = 0; !signal.aborted;) {
+      const [seen, now] = [this.requests.count, systemClock.monotonic()];
+      // Timers may fire a little early.
+      const isDue = now + 10 >= dueAt;
+      if (isDue) dueAt = now + replicated.intervalMs;
+      this.error = await this.pass(isDue).then(() => undefined, errorMessage);
+      this.passes.tick();
+      await this.requests.after(seen, dueAt - systemClock.monotonic(), signal);
+    }
+  }
+
+  private async pass(isDue: boolean): Promise<void> {
+    const pool = (this.open ??= await this.mount());
+    const volumes = this.api.list?.();
+    if (volumes === undefined) return;
+    await pool.copies.pass(new Map(volumes.map(({ metadata, spec }) => [metadata.name, spec])), isDue);
+    await pool.copies.exclusively(() => applyLimits(pool));
+  }
+
+  private async mount(): Promise<OpenPool> {
+    const { directory, config, cluster, self } = this.local;
+    await openPool(directory, config.options.replicatedVolumes!, `nestor-${cluster.name}-${self.name}`);
+    const disk = new BtrfsDisk(realpathSync(poolPaths(directory).data));
+    return { disk, copies: new Copies(self.name, await readRecords(directory), disk, systemClock) };
+  }
+}
+
+/**
+ * A pod that still runs on a former primary has no quota left, so its writes fail. On a standby, the next snapshot inherits the limit of the
+ * current one. That limit is wider, because an increment may add files before it deletes others.
+ */
+async function applyLimits({ disk, copies }: OpenPool): Promise<void> {
+  const mounted = await disk.mounted();
+  for (const [volume, spec] of copies.specs) {
+    const { hasLive, current = '', generation = 0 } = copies.records[volume] ?? {};
+    const isFenced = generation < spec.generation && mounted.has(volume);
+    const [name, limit] = hasLive ? [LIVE, isFenced ? 1 : spec.bytes] : [current, reservedBytes(spec)];
+    const subvolume = disk.inventory.get(volume)?.get(name);
+    if (subvolume !== undefined && subvolume.limitBytes !== limit && !spec.isDeleted)
+      await disk.limit(volume, name, limit);
+  }
+}

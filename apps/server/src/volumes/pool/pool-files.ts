@@ -1,0 +1,171 @@
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { mkdir, readlink, rename, rm, statfs, symlink } from 'node:fs/promises';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { type DataDirectory, pathsIn, unmountTree } from '#cluster';
+import { errorMessage, parseQuantity, quantityToNumber } from '#machinery';
+import { hasProgram, ignoreMissing, readOptional, removeDirectory, runProgram, tryProgram } from '#process/host';
+import { bytes, UserError } from '#terminal';
+import { type Records } from '../protocol/records';
+import { btrfs, deleteSubvolumes } from './btrfs';
+
+type Directory = Pick<DataDirectory, 'root'>;
+
+const BTRFS_MAGIC = 0x9123683e;
+const MIN_POOL_BYTES = 2 ** 30;
+/** The node agent evicts pods when less of the disk is free. */
+const MIN_FREE_SHARE = 0.15;
+
+/** The paths of a server's pool. */
+export function poolPaths({ root }: Directory) {
+  const folder = join(root, 'pool');
+  /** A link to Nestor's folder on the btrfs file system. */
+  const data = join(folder, 'data');
+  return {
+    folder,
+    data,
+    image: join(folder, 'btrfs.img'),
+    imageMount: join(folder, 'btrfs'),
+    databaseMount: join(folder, 'database'),
+    records: join(data, 'records.json'),
+    /** Has `<volume>/<subvolume>/data`. */
+    volumes: join(data, 'volumes'),
+    /** Snapshots that a backup reads. */
+    backups: join(data, 'backups'),
+  };
+}
+
+/**
+ * Changes nothing.
+ * @param setting the value of `replicatedVolumes`
+ * @throws UserError if this machine cannot have that pool
+ */
+export async function checkPool(directory: Directory, setting: string | undefined): Promise<void> {
+  const { image, imageMount, data, volumes } = poolPaths(directory);
+  const current = await readlink(data).then((target) => dirname(resolve(dirname(data), target)), ignoreMissing);
+  const wanted = setting && (isAbsolute(setting) ? resolve(setting) : imageMount);
+  if (
+    current !== undefined &&
+    current !== wanted &&
+    (!existsSync(volumes) || pathsIn(volumes).flatMap(pathsIn).length > 0)
+  )
+    throw new UserError(
+      `the pool in ${current} has replicated volumes; delete them before you change its place or turn it off`,
+    );
+  if (setting === undefined) return;
+  if (!(await hasProgram('btrfs')))
+    throw new UserError('replicated volumes need the program btrfs (Debian and Ubuntu: apt-get install btrfs-progs)');
+  if (isAbsolute(setting)) {
+    if (existsSync(setting) && statSync(setting).isDirectory() && (await isBtrfs(setting))) return;
+    throw new UserError(
+      `${setting} is not a directory on btrfs. Nestor formats no device: mount one there, or give a size such as 200Gi`,
+    );
+  }
+  const [size, present] = [parseSize(setting), statSync(image, { throwIfNoEntry: false })?.size ?? 0];
+  if (size < present) throw new UserError(`the pool has ${bytes(present)}, and cannot shrink to ${setting}`);
+  let parent = dirname(image);
+  while (!existsSync(parent)) parent = dirname(parent);
+  const { bavail, blocks, bsize } = await statfs(parent);
+  const room = Math.max(0, bavail - blocks * MIN_FREE_SHARE) * bsize;
+  if (size - present > room)
+    throw new UserError(
+      `a pool of ${setting} does not fit in ${parent}, which has room for ${bytes(present + room)}; pods need the rest of the disk`,
+    );
+}
+
+/**
+ * Creates, mounts or enlarges the pool, as far as that is not done.
+ * @param name of Nestor's folder, unique to the cluster and the server
+ */
+export async function openPool(directory: Directory, setting: string, name: string): Promise<void> {
+  const paths = poolPaths(directory);
+  await rm(`${paths.image}.draft`, { force: true });
+  await checkPool(directory, setting);
+  await mkdir(paths.folder, { recursive: true, mode: 0o700 });
+  if (!isAbsolute(setting)) await openImage(directory, parseSize(setting));
+  const target = join(isAbsolute(setting) ? setting : 'btrfs', name);
+  for (const folder of ['volumes', 'backups', 'empty'])
+    await mkdir(resolve(paths.folder, target, folder), { recursive: true, mode: 0o700 });
+  if ((await readlink(paths.data).catch(ignoreMissing)) !== target) {
+    await rm(paths.data, { force: true });
+    await symlink(target, paths.data);
+  }
+  await btrfs('quota', 'enable', realpathSync(paths.data));
+}
+
+/** `fstrim` punches holes into the pool's file, and a write to a hole could find the disk full. */
+export async function refillImage(directory: Directory): Promise<void> {
+  const { image } = poolPaths(directory);
+  const { size = 0, blocks = 0 } = statSync(image, { throwIfNoEntry: false }) ?? {};
+  if (blocks * 512 >= size) return;
+  await runProgram('fallocate', ['--length', String(size), image]).catch((cause: unknown) => {
+    throw new Error(`the disk has no room for the whole file ${image}: ${errorMessage(cause)}`, { cause });
+  });
+}
+
+/** Empty without a pool. Mounts the pool's file if necessary. @throws if there is a pool that cannot be read */
+export async function readRecords(directory: Directory): Promise<Records> {
+  const { data, image, records, volumes } = poolPaths(directory);
+  if ((await readlink(data).catch(ignoreMissing)) === undefined) return {};
+  if (!existsSync(data) && existsSync(image)) await mountImage(directory);
+  const text = await readOptional(records);
+  if (text === undefined && (!existsSync(volumes) || pathsIn(volumes).length > 0))
+    throw new UserError(`${records} is missing; check that the pool's file system is mounted`);
+  return JSON.parse(text ?? '{}') as Records;
+}
+
+/** Deletes the pool of a stopped server, with all copies. It leaves the rest of a btrfs directory alone. */
+export async function removePool(directory: Directory): Promise<void> {
+  const { folder, data, volumes, backups } = poolPaths(directory);
+  await unmountTree(folder);
+  if (existsSync(data)) {
+    await deleteSubvolumes([...pathsIn(volumes).flatMap(pathsIn), ...pathsIn(backups)]);
+    await removeDirectory(realpathSync(data));
+  }
+  await removeDirectory(folder);
+}
+
+export function hasPool(directory: Directory): boolean {
+  const { image, records, volumes } = poolPaths(directory);
+  return [image, `${image}.draft`, records, volumes].some(existsSync);
+}
+
+async function openImage(directory: Directory, size: number): Promise<void> {
+  const { image, imageMount } = poolPaths(directory);
+  const allocate = (file: string): Promise<string> => runProgram('fallocate', ['--length', String(size), file]);
+  if (!existsSync(image)) {
+    // Only a new file is ever formatted.
+    const draft = `${image}.draft`;
+    await allocate(draft);
+    await runProgram('mkfs.btrfs', ['--quiet', '--nodiscard', draft]);
+    await rename(draft, image);
+    await runProgram('sync', [image, dirname(image)]);
+  }
+  if (statSync(image).size < size) await allocate(image);
+  await mountImage(directory);
+  const device = (
+    await runProgram('findmnt', ['--noheadings', '--first-only', '--output', 'SOURCE', imageMount])
+  ).trim();
+  // Without direct I/O, which some file systems lack, the pool works too, but its pages are cached twice.
+  await tryProgram('losetup', ['--direct-io=on', device]);
+  await runProgram('losetup', ['--set-capacity', device]);
+  await btrfs('filesystem', 'resize', 'max', imageMount);
+}
+
+async function mountImage(directory: Directory): Promise<void> {
+  const { image, imageMount } = poolPaths(directory);
+  await mkdir(imageMount, { recursive: true });
+  if (statSync(imageMount).dev === statSync(dirname(imageMount)).dev)
+    await runProgram('mount', ['-t', 'btrfs', '-o', 'loop,noatime,nodiscard', image, imageMount]);
+}
+
+async function isBtrfs(path: string): Promise<boolean> {
+  return (await statfs(path)).type >>> 0 === BTRFS_MAGIC;
+}
+
+function parseSize(setting: string): number {
+  const size = /^\d+(\.\d+)?[MGT]i?$/.test(setting) ? quantityToNumber(parseQuantity(setting)) : 0;
+  if (size >= MIN_POOL_BYTES) return size - (size % 2 ** 20);
+  throw new UserError(
+    `replicatedVolumes is ${setting}; it must be a size of at least 1Gi, or the absolute path of a directory on btrfs`,
+  );
+}

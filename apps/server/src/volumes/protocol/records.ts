@@ -1,0 +1,88 @@
+import { isLaterSnapshot, parseSnapshot, type VolumeSpec } from '#volumes/replicated';
+
+/** The name of the writable subvolume. All others are read-only snapshots. */
+export const LIVE = 'live';
+
+/** What a node knows about its copy of a volume. A subvolume that its record does not name is incomplete, and is deleted. */
+export interface CopyRecord {
+  generation: number;
+  primary: string;
+  hasLive: boolean;
+  /** The latest snapshot, unless that has writes that this generation lacks. */
+  current?: string;
+  /** The oldest first. */
+  snapshots: string[];
+  /** Those of `snapshots` that only a person deletes. */
+  kept: string[];
+  /** On the primary, by standby: the snapshots that its next increment may be based on. */
+  pins: Record<string, string[]>;
+  /** On a standby: when it last read the whole copy. */
+  verifiedAt?: number;
+  /** No increment may be based on the snapshots. */
+  isDamaged?: boolean;
+}
+
+export type Records = Record<string, CopyRecord>;
+
+/** The transactions of btrfs that created and last changed a subvolume. */
+export interface Subvolume {
+  readonly createdIn: number;
+  readonly changedIn: number;
+}
+
+/** By volume, and by name. */
+export type Inventory<T = Subvolume> = ReadonlyMap<string, ReadonlyMap<string, T>>;
+
+/** The effects of the protocol. Each is durable and atomic, but any may fail. */
+export interface Disk {
+  /** Includes all writes before the call. */
+  list(): Promise<Inventory>;
+  mounted(): Promise<ReadonlySet<string>>;
+  /** The result is writable if `to` is `LIVE`. */
+  snapshot(volume: string, from: string, to: string): Promise<void>;
+  /** @param paths `volume/name` */
+  remove(paths: readonly string[]): Promise<void>;
+  save(records: Records): Promise<void>;
+  /** Nothing writes to the volumes during `work`. @returns false if that is not possible now */
+  whilePaused(volumes: readonly string[], work: () => Promise<void>): Promise<boolean>;
+}
+
+const HOUR_MS = 3_600_000;
+/** A standby may be about to ask for the snapshot before the latest. */
+export const RECENT_SNAPSHOTS = 2;
+
+export function newRecord({ generation, primary }: VolumeSpec): CopyRecord {
+  return { generation, primary, hasLive: false, snapshots: [], kept: [], pins: {} };
+}
+
+export function isSameGeneration(record: CopyRecord, spec: VolumeSpec): boolean {
+  return record.generation === spec.generation && record.primary === spec.primary;
+}
+
+/** Whether a later generation has started without some writes of this copy. Also true if that is no longer known. */
+export function hasDiverged({ generation, primary, current }: CopyRecord, { handovers }: VolumeSpec): boolean {
+  if (current === undefined) return false;
+  const missed = handovers.filter((handover) => handover.generation >= generation);
+  const isKnown = missed[0]?.generation === generation && missed[0].from === primary;
+  return !isKnown || missed.some(({ snapshot }) => isLaterSnapshot(current, snapshot));
+}
+
+/** The last snapshot of each past hour and day (UTC) that has one, as far as the policy keeps them. The oldest is first. */
+export function historyOf({ snapshots, kept }: CopyRecord, { policy }: VolumeSpec, now: number): string[] {
+  const candidates = snapshots.filter((name) => !kept.includes(name));
+  const lastOfEach = (periodMs: number, count: number): string[] => {
+    const last = new Map(candidates.map((name) => [Math.floor(parseSnapshot(name).time / periodMs), name]));
+    last.delete(Math.floor(now / periodMs));
+    return [...last.values()].reverse().slice(0, count);
+  };
+  const wanted = [...lastOfEach(HOUR_MS, policy.hourlySnapshots), ...lastOfEach(24 * HOUR_MS, policy.dailySnapshots)];
+  return candidates.filter((name) => wanted.includes(name));
+}
+
+/** The subvolumes that must stay even if the pool is full. */
+export function essentialSubvolumes(record: CopyRecord, spec: VolumeSpec): string[] {
+  const recent = record.snapshots.filter((name) => !record.kept.includes(name)).slice(-RECENT_SNAPSHOTS);
+  const pinned = [spec.primary, ...spec.standbys].flatMap((node) => record.pins[node] ?? []);
+  const kept = record.kept.filter((name) => !spec.discarded?.includes(name));
+  return [record.hasLive ? LIVE : [], record.current ?? [], recent, pinned, kept].flat();
+}

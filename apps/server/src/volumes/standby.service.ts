@@ -1,0 +1,235 @@
+import { mkdir } from 'node:fs/promises';
+import { Readable } from 'node:stream';
+import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { errorMessage, Semaphore, systemClock } from '#machinery';
+import { type CopyStatus, parseSnapshot, replicated, reservedBytes } from '#volumes/replicated';
+import { Lifetime } from '../machine/lifetime';
+import { LocalServer } from '../machine/local-server';
+import { ServerList } from '../machine/server-list';
+import { askServer, streamFromServer } from '../machine/supervisor-client';
+import { PoolService } from './pool.service';
+import { BtrfsError, receiveSnapshot } from './pool/btrfs';
+import { type OfferList, type SendRequest } from './primary.controller';
+import { type Offer } from './protocol/copies';
+import { Ticker } from './ticker';
+
+/** A server whose volumes this one follows. */
+interface Primary {
+  readonly name: string;
+  offers: readonly Offer[];
+  /** Monotonic times: of its last response, and of the last one that had a new pass. */
+  heardAt: number;
+  advancedAt: number;
+  isFailing: boolean;
+  /** Ends the transfers from a server that no longer responds. */
+  transfers: AbortController;
+}
+
+const RETRY_MS = 1_000;
+const CUT_OFF_MS = 2 * replicated.intervalMs;
+/** `btrfs send` is silent while it compares two snapshots. */
+const SILENCE_MS = 600_000;
+const PARALLEL_INCREMENTS = 8;
+const MAX_RETRY_MS = 60_000;
+
+/** Fetches the snapshots of the volumes whose standby this server is. */
+@Injectable()
+export class StandbyService implements OnApplicationBootstrap {
+  /** Ticks after each pass, and whenever the result of `describe` may have changed. */
+  readonly changes = new Ticker();
+  private readonly primaries = new Map<string, Primary>();
+  private readonly failures = new Map<
+    string,
+    { message: string; count: number; retryAt: number; needsFullCopy: boolean }
+  >();
+  /** Volumes with a transfer that runs or waits. */
+  private readonly busy = new Set<string>();
+  private readonly tasks = new Set<Promise<void>>();
+  /** Full copies have their own queue, so that they hold up no increment. */
+  private readonly slots = { increments: new Semaphore(PARALLEL_INCREMENTS), fullCopies: new Semaphore(2) };
+
+  constructor(
+    private readonly local: LocalServer,
+    private readonly servers: ServerList,
+    private readonly pool: PoolService,
+    private readonly lifetime: Lifetime,
+  ) {}
+
+  onApplicationBootstrap(): void {
+    const running = this.pool.passes.each(this.lifetime.signal, () => {
+      for (const name of this.wantedPrimaries()) if (!this.primaries.has(name)) this.start(this.poll(name));
+      for (const name of this.failures.keys()) if (this.primaryOf(name) === undefined) this.failures.delete(name);
+      for (const primary of this.primaries.values()) this.fetchOffers(primary);
+      this.changes.tick();
+    });
+    this.lifetime.track(running.finally(() => Promise.all(this.tasks)));
+  }
+
+  /** Adds what only the connection to the primary tells. */
+  describe(volume: string, status: CopyStatus): CopyStatus {
+    const primary = this.primaries.get(this.primaryOf(volume) ?? '');
+    if (primary === undefined) return status;
+    const now = systemClock.monotonic();
+    const { snapshot, asOf = '' } = status;
+    const isLatest = primary.offers.some(({ volumes }) =>
+      volumes.some((one) => one.name === volume && one.snapshot === snapshot),
+    );
+    const isIdle = isLatest && Date.parse(asOf) - parseSnapshot(snapshot!).time > CUT_OFF_MS;
+    const error = status.error ?? this.failures.get(volume)?.message;
+    if (isIdle && !primary.isFailing && now - primary.advancedAt < CUT_OFF_MS && status.readyFor === undefined)
+      return { ...status, error, isCurrent: true, asOf: undefined };
+    return { ...status, error, isCutOff: primary.isFailing && now - primary.heardAt >= CUT_OFF_MS };
+  }
+
+  private start(task: Promise<void>): void {
+    this.tasks.add(task);
+    void task.finally(() => this.tasks.delete(task));
+  }
+
+  /** Undefined unless this server is a standby of the volume. */
+  private primaryOf(volume: string): string | undefined {
+    const spec = this.pool.open?.copies.specs.get(volume);
+    return spec?.standbys.includes(this.local.self.name) && !spec.isDeleted ? spec.primary : undefined;
+  }
+
+  private wantedPrimaries(): Set<string> {
+    return new Set([...(this.pool.open?.copies.specs.keys() ?? [])].flatMap((volume) => this.primaryOf(volume) ?? []));
+  }
+
+  private addressOf(name: string): string {
+    const server = this.servers.current().find((one) => one.name === name);
+    if (server === undefined) throw new Error(`${name} is no server`);
+    return server.address;
+  }
+
+  private async poll(name: string): Promise<void> {
+    const { signal } = this.lifetime;
+    const heardAt = systemClock.monotonic();
+    const primary: Primary = {
+      name,
+      offers: [],
+      heardAt,
+      advancedAt: 0,
+      isFailing: false,
+      transfers: new AbortController(),
+    };
+    const latest = (offers: readonly Offer[]): number => Math.max(...offers.map(({ asOf }) => asOf));
+    this.primaries.set(name, primary);
+    for (let pass = -1; !signal.aborted && this.wantedPrimaries().has(name); this.changes.tick()) {
+      try {
+        const list = await askServer<OfferList>(
+          this.local.directory,
+          this.addressOf(name),
+          'volumes/offers',
+          { pass },
+          { signal },
+        );
+        primary.heardAt = systemClock.monotonic();
+        if (latest(list.offers) !== latest(primary.offers)) primary.advancedAt = primary.heardAt;
+        Object.assign(primary, { offers: list.offers, isFailing: false });
+        pass = list.pass;
+        this.fetchOffers(primary);
+      } catch (error) {
+        // The status says that this standby is cut off.
+        Object.assign(primary, { offers: [], isFailing: true });
+        pass = -1;
+        if (systemClock.monotonic() - primary.heardAt > 3 * CUT_OFF_MS) {
+          primary.transfers.abort(error);
+          primary.transfers = new AbortController();
+        }
+        await this.lifetime.pause(RETRY_MS);
+      }
+    }
+    primary.transfers.abort(new Error(`${name} is no longer followed`));
+    this.primaries.delete(name);
+  }
+
+  private fetchOffers(primary: Primary): void {
+    const { copies } = this.pool.require();
+    const mustWait = (name: string): boolean =>
+      this.busy.has(name) || (this.failures.get(name)?.retryAt ?? 0) > systemClock.monotonic();
+    for (const offer of primary.offers) {
+      const names = namesIn(offer);
+      if (!names.some(mustWait) && copies.follows(primary.name, offer)) this.start(this.follow(primary, names));
+    }
+  }
+
+  /** Fetches the latest offer for these volumes, until there is no later one. */
+  private async follow(primary: Primary, names: readonly string[]): Promise<void> {
+    const latest = (): Offer | undefined => primary.offers.find((offer) => namesIn(offer).join() === names.join());
+    for (const name of names) this.busy.add(name);
+    try {
+      for (let done: Offer | undefined; latest() !== done; this.changes.tick()) {
+        const isFull = names.some((name) => this.basesOf(name).length === 0);
+        await this.slots[isFull ? 'fullCopies' : 'increments'].run(
+          async () => (done = latest()) && this.fetch(primary, done),
+        );
+        for (const name of names) this.failures.delete(name);
+      }
+    } catch (error) {
+      for (const name of names) {
+        const { count = 0, needsFullCopy = false } = this.failures.get(name) ?? {};
+        this.failures.set(name, {
+          message: `copying from ${primary.name} fails: ${errorMessage(error)}`,
+          count: count + 1,
+          retryAt: systemClock.monotonic() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** count),
+          // An increment that btrfs refuses twice does not fit the copy here, which stays until a full one has arrived.
+          needsFullCopy: needsFullCopy || (count > 0 && error instanceof BtrfsError && !error.isOutOfSpace),
+        });
+      }
+    } finally {
+      for (const name of names) this.busy.delete(name);
+    }
+  }
+
+  private basesOf(volume: string): readonly string[] {
+    return this.failures.get(volume)?.needsFullCopy ? [] : this.pool.require().copies.basesOf(volume);
+  }
+
+  private async fetch(primary: Primary, offer: Offer): Promise<void> {
+    const { copies, disk } = this.pool.require();
+    const { signal } = primary.transfers;
+    if (!copies.follows(primary.name, offer)) return;
+    const has = Object.fromEntries(offer.volumes.map(({ name }) => [name, this.basesOf(name)]));
+    const paths = offer.volumes.flatMap(({ name, snapshot }) =>
+      [snapshot, ...has[name]!].map((one) => `${name}/${one}`),
+    );
+    await copies.using(paths, async () => {
+      for (const [index, { name, snapshot }] of offer.volumes.entries()) {
+        if (copies.records[name]?.current === snapshot) continue;
+        if (copies.records[name] === undefined) await copies.register(name);
+        await mkdir(disk.path(name), { recursive: true });
+        await disk.remove([`${name}/${snapshot}`]);
+        const request: SendRequest = { standby: copies.node, offer, index, has };
+        const options = { signal, timeoutMs: SILENCE_MS };
+        const maxBytes = reservedBytes(copies.specs.get(name)!);
+        const stream = await streamFromServer(
+          this.local.directory,
+          this.addressOf(primary.name),
+          'volumes/send',
+          request,
+          options,
+        );
+        await receiveSnapshot(Readable.from(atMost(stream, maxBytes)), disk.path(name), signal).finally(() =>
+          stream.destroy(),
+        );
+        await disk.sync();
+      }
+      await copies.accept(primary.name, offer, has);
+    });
+  }
+}
+
+function namesIn({ volumes }: Offer): string[] {
+  return volumes.map(({ name }) => name);
+}
+
+/** btrfs may send cloned ranges and holes as data, so a small volume could fill the standby's pool. */
+async function* atMost(chunks: AsyncIterable<Buffer>, maxBytes: number): AsyncGenerator<Buffer> {
+  let left = maxBytes;
+  for await (const chunk of chunks) {
+    if ((left -= chunk.length) < 0)
+      throw new Error('the snapshot has more than twice the size of the claim; expand the claim');
+    yield chunk;
+  }
+}

@@ -1,0 +1,108 @@
+import { describeWith } from '../../tools/requirements';
+import { START_MS } from '../servers-lab';
+import { needs, VolumeLab } from './volume-lab';
+
+jest.setTimeout(3 * START_MS);
+
+describeWith([...needs], 'replicated volumes with damaged and full disks', () => {
+  let lab: VolumeLab;
+  const pool = '/var/lib/nestor/pool';
+
+  /** Starts a pod whose volume has a note, and waits for the standby. */
+  async function create(name: string) {
+    await lab.startPod(name, 'replicated');
+    await lab.inPod(name, 'echo first >/data/note');
+    const { primary, standbys, volume } = await lab.replicated(`default/${name}`);
+    const [standby, folder] = [standbys[0]!.node, `${pool}/data/volumes/${volume}`];
+    const current = `${folder}/$(node -p 'require("${pool}/data/records.json")["${volume}"].current')`;
+    const onStandby = (script: string): Promise<string> => lab.servers.sh(standby, script);
+    const expectCopy = (text: string): Promise<void> =>
+      lab.until(async () => expect(await onStandby(`cat ${current}/data/note`)).toBe(`${text}\n`));
+    return { primary, standby, folder, current, onStandby, expectCopy };
+  }
+  const expectProblem = (problem: RegExp): Promise<void> =>
+    lab.until(() => expect(lab.sh('nestor status')).rejects.toThrow(problem));
+
+  beforeAll(async () => {
+    lab = await VolumeLab.create();
+    await lab.formCluster('');
+    await lab.importImage();
+    await lab.sh('nestor server config set replicatedVolumes=1Gi volumeRebuildRate=2');
+  });
+  afterEach(async () => {
+    await lab.sh('kubectl delete pod,pvc --all');
+    await lab.until(async () => expect(await lab.sh('kubectl get replicatedvolumes,pv -o name')).toBe(''));
+  });
+  afterAll(() => lab?.servers.destroy());
+
+  it('copies nothing for an unchanged volume, hides btrfs from its pod, and keeps its pool', async () => {
+    const { primary, folder, onStandby } = await create('idle');
+    const before = await onStandby(`ls ${folder}`);
+    await lab.inPod('idle', 'cat /data/note');
+    await lab.replicated('default/idle');
+    expect(await onStandby(`ls ${folder}`)).toBe(before);
+    const mount = '/var/lib/nestor/nodes/*/pods/*/volumes/kubernetes.io~csi/*/mount';
+    await expect(lab.servers.sh(primary, `cd ${mount}; btrfs subvolume create own`)).rejects.toThrow(
+      /not a btrfs|ioctl/,
+    );
+    await expect(lab.sh('nestor server config unset replicatedVolumes')).rejects.toThrow('has replicated volumes');
+    await expect(lab.servers.sh(primary, 'nestor server leave --force')).rejects.toThrow('has copies');
+  });
+
+  it('replaces a standby that was changed by hand', async () => {
+    const { current, onStandby, expectCopy } = await create('changed');
+    await onStandby(`btrfs property set -f ${current} ro false; rm ${current}/data/note`);
+    await lab.inPod('changed', 'echo second >/data/note');
+    await expectCopy('second');
+  });
+
+  it('rebuilds a deleted standby, also if the stream is cut off', async () => {
+    const { primary, folder, current, onStandby, expectCopy } = await create('cut');
+    await lab.inPod('cut', 'head -c 20M /dev/urandom >/data/large');
+    await lab.replicated('default/cut');
+    await onStandby(`btrfs subvolume delete ${folder}/*`);
+    await lab.until(() => lab.servers.sh(primary, "pkill -KILL -f '^btrfs --quiet send'"));
+    await expectCopy('first');
+    expect(await onStandby(`cksum <${current}/data/large`)).toBe(
+      await lab.servers.sh(primary, `cksum <${folder}/live/data/large`),
+    );
+  });
+
+  it("keeps the last copy while the standby's pool is full", async () => {
+    const { onStandby, expectCopy } = await create('full');
+    await expect(onStandby(`cat /dev/zero >${pool}/btrfs/filler`)).rejects.toThrow('No space left');
+    await lab.inPod('full', 'head -c 20M /dev/urandom >/data/large; echo second >/data/note');
+    await lab.until(async () => expect(await lab.sh('kubectl get replicatedvolumes')).toContain('No space left'));
+    await expectCopy('first');
+    await expectProblem(/almost full/);
+    await onStandby(`rm ${pool}/btrfs/filler`);
+    await lab.replicated('default/full');
+    await lab.servers.waitUntilHealthy('host1');
+  });
+
+  it('gives no pod an empty volume after a reboot without the pool, and promotes the standby', async () => {
+    const { primary } = await create('lost');
+    await lab.servers.crash(primary);
+    await lab.servers.boot(primary);
+    await lab.servers.sh(primary, `rm -r ${pool}`);
+    lab.servers.startServer(primary);
+    await expectProblem(/data of the volume is missing.*nestor volume promote default\/lost/);
+    await lab.sh('nestor volume promote lost --yes; kubectl wait pod/lost --for delete');
+    await lab.startPod('lost');
+    expect(await lab.inPod('lost', 'cat /data/note')).toBe('first');
+  });
+
+  it('moves a volume off a server that leaves, and restores the whole cluster', async () => {
+    const { primary } = await create('last');
+    await lab.inPod('last', 'echo second >/data/note');
+    await lab.servers.sh(primary, 'nestor server leave; test ! -e /var/lib/nestor');
+    lab.avoid(primary);
+    await lab.startPod('last');
+    lab.client = (await lab.replicated('default/last')).primary;
+    await lab.sh('nestor server backup');
+    for (const host of lab.servers.hosts) await lab.servers.reinstall(host);
+    await lab.sh(`nestor server restore /var/lib/nestor-backups/*.tar; nestor image import ${lab.servers.directory}/postgres.tar postgres:18
+      kubectl delete node -l kubernetes.io/hostname!=${lab.client}`);
+    expect(await lab.until(() => lab.inPod('last', 'cat /data/note'))).toBe('second');
+  });
+});

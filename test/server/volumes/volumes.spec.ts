@@ -1,0 +1,83 @@
+import { describeWith } from '../../tools/requirements';
+import { START_MS } from '../servers-lab';
+import { needs, VolumeLab } from './volume-lab';
+
+jest.setTimeout(2 * START_MS);
+
+describeWith([...needs], 'replicated volumes on three servers', () => {
+  let lab: VolumeLab;
+
+  beforeAll(async () => {
+    lab = await VolumeLab.create();
+    await lab.formCluster('--replicated-volumes 5Gi --logs');
+    await lab.importImage();
+    await lab.startDatabase('replicated', '200Mi', true);
+  });
+  afterAll(() => lab?.servers.destroy());
+
+  it('migrates a claim of local-path, enforces and expands its size, and restores it from a backup', async () => {
+    await lab.startPod('files', 'local-path');
+    await lab.inPod('files', 'echo kept >/data/note');
+    await expect(lab.sh('nestor volume migrate files')).rejects.toThrow('the pod files uses the claim');
+    await lab.sh('kubectl delete pod files; nestor volume migrate files');
+    await lab.startPod('files');
+    const fill = 'head -c 40M /dev/zero >/data/large';
+    await expect(lab.inPod('files', fill)).rejects.toThrow('quota exceeded');
+    await lab.sh(`kubectl patch pvc files -p '{"spec":{"resources":{"requests":{"storage":"100Mi"}}}}'
+      kubectl wait pvc/files --for jsonpath={.status.capacity.storage}=100Mi --timeout 60s`);
+    await lab.inPod('files', `${fill}; rm /data/large`);
+    const metrics = await lab.sh(
+      'kubectl get --raw /api/v1/nodes/$(kubectl get pod files -o jsonpath={.spec.nodeName})/proxy/metrics',
+    );
+    expect(Number(/^kubelet_volume_stats_capacity_bytes.*"files".* (\S+)$/m.exec(metrics)![1])).toBe(100 << 20);
+
+    await lab.sh(
+      'nestor server backup; nestor server backup restore /var/lib/nestor-backups/*.tar --claim files --as saved',
+    );
+    await lab.startPod('saved');
+    expect(await lab.inPod('saved', 'cat /data/note')).toBe('kept');
+    await lab.sh('kubectl delete pod,pvc files saved --wait=false');
+  });
+
+  it('drains PostgreSQL without a lost row, and moves the stored logs', async () => {
+    const { primary } = await lab.volume();
+    const writer = await lab.startWriter();
+    await lab.sh(`kubectl drain ${primary} --force`);
+    expect(await lab.lostRows(writer)).toEqual([]);
+    expect(await lab.volume()).toMatchObject({ primary: expect.not.stringMatching(primary), kept: 0 });
+
+    await lab.sh(`kubectl uncordon ${primary}; kubectl cordon host1`);
+    await lab.until(async () => expect((await lab.volume('kube-system/nestor-database')).primary).not.toBe('host1'));
+    await lab.sh('kubectl uncordon host1');
+    await lab.until(async () => expect(await lab.sh('nestor logs --since 1h')).toContain('performing post-bootstrap'));
+  });
+
+  it('promotes a standby after the loss of the machine, which keeps its last writes', async () => {
+    await expect(lab.sh('nestor volume promote data-postgres-0 --yes')).rejects.toThrow('which works');
+    lab.avoid((await lab.volume()).primary);
+    const writer = await lab.startWriter();
+    const { primary, standbys, volume } = await lab.replicated();
+    await lab.servers.setCable(primary, 'down');
+    await lab.servers.sh(primary, `echo last >/var/lib/nestor/pool/data/volumes/${volume}/live/data/note`);
+    await lab.servers.crash(primary);
+    await lab.servers.setCable(primary, 'up');
+    await writer.stop();
+    await lab.until(async () => expect(await lab.sh('kubectl describe pvc data-postgres-0')).toContain('PrimaryLost'));
+    await expect(lab.sh('nestor why pvc/data-postgres-0')).rejects.toThrow(/promote\s+default\/data-postgres-0/);
+    const [, until] = /Writes after (\S+)/.exec(await lab.sh('echo yes | nestor volume promote data-postgres-0'))!;
+    await lab.servers.boot(primary);
+    lab.servers.startServer(primary);
+    await lab.runsOn(standbys[0]!.node);
+    expect(Number(writer.stdout.split('\n')[0])).toBeLessThan(Date.parse(until!) + 1_000);
+    expect(Math.min(...(await lab.lostRows(writer)))).toBeGreaterThan(Date.parse(until!) - 1_000);
+
+    const snapshot = await lab.until(
+      async () => /^(\S+) .* kept /m.exec(await lab.sh('nestor volume snapshots data-postgres-0'))![1],
+    );
+    await lab.until(() => lab.sh(`kubectl wait node/${primary} --for condition=Ready`));
+    await lab.sh(`nestor volume restore data-postgres-0 ${snapshot} --as rescued`);
+    await lab.startPod('rescued');
+    expect(await lab.inPod('rescued', 'cat /data/note')).toBe('last');
+    await lab.sh(`nestor volume delete-snapshot data-postgres-0 ${snapshot}`);
+  });
+});
