@@ -29,7 +29,7 @@ const ANY_RUNTIME =
 const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY =
-  /^test\/(server|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
+  /^test\/(server(?!\/volumes\/(pool|simulation))|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
 /** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
 const ALONE =
   /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures))|package\/fresh-clone\.)/;

@@ -17,9 +17,12 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
 
   it('migrates a claim of local-path, enforces and expands its size, and restores it from a backup', async () => {
     await lab.startPod('files', 'local-path');
-    await lab.inPod('files', 'echo kept >/data/note');
+    await lab.inPod('files', 'echo kept >/data/note; head -c 17M /dev/zero >/data/large');
     await expect(lab.sh('nestor volume migrate files')).rejects.toThrow('the pod files uses the claim');
-    await lab.sh('kubectl delete pod files; nestor volume migrate files');
+    await expect(lab.sh('kubectl delete pod files; nestor volume migrate files --size 16Mi')).rejects.toThrow(
+      'need --size 19Mi',
+    );
+    await lab.sh('nestor volume migrate files');
     await lab.startPod('files');
     const fill = 'head -c 40M /dev/zero >/data/large';
     await expect(lab.inPod('files', fill)).rejects.toThrow('quota exceeded');

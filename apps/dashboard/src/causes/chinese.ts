@@ -111,7 +111,7 @@ export const chinese: Catalogue = {
     },
     'replicated-volume-problem': {
       summary: '复制卷存在问题：{problem}。',
-      nextStep: '管理员可以执行：{step}。',
+      nextStep: '您或管理员可以执行：{step}。',
     },
     'volume-node-missing': {
       summary: '卷位于节点 {node}，而该节点不在集群中。',

@@ -1,6 +1,14 @@
 import { type PersistentVolume, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type AdministratorOptions, asAdministrator } from '#cluster';
+import {
+  type AdministratorOptions,
+  asAdministrator,
+  isLocalCluster,
+  isServerDirectory,
+  readKnownServers,
+  readServerIdentity,
+  serverDirectory,
+} from '#cluster';
 import { type DeepReadonly, errorMessage, formatKey, ignoring, type ObjectKey, objectKey } from '#machinery';
 import { terminalText, UserError } from '#terminal';
 import { claimNameOf, volumeAnnotations } from '#volumes';
@@ -12,7 +20,7 @@ import {
   replicatedVolumes,
   reservedBytes,
 } from '#volumes/replicated';
-import { checkPoolRoom, localVolumeOf } from '../../../server';
+import { askServer, checkPoolRoom, localVolumeOf } from '../../../server';
 import { parseClaim } from '../options/claim-name';
 import { type Claim, findClaim, findVolume, readReadiness, waitUntil } from './cluster-volumes';
 
@@ -47,13 +55,22 @@ export function migrateClaim(text: string, options: MigrateOptions): Promise<voi
       record === undefined ? await begin(client, key, items, options) : (JSON.parse(record) as Migration);
     await replaceClaim(client, key, migration);
     const { metadata, spec } = migration.volume;
+    const request = { spec: { resources: { requests: { storage: options.size } } } };
+    if (record !== undefined && options.size !== undefined) {
+      await client.patch(resources.persistentVolumeClaims, key, 'merge', request);
+      // The error of the last attempt goes when the server starts the next one.
+      await waitUntil(
+        WAIT_MS,
+        async () => (await findVolume(client, metadata.name))?.status.copies[spec.primary]?.error,
+      );
+    }
     console.log(`Copying the files on ${spec.primary}`);
     await waitUntil(Infinity, async () => {
       const volume = await findVolume(client, metadata.name);
       const error = volume?.status.copies[spec.primary]?.error;
       if (error === undefined && (await readReadiness(client))(spec.primary)) return volume?.spec.source && 'copying';
       throw new UserError(
-        `${terminalText(error ?? `${spec.primary} is not ready`)}\nThe old files are unchanged, pods wait, and the server tries again. If the claim is too small, raise its request.`,
+        `${terminalText(error ?? `${spec.primary} is not ready`)}\nThe old files are unchanged, pods wait, and the server tries again. If the claim is too small, run this command with a larger --size.`,
       );
     });
     await client.patch(resources.persistentVolumes, objectKey(migration.volume), 'merge', {
@@ -119,6 +136,7 @@ async function begin(
   if (!(await readReadiness(client))(local.node))
     throw new UserError(`the files are on ${local.node}, which is not ready`);
   await checkPoolRoom(client, local.node, reservedBytes(volume.spec));
+  await checkSize(options, volume);
   const migration = { oldClaimUid: uid, claim, volume };
   const metadata = {
     ...persistent.metadata,
@@ -158,6 +176,19 @@ async function replaceClaim(
       : await client.create(resources.persistentVolumeClaims, claim).then(() => undefined, errorMessage);
     return `${refusal ?? `the claim is not bound to ${volume.metadata.name}`}; correct that, and run this command again`;
   });
+}
+
+/** Only a server can ask another for the size of files. From elsewhere, a claim that is too small fails during the copy. */
+async function checkSize(options: AdministratorOptions, { spec }: ReplicatedVolume): Promise<void> {
+  if (!isLocalCluster(options) || !isServerDirectory(options.dataDir)) return;
+  const directory = serverDirectory(options.dataDir);
+  const { address = '' } =
+    readKnownServers(directory, readServerIdentity(directory)).find(({ name }) => name === spec.primary) ?? {};
+  const needed = await askServer<number>(directory, address, 'volumes/measure', spec.source, {
+    timeoutMs: 10 * WAIT_MS,
+  });
+  if (needed > spec.bytes)
+    throw new UserError(`its files need --size ${Math.ceil(needed / 2 ** 20)}Mi or more. Nothing was changed`);
 }
 
 async function checkUnused(client: ObjectClient, { namespace, name }: ObjectKey): Promise<void> {

@@ -63,7 +63,7 @@ export class DatabaseVolume implements OnApplicationBootstrap {
       if (volume === undefined && !this.isClaimed && this.services.storesLogs()) await this.createClaim();
     } else if (!isHere) {
       const server = volume.spec.move?.to ?? volume.spec.primary;
-      const message = `logs and dashboard run on ${server}, which has their volume; use them there, and see nestor volume list`;
+      const message = `it runs only on ${server}, which has its replicated volume; run this command there, or see nestor volume list`;
       await this.services.placeDatabase(new LogsElsewhereError(server, message));
       await this.detach();
     } else if (!this.isAttached) await this.attach(volume);

@@ -89,7 +89,12 @@ export class Housekeeper implements OnApplicationBootstrap {
       });
       await copies.update(({ [name]: record }) => {
         if (record) record.verifiedAt = systemClock.now();
-        if (record && isDamaged && !record.hasLive) Object.assign(record, { isDamaged, current: undefined });
+        if (record && isDamaged && !record.hasLive)
+          Object.assign(record, {
+            isDamaged,
+            current: undefined,
+            snapshots: record.snapshots.filter((one) => one !== record.current),
+          });
       });
     }
   }

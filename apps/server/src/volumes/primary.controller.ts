@@ -6,6 +6,7 @@ import { Bandwidth } from './bandwidth';
 import { PoolService } from './pool.service';
 import { sendSnapshot } from './pool/btrfs';
 import { type Offer, type SnapshotLists } from './protocol/copies';
+import { Seeder } from './seeder';
 
 export interface OfferList {
   /** For the next request. */
@@ -28,7 +29,13 @@ export class PrimaryController {
   constructor(
     private readonly pool: PoolService,
     private readonly bandwidth: Bandwidth,
+    private readonly seeder: Seeder,
   ) {}
+
+  @Operation('measure')
+  measure(@Body('localVolume') localVolume: string): Promise<number> {
+    return this.seeder.measure(localVolume);
+  }
 
   /** Waits for a pass after the given one. */
   @Operation('offers')

@@ -3,8 +3,9 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, systemClock } from '#machinery';
-import { removeDirectory, runProgram } from '#process/host';
+import { removeDirectory, runProgram, measureDirectory } from '#process/host';
 import { findLocalVolumes } from '#snapshot';
+import { UserError } from '#terminal';
 import { type VolumeSpec } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
@@ -13,6 +14,8 @@ import { LIVE } from './protocol/records';
 
 /** Before a copy that has failed starts again, unless the claim is expanded. */
 const RETRY_MS = 60_000;
+/** The quota counts metadata too. */
+const METADATA_FACTOR = 1.1;
 
 /** Gives a primary its first data: none, a clone, the files of a volume of `local-path`, or the files of a backup. */
 @Injectable()
@@ -35,6 +38,11 @@ export class Seeder implements OnApplicationBootstrap {
     return this.failures.get(volume)?.message;
   }
 
+  /** The size that a claim needs for the files of a volume of `local-path`. Zero if they cannot be measured. */
+  async measure(localVolume: string): Promise<number> {
+    return Math.ceil(METADATA_FACTOR * ((await measureDirectory(await this.findFiles(localVolume)))?.usedBytes ?? 0));
+  }
+
   private startMissing(): void {
     const { copies } = this.pool.open ?? {};
     if (copies === undefined) return;
@@ -43,6 +51,7 @@ export class Seeder implements OnApplicationBootstrap {
       const { retryAt = 0, bytes } = this.failures.get(name) ?? {};
       const mustWait = bytes === spec.bytes && retryAt > systemClock.monotonic();
       if (!copies.needsData(name) || this.running.has(name) || mustWait) continue;
+      if (bytes !== spec.bytes) this.failures.delete(name);
       const seeding = this.seed(name, spec).catch((error: unknown) => {
         const message = `cannot create the volume: ${errorMessage(error).split('\n')[0]}`;
         this.failures.set(name, { message, retryAt: systemClock.monotonic() + RETRY_MS, bytes: spec.bytes });
@@ -72,7 +81,7 @@ export class Seeder implements OnApplicationBootstrap {
 
   private async findFiles(localVolume: string): Promise<string> {
     const found = (await findLocalVolumes(this.local.directory)).find(({ name }) => name === localVolume);
-    if (found === undefined) throw new Error(`this server has no directory of the volume ${localVolume}`);
+    if (found === undefined) throw new UserError(`this server has no directory of the volume ${localVolume}`);
     return found.directory;
   }
 

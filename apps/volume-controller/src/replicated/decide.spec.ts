@@ -1,7 +1,7 @@
 import { type CopyStatus, newPersistentVolume, newReplicatedVolume, snapshotName } from '#volumes/replicated';
 import { decide, type Machine, schedulableNodes } from './decide';
 
-// apps/server/src/volumes/protocol/simulation.spec.ts checks that no decision loses data. These tests check which decision is made.
+// test/server/volumes/simulation.spec.ts checks that no decision loses data. These tests check which decision is made.
 
 const now = Date.UTC(2026, 2, 1);
 const automatic = { failoverMaxAge: '30s' };

@@ -88,6 +88,14 @@ export class VolumePlacer {
     }
   }
 
+  /** A removed server cannot withdraw its own status. If it returns, it writes that again. */
+  async forgetRemovedNodes(volume: ReplicatedVolume): Promise<void> {
+    const all = Object.entries(volume.status.copies);
+    const remaining = all.filter(([node]) => this.cache.hasNode(node));
+    if (remaining.length < all.length)
+      await this.cache.write({ ...volume, status: { copies: Object.fromEntries(remaining) } });
+  }
+
   private situationOf(group: readonly ReplicatedVolume[]): Situation {
     const pods = group.flatMap((volume) => this.cache.podsOf(this.cache.claimOf(volume)));
     return {

@@ -8,8 +8,10 @@ import {
   InjectRecorder,
   type Lister,
   removeFinalizer,
+  InjectClock,
 } from '#controller';
-import { errorMessage, ignoring, keyOf, objectKey, type Stored } from '#machinery';
+import { errorMessage, ignoring, keyOf, objectKey, type Stored, type DeepReadonly, type Clock } from '#machinery';
+import { bytes as formatBytes } from '#terminal';
 import { referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
 import {
   newPersistentVolume,
@@ -27,13 +29,17 @@ import { PROVISIONER, VolumeCache } from './volume-cache';
 
 type Claim = Stored<PersistentVolumeClaim>;
 
-const mebibytes = (count: number): string => `${Math.max(0, Math.floor(count / 2 ** 20))}Mi`;
+/** Each pass finds the same failures again. */
+const REPEAT_MS = 60_000;
 
 /** Creates, expands and deletes replicated volumes. Its methods must not run concurrently, because they reserve space. */
 @Injectable()
 export class ReplicatedProvisioner {
+  private readonly warnedAt = new WeakMap<Claim, number>();
+
   constructor(
     private readonly cache: VolumeCache,
+    @InjectClock() private readonly clock: Clock,
     @InjectClient() private readonly binder: ObjectClient,
     @InjectClient(PROVISIONER) private readonly client: ObjectClient,
     @InjectRecorder(replicated.driver) private readonly recorder: EventRecorder,
@@ -42,41 +48,35 @@ export class ReplicatedProvisioner {
     @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
   ) {}
 
-  /** A clone does not wait for its first pod, because its snapshot could expire meanwhile. */
-  async provision(claim: Claim): Promise<void> {
-    const { metadata, spec } = claim;
-    const name = `pvc-${metadata.uid}`;
-    const storageClass = this.classes.get('', storageClassOf(claim));
-    if (storageClass?.provisioner !== replicated.driver || metadata.deletionTimestamp || this.volumes.get('', name))
-      return;
-    if ((metadata.annotations?.[volumeAnnotations.storageProvisioner] ?? spec?.dataSourceRef) === undefined) return;
-    const volume = newPersistentVolume(
-      name,
-      {
-        accessModes: spec?.accessModes,
-        capacity: { storage: spec?.resources?.requests?.storage ?? '0' },
-        claimRef: referenceTo(claim),
-        persistentVolumeReclaimPolicy: storageClass.reclaimPolicy,
-        storageClassName: storageClass.metadata.name,
-      },
-      storageClass.parameters,
-    );
-    if (this.cache.get(name) === undefined) {
-      let planned: ReplicatedVolume;
-      try {
-        checkSupported(claim);
-        if (storageClass.mountOptions?.length || storageClass.allowedTopologies?.length)
-          throw new Error('mountOptions and allowedTopologies are not supported');
-        planned = newReplicatedVolume(volume, { claim: keyOf(claim), ...this.chooseStart(claim) });
-      } catch (error) {
-        const text = `failed to provision volume with StorageClass "${storageClass.metadata.name}": ${errorMessage(error)}`;
-        return this.recorder.event(claim, 'Warning', 'ProvisioningFailed', text);
-      }
-      // The next pass creates the PersistentVolume, when the node has its label.
-      return this.cache.write(planned);
+  /** Creates the ReplicatedVolume of a claim. */
+  async reserve(claim: Claim): Promise<void> {
+    const volume = this.wantedVolume(claim);
+    if (volume === undefined || this.cache.get(objectKey(volume).name) !== undefined) return;
+    const { mountOptions = [], allowedTopologies = [] } = this.classes.get('', storageClassOf(claim)) ?? {};
+    let planned: ReplicatedVolume;
+    try {
+      checkSupported(claim);
+      if (mountOptions.length + allowedTopologies.length > 0)
+        throw new Error('mountOptions and allowedTopologies are not supported');
+      planned = newReplicatedVolume(volume, { claim: keyOf(claim), ...this.chooseStart(claim) });
+    } catch (error) {
+      const text = `failed to provision volume with StorageClass "${storageClassOf(claim)}": ${errorMessage(error)}`;
+      return this.warn(claim, 'ProvisioningFailed', text);
     }
+    await this.cache.write(planned);
+  }
+
+  /** Creates the PersistentVolume after `reserve`. Call it even if the claim has been deleted since, so that the volume is reclaimed. */
+  async publish(claim: Claim): Promise<void> {
+    const volume = this.wantedVolume(claim);
+    if (volume === undefined || this.cache.get(objectKey(volume).name) === undefined) return;
     if (await ignoring(this.binder.create(resources.persistentVolumes, volume), 'AlreadyExists'))
-      this.recorder.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);
+      this.recorder.event(
+        claim,
+        'Normal',
+        'ProvisioningSucceeded',
+        `Successfully provisioned volume ${volume.metadata?.name}`,
+      );
   }
 
   /** The claim shows its new capacity when the primary has raised the quota. */
@@ -93,8 +93,8 @@ export class ReplicatedProvisioner {
         (node) => (machines.get(node)?.freeBytes ?? Infinity) < needed,
       );
       if (full === undefined) return this.cache.write(volume, { bytes });
-      const text = `the pool on ${full} cannot reserve another ${mebibytes(needed)}; enlarge it, or lower the request`;
-      return this.recorder.event(claim, 'Warning', 'VolumeResizeFailed', text);
+      const text = `the pool on ${full} cannot reserve another ${formatBytes(needed)}; enlarge it, or lower the request`;
+      return this.warn(claim, 'VolumeResizeFailed', text);
     }
     const persistent = this.volumes.get('', metadata.name);
     if (persistent === undefined || status.copies[spec.primary]?.limitBytes !== spec.bytes) return;
@@ -134,6 +134,34 @@ export class ReplicatedProvisioner {
     else await removeFinalizer(this.client, replicatedVolumes, volume, replicated.finalizer, 'update');
   }
 
+  private warn(claim: Claim, reason: string, text: string): void {
+    if (this.clock.monotonic() - (this.warnedAt.get(claim) ?? -Infinity) < REPEAT_MS) return;
+    this.warnedAt.set(claim, this.clock.monotonic());
+    this.recorder.event(claim, 'Warning', reason, text);
+  }
+
+  /** Undefined unless the claim waits for a replicated volume. A clone does not wait for its first pod, because its snapshot could expire meanwhile. */
+  private wantedVolume(claim: Claim): DeepReadonly<PersistentVolume> | undefined {
+    const { metadata, spec } = claim;
+    const name = `pvc-${metadata.uid}`;
+    const storageClass = this.classes.get('', storageClassOf(claim));
+    if (storageClass?.provisioner !== replicated.driver || metadata.deletionTimestamp || this.volumes.get('', name))
+      return undefined;
+    if ((metadata.annotations?.[volumeAnnotations.storageProvisioner] ?? spec?.dataSourceRef) === undefined)
+      return undefined;
+    return newPersistentVolume(
+      name,
+      {
+        accessModes: spec?.accessModes,
+        capacity: { storage: spec?.resources?.requests?.storage ?? '0' },
+        claimRef: referenceTo(claim),
+        persistentVolumeReclaimPolicy: storageClass.reclaimPolicy,
+        storageClassName: storageClass.metadata.name,
+      },
+      storageClass.parameters,
+    );
+  }
+
   /** Prefers the node that the scheduler has selected. If the volume is elsewhere, the scheduler chooses again. @throws */
   private chooseStart(claim: Claim): Pick<VolumeSpec, 'primary' | 'source'> {
     const bytes = storageBytes(claim.spec?.resources?.requests?.storage);
@@ -151,7 +179,7 @@ export class ReplicatedProvisioner {
       roomy.find((node) => node === claim.metadata.annotations?.[volumeAnnotations.selectedNode]) ?? roomy[0];
     if (primary !== undefined) return { primary, source };
     throw new Error(
-      `it needs ${mebibytes(needed)} for data and snapshots, and no server ${where} has more than ${mebibytes(usable[0][1].freeBytes)} left in its pool`,
+      `it needs ${formatBytes(needed)} for data and snapshots, and no server ${where} has more than ${formatBytes(Math.max(0, usable[0][1].freeBytes))} left in a pool with fewer than ${replicated.maxCopies} volumes; the setting replicatedVolumes enlarges the pools`,
     );
   }
 
@@ -172,7 +200,8 @@ export class ReplicatedProvisioner {
       this.volumes.get('', volume.metadata.name)?.spec?.claimRef?.uid !== original?.metadata.uid
     )
       throw new Error(`the claim ${name} is not bound to a replicated volume`);
-    if (bytes < volume.spec.bytes) throw new Error(`the request is smaller than the claim ${name}`);
+    if (bytes < volume.spec.bytes)
+      throw new Error(`the request is smaller than the ${formatBytes(volume.spec.bytes)} of the claim ${name}`);
     const nodes = holdersOf(volume).filter((node) => {
       const { history = [], kept = [] } = volume.status.copies[node] ?? {};
       return snapshot === undefined ? node === volume.spec.primary : [...history, ...kept].includes(snapshot);

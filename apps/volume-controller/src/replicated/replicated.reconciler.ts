@@ -52,11 +52,15 @@ export class ReplicatedReconciler implements KeyReconciler {
     const { cache, provisioner, placer } = this;
     if (this.drivers.get('', replicated.driver) === undefined) return this.deactivate();
     if (this.active === undefined) await this.activate();
+    const claims = cache.unboundClaims();
+    await this.each(claims, (claim) => provisioner.reserve(claim));
     await this.each(cache.groups(), (group) => placer.place(group));
     const labels = placer.wantedLabels();
     await this.each(this.nodes.list(), (node) => placer.label(node, labels.get(node.metadata.name)));
     await this.each(cache.list(), (volume) => placer.deleteFencedPods(volume));
-    await this.each(cache.unboundClaims(), (claim) => provisioner.provision(claim));
+    // After the labels, which the scheduler checks when the claim is bound.
+    await this.each(claims, (claim) => provisioner.publish(claim));
+    await this.each(cache.list(), (volume) => placer.forgetRemovedNodes(volume));
     await this.each(cache.list(), (volume) => provisioner.expand(volume));
     await this.each(this.persistentVolumes.list(), (volume) => provisioner.reclaim(volume));
     await this.each(cache.list(), (volume) => provisioner.finalize(volume));

@@ -10,7 +10,16 @@ import {
   type Lister,
   type Watches,
 } from '#controller';
-import { type Clock, findCondition, formatKey, groupBy, isConditionTrue, keyOf, type Stored } from '#machinery';
+import {
+  type Clock,
+  findCondition,
+  formatKey,
+  groupBy,
+  isConditionTrue,
+  keyOf,
+  type Stored,
+  getOrCreate,
+} from '#machinery';
 import { isPodTerminal, requiredNodeAffinity, untoleratedTaint } from '#pods';
 import { claimNameOf } from '#volumes';
 import {
@@ -37,6 +46,8 @@ export function claimKeys(pod: Stored<Pod>): string[] {
 export class VolumeCache {
   private volumes?: Informer<ReplicatedVolume>;
   private pools?: Informer<VolumePool>;
+  /** Each group asks for these sums over all volumes. */
+  private free: { revision?: number; byPool: Map<Stored<VolumePool>, number> } = { byPool: new Map() };
 
   constructor(
     @InjectClient(PROVISIONER) private readonly client: ObjectClient,
@@ -81,6 +92,10 @@ export class VolumeCache {
 
   readonly isReady = (node: string): boolean => isConditionTrue(this.nodes.get('', node)?.status, 'Ready');
 
+  hasNode(name: string): boolean {
+    return this.nodes.get('', name) !== undefined;
+  }
+
   unboundClaims(): readonly Stored<PersistentVolumeClaim>[] {
     return this.claims.lister.byIndex(BY_VOLUME, '');
   }
@@ -115,7 +130,8 @@ export class VolumeCache {
   /** The nodes with pools, as places for the volumes of these pods. */
   machines(pods: readonly Stored<Pod>[] = []): Map<string, Machine> {
     const machines = new Map<string, Machine>();
-    const volumes = (this.volumes?.lister.list() ?? []) as readonly ReplicatedVolume[];
+    const revision = this.volumes?.revision();
+    if (this.free.revision !== revision) this.free = { revision, byPool: new Map() };
     for (const pool of this.pools?.lister.list() ?? []) {
       const { name } = pool.metadata;
       const node = this.nodes.get('', name);
@@ -137,7 +153,7 @@ export class VolumeCache {
         isGivenUp: downMs > REBUILD_AFTER_MS || isOutOfService || pool.status.error !== undefined,
         isCordoned: unschedulable || isOutOfService,
         suitsPods: pods.every(suits),
-        freeBytes: freeBytesIn(pool, volumes),
+        freeBytes: getOrCreate(this.free.byPool, pool, () => freeBytesIn(pool, this.list())),
       });
     }
     return machines;

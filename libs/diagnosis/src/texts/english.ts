@@ -129,7 +129,7 @@ export const englishCauses = {
   },
   'replicated-volume-problem': {
     summary: 'The replicated volume has a problem: {problem}.',
-    nextStep: 'An administrator can {step}.',
+    nextStep: 'You or an administrator can {step}.',
   },
   'volume-node-missing': {
     summary: 'The volume is on the node {node}, which is not in the cluster.',

@@ -67,7 +67,7 @@ export function findVolumeProblem(volume: Volume, isReady: IsReady, now: number)
     return {
       reason: 'PrimaryFails',
       summary: `${primary} reports: ${error}`,
-      nextStep: 'see docs/replicated-volumes.md',
+      nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}`,
     };
   if (isPrimaryLost(volume, isReady)) {
     const cause = error === undefined ? `its machine ${primary} does not respond` : `${primary} reports: ${error}`;
@@ -105,7 +105,7 @@ export function findVolumeProblem(volume: Volume, isReady: IsReady, now: number)
     summary: `it lacks a current standby: ${details.join('; ') || 'no other server has a pool with room for it'}`,
     nextStep:
       behind.length > 0
-        ? 'run nestor volume list'
+        ? `wait while it catches up, or check ${behind.join(' and ')}; after five minutes of failure, another server gets a copy`
         : 'join another server, or run nestor server config set replicatedVolumes=<larger size>',
   };
 }

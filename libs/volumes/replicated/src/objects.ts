@@ -19,6 +19,8 @@ export const replicated = {
   databaseClaim: 'kube-system/nestor-database',
   /** Time between two snapshots of a volume that changes. */
   intervalMs: 5_000,
+  /** For each pool. Every copy costs time in each pass, however small it is. */
+  maxCopies: 250,
 } as const;
 
 /** The parameters of the StorageClass at the time of provisioning. */

@@ -1,5 +1,5 @@
 import { type DeepReadonly, parseQuantity, quantityToNumber } from '#machinery';
-import { type ReplicatedVolume, type VolumePool, type VolumeSpec } from './objects';
+import { replicated, type ReplicatedVolume, type VolumePool, type VolumeSpec } from './objects';
 
 /** btrfs counts metadata against the quota, and reserves it generously. */
 const MIN_BYTES = 16 << 20;
@@ -24,5 +24,6 @@ export function freeBytesIn(
   volumes: readonly ReplicatedVolume[],
 ): number {
   const held = volumes.filter((volume) => holdersOf(volume).includes(metadata?.name ?? ''));
+  if (held.length >= replicated.maxCopies) return 0;
   return held.reduce((free, { spec }) => free - reservedBytes(spec), status.allocatableBytes);
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { newPersistentVolume, newReplicatedVolume, type ReplicatedVolume, type Switch } from '#volumes/replicated';
-import { decide } from '../../../../volume-controller/src/replicated/decide';
-import { Copies, type Offer } from './copies';
-import { type Disk, LIVE, type Records } from './records';
+import { decide } from '../../../apps/volume-controller/src/replicated/decide';
+import { Copies, type Offer } from '../../../apps/server/src/volumes/protocol/copies';
+import { type Disk, LIVE, type Records, type Subvolume } from '../../../apps/server/src/volumes/protocol/records';
 
 // Runs the controller's decisions and the protocol of three nodes against each other. One pod appends to two volumes in turn. Views are
 // stale, and a node may crash before or after each operation on its disk.
@@ -61,10 +61,10 @@ class Node implements Disk {
   }
 
   list() {
-    const inventory = new Map();
+    const inventory = new Map<string, Map<string, Subvolume>>();
     for (const [path, subvolume] of this.subvolumes) {
-      const [volume, name] = path.split('/');
-      inventory.set(volume, (inventory.get(volume) ?? new Map()).set(name, { ...subvolume }));
+      const [volume = '', name = ''] = path.split('/');
+      inventory.set(volume, (inventory.get(volume) ?? new Map<string, Subvolume>()).set(name, { ...subvolume }));
     }
     return this.effect(() => inventory);
   }
@@ -212,7 +212,7 @@ class World {
   }
 
   async act(node: Node) {
-    const actions = [
+    const actions: (() => Promise<void> | void)[] = [
       () => node.pass(),
       () => node.report(),
       () => {
