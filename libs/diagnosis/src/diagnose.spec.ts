@@ -404,3 +404,25 @@ it('reports every unmatched selector, and searches only 300 workloads for its mi
     ['paymnts', undefined],
   ]);
 });
+
+it.each([
+  ['gone', ['volume-node-missing']],
+  ['node', []],
+])('checks that the machine %s of a local volume is in the cluster', (machine, expected) => {
+  const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [machine] }];
+  const metadata = { name: 'pv', annotations: { 'pv.kubernetes.io/provisioned-by': 'nestor.dev/local-path' } };
+  const volume = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata,
+    spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
+  };
+  const claim = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace: 'shop', name: 'data' },
+    spec: { volumeName: 'pv' },
+    status: { phase: 'Bound' },
+  };
+  expect(idsIn([volume, claim])).toEqual(expected);
+});

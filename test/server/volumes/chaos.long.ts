@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
-import { connection, needs, VolumeLab } from './volume-lab';
+import { connection, DISK, needs, VolumeLab } from './volume-lab';
 
 const MINUTES = Number(process.env['VOLUME_CHAOS_MINUTES'] ?? 60);
 /** pgbench adds each amount to all three tables in one transaction. */
@@ -18,7 +18,7 @@ describeWith([...needs], 'PostgreSQL on two replicated claims, under faults', ()
   const faults: Record<string, (host: string) => Promise<() => Promise<unknown>>> = {
     async crash(host) {
       await lab.servers.crash(host);
-      return () => lab.servers.boot(host).then(() => lab.servers.startServer(host));
+      return () => lab.reboot(host);
     },
     async cut(host) {
       await lab.servers.setCable(host, 'down');
@@ -39,7 +39,8 @@ describeWith([...needs], 'PostgreSQL on two replicated claims, under faults', ()
 
   it('stays consistent, and has every row that is older than the reported age', async () => {
     lab = await VolumeLab.create();
-    await lab.formCluster('--replicated-volumes 8Gi');
+    await lab.addDisks(8);
+    await lab.formCluster(`--replicated-volumes ${DISK}`);
     await lab.importImage();
     await lab.startDatabase('replicated-failover', '1500Mi', true);
     await lab.sh(`${connection}; pgbench --initialize`);

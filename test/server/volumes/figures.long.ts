@@ -1,6 +1,6 @@
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
-import { connection, needs, VolumeLab } from './volume-lab';
+import { connection, DISK, needs, VolumeLab } from './volume-lab';
 
 // `npm run bench volumes` runs this suite. It prints figures without judging them, since they depend on the machine.
 
@@ -68,14 +68,10 @@ describeWith([...needs], 'the figures of replicated volumes', () => {
     const [reference, withoutPool] = [await transactions(), await megabytes()];
     await lab.sh('kubectl delete statefulset,pvc --all');
 
-    // Sparse files stand in for disks, so that three pools fit on this machine. They are mounted as Nestor mounts a pool's file.
-    for (const host of servers.hosts)
-      await servers.sh(
-        host,
-        `cd /var/lib; mkdir disk; truncate -s ${3 * LARGE_GB + 10}G disk.img; mkfs.btrfs -q disk.img; fallocate -l 3G disk.img
-        mount -o loop,noatime,nodiscard disk.img disk; losetup --direct-io=on $(findmnt -no SOURCE disk)`,
-      );
-    await lab.sh('nestor server config set replicatedVolumes=/var/lib/disk');
+    await lab.addDisks(3 * LARGE_GB + 10);
+    // The part that pgbench writes to is allocated, like the file of a pool.
+    for (const host of servers.hosts) await servers.sh(host, `fallocate -l 2G ${DISK}.img`);
+    await lab.sh(`nestor server config set replicatedVolumes=${DISK}`);
     await lab.startDatabase('replicated-failover', `${LARGE_GB + 2}Gi`);
     await lab.sh(`${connection}; pgbench --initialize --scale 7`);
     await lab.replicated();

@@ -6,6 +6,10 @@ import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
 
 export const needs = ['nats', 'root', 'nft', 'ip', 'postgres', 'btrfs'] as const;
 
+export const DISK = '/var/lib/disk';
+/** As Nestor mounts the file of a pool. */
+const mountDisk = `mount -o loop,noatime,nodiscard ${DISK}.img ${DISK}; losetup --direct-io=on $(findmnt -no SOURCE ${DISK})`;
+
 /** Three servers with pools, and the PostgreSQL of examples/postgres. */
 export class VolumeLab {
   /** Where commands and clients run. */
@@ -21,6 +25,22 @@ export class VolumeLab {
     const { servers } = this;
     const token = await servers.init('host1', `--runtime native ${flags}`);
     await Promise.all(servers.hosts.slice(1).map((host) => servers.join(host, token)));
+  }
+
+  /** Gives each host a btrfs disk at `DISK`. It is a sparse file, so that large pools fit on this machine. */
+  async addDisks(gigabytes: number): Promise<void> {
+    for (const host of this.servers.hosts)
+      await this.servers.sh(
+        host,
+        `mkdir ${DISK}; truncate -s ${gigabytes}G ${DISK}.img; mkfs.btrfs -q ${DISK}.img; ${mountDisk}`,
+      );
+  }
+
+  /** Starts a host with such a disk after a crash. */
+  async reboot(host: string): Promise<void> {
+    await this.servers.boot(host);
+    await this.servers.sh(host, mountDisk);
+    this.servers.startServer(host);
   }
 
   readonly sh = async (script: string): Promise<string> => (await this.servers.sh(this.client, script)).trim();

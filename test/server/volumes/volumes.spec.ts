@@ -1,6 +1,6 @@
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
-import { needs, VolumeLab } from './volume-lab';
+import { DISK, needs, VolumeLab } from './volume-lab';
 
 jest.setTimeout(2 * START_MS);
 
@@ -9,7 +9,8 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
 
   beforeAll(async () => {
     lab = await VolumeLab.create();
-    await lab.formCluster('--replicated-volumes 5Gi --logs');
+    await lab.addDisks(6);
+    await lab.formCluster(`--replicated-volumes ${DISK} --logs`);
     await lab.importImage();
     await lab.startDatabase('replicated', '200Mi', true);
   });
@@ -68,8 +69,7 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
     await lab.until(async () => expect(await lab.sh('kubectl describe pvc data-postgres-0')).toContain('PrimaryLost'));
     await expect(lab.sh('nestor why pvc/data-postgres-0')).rejects.toThrow(/promote\s+default\/data-postgres-0/);
     const [, until] = /Writes after (\S+)/.exec(await lab.sh('echo yes | nestor volume promote data-postgres-0'))!;
-    await lab.servers.boot(primary);
-    lab.servers.startServer(primary);
+    await lab.reboot(primary);
     await lab.runsOn(standbys[0]!.node);
     expect(Number(writer.stdout.split('\n')[0])).toBeLessThan(Date.parse(until!) + 1_000);
     expect(Math.min(...(await lab.lostRows(writer)))).toBeGreaterThan(Date.parse(until!) - 1_000);

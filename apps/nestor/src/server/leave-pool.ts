@@ -25,6 +25,7 @@ export async function checkPoolIsEmpty(directory: ServerDirectory): Promise<void
 /** Before the drain: refuses if the pool has data that a move would not save. @throws UserError */
 export async function checkPoolCanMove(client: ObjectClient, directory: ServerDirectory, self: string): Promise<void> {
   const [volumes, isReady] = await Promise.all([listReplicatedVolumes(client, true), readReadiness(client)]);
+  const commands: string[] = [];
   for (const [name, { kept }] of Object.entries(await readRecords(directory))) {
     const volume = volumes.find(({ metadata }) => metadata.name === name);
     if (volume === undefined)
@@ -33,13 +34,14 @@ export async function checkPoolCanMove(client: ObjectClient, directory: ServerDi
       );
     const { claim, primary, standbys, isDeleted } = volume.spec;
     if (isDeleted) continue;
-    if (kept.length > 0)
-      throw new UserError(
-        `${self} has a snapshot of ${claim} that a failover has kept. Run nestor volume delete-snapshot ${claim} ${kept[0]}, ${advice}`,
-      );
+    commands.push(...kept.map((snapshot) => `\n  nestor volume delete-snapshot ${claim} ${snapshot}`));
     if (primary === self ? !standbys.some(isReady) : isPrimaryLost(volume, isReady))
       throw new UserError(`${self} may have the only copy of ${claim}. See nestor volume list, ${advice}`);
   }
+  if (commands.length > 0)
+    throw new UserError(
+      `${self} has snapshots that failovers have kept. Save what you need with nestor volume restore. Then delete them, ${advice}:${commands.join('')}`,
+    );
 }
 
 /** After the drain: the controller moves all volumes away from a cordoned node. @throws UserError */

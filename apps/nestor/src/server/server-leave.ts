@@ -18,7 +18,15 @@ import {
 import { errorMessage } from '#machinery';
 import { runProgram } from '#process/host';
 import { UserError, withInterruption } from '#terminal';
-import { askServer, drain, heldFolder, listClusterVolumes, Members, adviseRestore } from '../../../server';
+import {
+  askServer,
+  drain,
+  heldFolder,
+  listClusterVolumes,
+  Members,
+  adviseRestore,
+  listReplicatedVolumes,
+} from '../../../server';
 import { checkPoolCanMove, checkPoolIsEmpty, waitForVolumes } from './leave-pool';
 import { removeIncompleteServer, removeServer, withSetupLock } from './setup/removal';
 
@@ -142,6 +150,8 @@ export async function removeFromCluster(name: string, { dataDir }: { readonly da
     ({ node, isBound }) => isBound && node === member.name,
   );
   const lost = volumes.filter(({ isReplicated }) => !isReplicated);
+  const replicated = await asAdministrator({ dataDir }, listReplicatedVolumes);
+  const kept = replicated.flatMap(({ spec, status }) => (status.copies[member.name]?.kept?.length ? spec.claim : []));
   console.log('  removing it from the store, and its pods from Services');
   await members.remove(member);
   if (member.name !== '') await members.deleteNode(member.name);
@@ -154,5 +164,6 @@ export async function removeFromCluster(name: string, { dataDir }: { readonly da
   }
   for (const { claim } of volumes.filter(({ isReplicated }) => isReplicated))
     console.log(`It was the primary of ${claim}. To continue from a standby, run nestor volume promote ${claim}.`);
+  if (kept.length > 0) console.log(`The snapshots that failovers have kept of ${someOf(kept)} stay on its disk.`);
   console.log("Its disk has the cluster's keys. If others can read it, run nestor pki rotate-ca.");
 }

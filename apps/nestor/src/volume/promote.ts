@@ -36,7 +36,7 @@ export function promoteVolume(
       );
     console.log(`The copy of ${claims} on ${copy.node} is ${describeAge(copy.ageMs)}.`);
     console.log(
-      `Writes after ${formatTime(now - copy.ageMs)} may be missing. If ${primary} returns, it keeps them in a snapshot.`,
+      `Writes after ${formatTime(now - copy.ageMs)} may be missing. If the disk of ${primary} still has them, they are kept in a snapshot.`,
     );
     if (!options.yes && !(await isConfirmed('Promote this copy?')))
       throw new UserError('the promotion was not confirmed; type yes, or add --yes. Nothing was changed');

@@ -172,7 +172,10 @@ class Placement {
     const age = (node: string): number =>
       Math.max(...volumes.map(({ status }) => copyAgeMs(status.copies[node], this.isReady(node), now)));
     const isStuck = (node: string): boolean =>
-      age(node) > REBUILD_AFTER_MS && volumes.some(({ status }) => status.copies[node]?.error);
+      age(node) > REBUILD_AFTER_MS &&
+      volumes.some(
+        ({ spec, status: { copies } }) => copies[node]?.error && copies[node].generation === spec.generation,
+      );
     const isDraining = machines.get(primary)?.isCordoned === true;
     // The first criterion that differs decides.
     const merits = ([node, { suitsPods, isCordoned, isReady }]: [string, Machine]): string =>

@@ -23,7 +23,7 @@ export function copyAgeMs(copy: CopyStatus | undefined, isReady: boolean, now: n
 }
 
 export function describeAge(ms: number): string {
-  if (ms === Infinity) return 'no copy yet';
+  if (ms === Infinity) return 'not following yet';
   return ms === 0 ? 'current' : `${formatDuration(Math.ceil(ms / 1000) * 1000)} old`;
 }
 
@@ -60,7 +60,7 @@ export function freshestCopy(
 
 /** The most serious problem of a volume. */
 export function findVolumeProblem(volume: Volume, isReady: IsReady, now: number): VolumeProblem | undefined {
-  const { claim, primary, standbys, policy, bytes, source } = volume.spec;
+  const { primary, standbys, policy, bytes, source } = volume.spec;
   const { copies } = volume.status;
   const { error, isWritable, usedBytes = 0 } = copies[primary] ?? {};
   if (error !== undefined && (isWritable || source !== undefined) && isReady(primary))
@@ -69,22 +69,7 @@ export function findVolumeProblem(volume: Volume, isReady: IsReady, now: number)
       summary: `${primary} reports: ${error}`,
       nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}`,
     };
-  if (isPrimaryLost(volume, isReady)) {
-    const cause = error === undefined ? `its machine ${primary} does not respond` : `${primary} reports: ${error}`;
-    const best = freshestCopy([volume], isReady, now);
-    const [copy, command] =
-      best === undefined
-        ? ['no other machine offers a copy', `nestor server backup restore <backup> --claim ${claim} --overwrite`]
-        : [
-            `the copy on ${best.node} ${best.ageMs === 0 ? 'is current' : `has the writes until ${formatTime(now - best.ageMs)}`}`,
-            `nestor volume promote ${claim}`,
-          ];
-    return {
-      reason: 'PrimaryLost',
-      summary: `${cause}, and ${copy}`,
-      nextStep: `bring ${primary} back, or run ${command}`,
-    };
-  }
+  if (isPrimaryLost(volume, isReady)) return describeLoss(volume, isReady, now);
   if (source !== undefined) return undefined;
   if (usedBytes >= FULL_SHARE * bytes)
     return {
@@ -108,4 +93,30 @@ export function findVolumeProblem(volume: Volume, isReady: IsReady, now: number)
         ? `wait while it catches up, or check ${behind.join(' and ')}; after five minutes of failure, another server gets a copy`
         : 'join another server, or run nestor server config set replicatedVolumes=<larger size>',
   };
+}
+
+function describeLoss(volume: Volume, isReady: IsReady, now: number): VolumeProblem {
+  const { claim, primary, policy } = volume.spec;
+  const error = isReady(primary) ? volume.status.copies[primary]?.error : undefined;
+  const cause = error === undefined ? `its machine ${primary} does not respond` : `${primary} reports: ${error}`;
+  const repair = error === undefined ? `bring ${primary} back` : `mount the disk that had the pool of ${primary}`;
+  const problem = (copy: string, step: string): VolumeProblem => ({
+    reason: 'PrimaryLost',
+    summary: `${cause}, and ${copy}`,
+    nextStep: `${repair}, or ${step}`,
+  });
+  const promote = `run nestor volume promote ${claim}`;
+  const best = freshestCopy([volume], isReady, now);
+  if (best === undefined) {
+    const restore = `if all copies are lost, run nestor server backup restore <backup> --claim ${claim} --overwrite`;
+    const down = freshestCopy([volume], () => true, now)?.node;
+    if (down === undefined) return problem('no other machine has a copy', restore);
+    return problem(`${down}, which has a copy, is not ready`, `bring ${down} back and ${promote}; ${restore}`);
+  }
+  const state = best.ageMs === 0 ? 'is current' : `has the writes until ${formatTime(now - best.ageMs)}`;
+  const limit = policy.failoverMaxAgeSeconds;
+  const note = limit
+    ? `; failover is automatic only for a silent Node, and a copy at most ${limit} s older than its last heartbeat`
+    : '';
+  return problem(`the copy on ${best.node} ${state}`, promote + note);
 }

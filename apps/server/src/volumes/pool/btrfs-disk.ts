@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { chmod, mkdir, rmdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { pathsIn } from '#cluster';
-import { getOrCreate } from '#machinery';
+import { getOrCreate, systemClock } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { ignoreCodes, runProgram, tryProgram } from '#process/host';
 import { type Disk, type Inventory, LIVE, type Records, type Subvolume } from '../protocol/records';
@@ -17,10 +17,14 @@ interface MeasuredSubvolume extends Subvolume {
   readonly limitBytes: number | undefined;
 }
 
+const PAUSE_RETRY_MS = 60_000;
+
 /** The subvolumes of a pool. */
 export class BtrfsDisk implements Disk {
   /** The result of the last `list`. */
   inventory: Inventory<MeasuredSubvolume> = new Map();
+  /** By group. Waiting for a pod that does not stop delays the snapshots of all volumes, so not every pass tries again. */
+  private readonly unstoppable = new Map<string, { error: unknown; retryAt: number }>();
 
   /** @param root Nestor's folder on the file system, without links in its path */
   constructor(readonly root: string) {}
@@ -85,8 +89,22 @@ export class BtrfsDisk implements Disk {
       if (!(basename(folder) in records)) await rmdir(folder).catch(ignoreCodes('ENOTEMPTY'));
   }
 
-  whilePaused(volumes: readonly string[], work: () => Promise<void>): Promise<boolean> {
-    return whileUsersStop(volumes, work);
+  async whilePaused(volumes: readonly string[], work: () => Promise<void>): Promise<boolean> {
+    for (const [key, { retryAt }] of this.unstoppable)
+      if (retryAt < systemClock.monotonic()) this.unstoppable.delete(key);
+    const earlier = this.unstoppable.get(volumes.join());
+    if (earlier !== undefined) throw earlier.error;
+    let hasStopped = false;
+    try {
+      return await whileUsersStop(volumes, () => {
+        hasStopped = true;
+        return work();
+      });
+    } catch (error) {
+      if (!hasStopped)
+        this.unstoppable.set(volumes.join(), { error, retryAt: systemClock.monotonic() + PAUSE_RETRY_MS });
+      throw error;
+    }
   }
 
   /** Replaces an incomplete writable subvolume by an empty one, or by a clone of `source` (`volume/name`). */

@@ -112,7 +112,7 @@ export class Copies {
     if (spec.primary !== this.node) return `the volume is on ${spec.primary}, and moves only when no pod uses it there`;
     return this.isWritable(name) && spec.source === undefined
       ? undefined
-      : `the data of the volume is not on ${this.node} yet`;
+      : `the data of the volume is not on ${this.node}; see nestor volume list`;
   }
 
   /** No pass runs during `work`. A volume may be mounted only here. */

@@ -1,0 +1,33 @@
+import { findVolumeProblem } from './health';
+import { newPersistentVolume, newReplicatedVolume } from './new-volume';
+import { type CopyStatus } from './objects';
+import { snapshotName } from './snapshot-names';
+
+const now = Date.UTC(2026, 2, 1, 12);
+const old = { snapshot: snapshotName(1, now - 3_600_000) };
+
+it.each<[string, string, Partial<CopyStatus>, Partial<CopyStatus>, RegExp]>([
+  ['an idle volume', 'ab', {}, { ...old, isCurrent: true }, /^$/],
+  ['a standby that lags', 'ab', {}, old, /b is more than a minute behind/],
+  ['a dead standby that was current', 'a', {}, { ...old, isCurrent: true }, /b is not ready/],
+  ['a full volume', 'ab', { usedBytes: 16 << 20 }, old, /it is full/],
+  [
+    'a dead primary',
+    'b',
+    {},
+    old,
+    /writes until 2026-03-01T11:00:00Z.*bring a back, or run nestor volume promote x\/y$/,
+  ],
+  ['a primary without its data', 'ab', { error: 'missing' }, old, /a reports: missing.*mount the disk/],
+  ['two dead machines', '', {}, old, /bring b back and run nestor volume promote/],
+  ['a standby of an earlier generation', 'b', {}, { ...old, generation: 0 }, /no other machine has a copy/],
+])('describes %s', (_, ready, primary, standby, expected) => {
+  const { spec } = newReplicatedVolume(newPersistentVolume('v', {}, {}), { claim: 'x/y', primary: 'a' });
+  const copies = { a: { generation: 1, primary: 'a', ...primary }, b: { generation: 1, primary: 'a', ...standby } };
+  const problem = findVolumeProblem(
+    { spec: { ...spec, standbys: ['b'] }, status: { copies } },
+    (node) => ready.includes(node),
+    now,
+  );
+  expect(Object.values(problem ?? {}).join(' ')).toMatch(expected);
+});
