@@ -112,7 +112,7 @@ export class ReconcilerBinding {
   constructor(
     type: { readonly name: string },
     private readonly informers: InformerFactory,
-    queue: KeySink,
+    private readonly queue: KeySink & { cancelDelay(key: string): void },
   ) {
     const options = reconcilerOptions(type);
     if (options === undefined) throw new TypeError(`${type.name} has no @Reconciler or @KeyReconciler`);
@@ -152,6 +152,8 @@ export class ReconcilerBinding {
         if (lister === undefined) return (instance as KeyReconciler).reconcile(key, signal);
         const { namespace, name } = parseKey(key);
         const object = lister.get(namespace, name);
+        // A deadline may be days away, and the timers of deleted objects would pile up until then.
+        if (object === undefined) this.queue.cancelDelay(key);
         const isGone = object === undefined || only?.(object) === false;
         return isGone ? reconciler.gone?.(key) : reconcile(object, signal);
       },

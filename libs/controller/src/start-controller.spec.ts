@@ -127,6 +127,29 @@ describe('startController', () => {
     await component.stop();
   });
 
+  it('cancels the requeue of an object that is deleted', async () => {
+    const gone = jest.fn();
+    @Reconciler({ for: resources.namespaces })
+    class WaitingReconciler implements Reconciler<Namespace> {
+      gone = gone;
+      reconcile = () => Promise.resolve({ requeueAfterMs: 600_000 });
+    }
+    @Module({ providers: [WaitingReconciler] })
+    class WaitingModule {}
+    const cluster = new FakeCluster().add(namespace('a'));
+    const component = await startController({
+      name: 'waiting',
+      module: WaitingModule,
+      dependencies: cluster.dependencies(),
+    });
+    await settle();
+    cluster.remove(resources.namespaces, 'a');
+    await settle();
+    await cluster.clock.advance(600_000);
+    expect(gone).toHaveBeenCalledTimes(1);
+    await component.stop();
+  });
+
   it('stops after a timeout although a reconcile call never returns', async () => {
     const cluster = new FakeCluster().add(namespace('a'));
     const dependencies = cluster.dependencies();

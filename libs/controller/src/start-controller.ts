@@ -115,6 +115,7 @@ class ControlLoop {
     this.binding = new ReconcilerBinding(type, dependencies.informers, {
       add: (key) => this.queue?.add(key),
       addAfter: (key, milliseconds) => this.queue?.addAfter(key, milliseconds),
+      cancelDelay: (key) => this.queue?.cancelDelay(key),
     });
     this.metrics = workQueueMetrics(dependencies.metrics, this.binding.options.name);
   }

@@ -74,6 +74,12 @@ export class WorkQueue {
     this.delayed.set(key, { due, timer });
   }
 
+  /** Cancels `addAfter`. */
+  cancelDelay(key: string): void {
+    this.delayed.get(key)?.timer.cancel();
+    this.delayed.delete(key);
+  }
+
   /** Adds the key after a delay that doubles with every call until `forget`. Jitter spreads keys that failed together. */
   addRateLimited(key: string): void {
     const failures = this.failures.get(key) ?? 0;
