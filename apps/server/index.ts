@@ -46,6 +46,7 @@ export { restoredServerAnnotation } from './src/membership/protocol';
 export { type BackupReader } from './src/partial-restore/backup-contents';
 export { type Part } from './src/partial-restore/plan';
 export { restorePart } from './src/partial-restore/restore-part';
+export { pollDelayMs } from './src/processes/poll-delay';
 export { type ServerStatus } from './src/processes/server-status';
 export {
   RESTART_CODE,

@@ -11,6 +11,7 @@ import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
+import { pollDelayMs } from './poll-delay';
 import { commandOf } from './process-commands';
 import { type ProcessCommand, superviseProcess } from './supervised-process';
 
@@ -24,7 +25,6 @@ export interface ProcessStatus {
 }
 
 const READY_MS = 120_000;
-const POLL_MS = 200;
 const CHECK_MS = 5_000;
 const logLimits = { maxBytes: 10 << 20, keep: 2 };
 
@@ -74,14 +74,14 @@ export class ProcessGroup {
 
   /** @throws UserError if the process is not ready in time, or keeps exiting */
   async waitUntilReady(name: ProcessName, timeoutMs = READY_MS): Promise<void> {
-    const deadline = systemClock.monotonic() + timeoutMs;
+    const startedAt = systemClock.monotonic();
     const maxRestarts = (this.processes.get(name)?.restarts ?? 0) + 2;
     for (;;) {
       const { problem, restarts } = await this.statusOf(name);
       if (problem === undefined) return;
-      if (restarts > maxRestarts || systemClock.monotonic() > deadline)
+      if (restarts > maxRestarts || systemClock.monotonic() > startedAt + timeoutMs)
         throw new UserError(`${name} is not ready: ${problem}`);
-      await delay(systemClock, POLL_MS, this.lifetime.signal);
+      await delay(systemClock, pollDelayMs(systemClock.monotonic() - startedAt), this.lifetime.signal);
     }
   }
 

@@ -10,6 +10,7 @@ import { ProcessGroup, type ProcessStatus } from './process-group';
 
 /** How long a process waits for the one before it. Afterwards it starts anyway, and retries its connections itself. */
 const DEPENDENCY_MS = 30_000;
+const MAX_DEPENDENCY_MS = 180_000;
 
 /** Starts and stops the processes of one server in the order of their dependencies. */
 @Injectable()
@@ -56,16 +57,18 @@ export class Supervisor implements OnModuleInit, OnApplicationShutdown {
 
   private async startProcesses(): Promise<void> {
     const { processes } = this;
+    // On a machine that needed long for this process, the others would keep each other from starting in time.
+    const dependencyMs = Math.min(MAX_DEPENDENCY_MS, Math.max(DEPENDENCY_MS, (5 * process.cpuUsage().user) / 1000));
     processes.start('store');
     processes.start('nats');
     const voting = unlessAborted(this.lifetime.signal, () => this.servers.voting);
     // The status reports what is not ready.
     await Promise.allSettled([
-      waitAtMost(systemClock, DEPENDENCY_MS, voting),
-      processes.waitUntilReady('nats', DEPENDENCY_MS),
+      waitAtMost(systemClock, dependencyMs, voting),
+      processes.waitUntilReady('nats', dependencyMs),
     ]);
     processes.startUnlessRemoved('gateway');
-    await Promise.allSettled([processes.waitUntilReady('gateway', DEPENDENCY_MS)]);
+    await Promise.allSettled([processes.waitUntilReady('gateway', dependencyMs)]);
     for (const name of this.required()) processes.startUnlessRemoved(name);
     this.services.resume();
   }

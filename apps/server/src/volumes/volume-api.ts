@@ -11,6 +11,7 @@ import { LocalServer, LOGGER } from '../machine/local-server';
 import { installObjects } from './install';
 
 const CHECK_MS = 2_000;
+const MAX_RETRY_MS = 6_000;
 const SYNC_MS = 10_000;
 
 /** The supervisor's view of the ReplicatedVolumes. It keeps the last one while the API is down, so that replication goes on. */
@@ -29,7 +30,11 @@ export class VolumeApi {
 
   /** Resolves when the supervisor stops. @param onChange is called when a spec may have changed */
   async follow(onChange: () => void): Promise<void> {
-    for (let failures = 0; !this.lifetime.signal.aborted; await this.lifetime.pause(CHECK_MS)) {
+    for (
+      let failures = 0;
+      !this.lifetime.signal.aborted;
+      await this.lifetime.pause(Math.min(MAX_RETRY_MS, CHECK_MS + 250 * failures))
+    ) {
       try {
         await this.watch(onChange);
         failures = 0;

@@ -15,6 +15,7 @@ import {
   type ServerStatus,
   serveUntilStopped,
   startServer,
+  pollDelayMs,
 } from '../../../../server';
 import { removeIncompleteServer, removeServer, withSetupLock } from './removal';
 import { installUnit, journalTail, removeUnit } from './systemd';
@@ -42,7 +43,6 @@ interface MachineFlags {
 
 /** For each step of the start, so that a slow machine gets there too. */
 const READY_MS = 180_000;
-const POLL_MS = 250;
 /** A process that has exited this often will not start by itself. */
 const MAX_RESTARTS = 3;
 const LOG_LINES = 5;
@@ -155,6 +155,7 @@ export async function waitUntilReady(
   const { name, address } = readServerIdentity(directory);
   const addressProblem = await findAddressProblem({ name, address });
   if (addressProblem !== undefined) throw new UserError(addressProblem);
+  const startedAt = systemClock.monotonic();
   let deadline = Infinity;
   const reported = new Set<string>();
   let earlier: ServerStatus | undefined;
@@ -186,7 +187,7 @@ export async function waitUntilReady(
       const log = isService ? await journalTail() : await logTail(directory, waiting?.name ?? 'node-agent');
       throw new UserError(`${subject} is not ready: ${problem}${log && `\nIts log ends with:\n${log}`}`);
     }
-    await delay(systemClock, POLL_MS, signal);
+    await delay(systemClock, pollDelayMs(systemClock.monotonic() - startedAt), signal);
   }
 }
 
