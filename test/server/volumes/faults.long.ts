@@ -105,4 +105,9 @@ describeWith([...needs], 'replicated volumes with damaged and full disks', () =>
       kubectl delete node -l kubernetes.io/hostname!=${lab.client}`);
     expect(await lab.until(() => lab.inPod('last', 'cat /data/note'))).toBe('second');
   });
+
+  it('removes empty pools when the setting is unset', async () => {
+    await lab.sh(`nestor server config unset replicatedVolumes; test ! -e ${pool}`);
+    expect(await lab.sh('kubectl get volumepools -o name')).not.toContain(lab.client);
+  });
 });

@@ -3,15 +3,17 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Injectable } from '@nestjs/common';
-import { errorMessage } from '#machinery';
+import { asAdministrator } from '#cluster';
+import { errorMessage, ignoring } from '#machinery';
 import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { UserError } from '#terminal';
+import { volumePools } from '#volumes/replicated';
 import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../composition';
 import { locationOptionsOf, withLocation } from '../backup/open-location';
 import { LocalServer, readLocalServer, type StatusSection } from '../machine/local-server';
 import { checkVirtualAddress } from '../virtual-address/address-checks';
-import { checkPool } from '../volumes/pool/pool-files';
+import { checkPool, hasPool, removePool } from '../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
 import { type SettingsDetails } from './differences';
 
@@ -97,8 +99,16 @@ export class SettingsService {
     await this.write(JSON.parse((await readPrivateFile(this.undoFile)) ?? '{}') as Texts);
   }
 
-  commit(): Promise<void> {
-    return rm(this.undoFile, { force: true });
+  async commit(): Promise<void> {
+    const { directory, config, self } = this.local;
+    await rm(this.undoFile, { force: true });
+    if (config.options.replicatedVolumes !== undefined || !hasPool(directory)) return;
+    // The pool has been turned off. The check refuses if it has got a volume meanwhile.
+    await checkPool(directory, undefined);
+    await asAdministrator({ dataDir: directory.root }, (client) =>
+      ignoring(client.delete(volumePools, { namespace: '', name: self.name }), 'NotFound'),
+    );
+    await removePool(directory);
   }
 
   private async write(texts: Texts): Promise<void> {
