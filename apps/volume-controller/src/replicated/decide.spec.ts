@@ -86,6 +86,16 @@ it.each<[string, Case, object]>([
     { podNodes: [], isPodWaiting: true, machines: { a: dead } },
     { schedulable: ['a'] },
   ],
+  [
+    'replaces a standby that stays cut off from a ready primary',
+    { copies: { b: copy(400, true) } },
+    { standbys: ['b', 'c'], retired: [] },
+  ],
+  [
+    'follows the disks after the store was restored',
+    { copies: { b: { generation: 3, primary: 'b' } } },
+    { generation: 3, primary: 'b', fenced: ['a'] },
+  ],
   ['waits for a standby that reboots', { machines: { b: dead } }, { standbys: ['b'] }],
   [
     'keeps a lost standby until the next has caught up',

@@ -167,15 +167,19 @@ class Placement {
   chooseStandbys(wanted: string): Partial<Pick<VolumeSpec, 'standbys' | 'retired'>> {
     const { volumes, primary } = this;
     const { machines, now } = this.situation;
-    if (this.isLost) return { retired: [] };
     const listed = [...new Set(volumes.flatMap(({ spec }) => spec.standbys))].filter((node) => machines.has(node));
     const age = (node: string): number =>
       Math.max(...volumes.map(({ status }) => copyAgeMs(status.copies[node], this.isReady(node), now)));
     const isStuck = (node: string): boolean =>
       age(node) > REBUILD_AFTER_MS &&
       volumes.some(
-        ({ spec, status: { copies } }) => copies[node]?.error && copies[node].generation === spec.generation,
+        ({ spec, status: { copies } }) =>
+          (copies[node]?.error ?? copies[node]?.isCutOff) && copies[node]?.generation === spec.generation,
       );
+    // If the primary has stayed ready for so long, it is the standbys that are cut off.
+    const isPrimaryWell =
+      this.isReady(primary) && volumes.every(({ spec, status }) => !spec.move && !status.copies[primary]?.error);
+    if (this.isLost && !(isPrimaryWell && listed.every(isStuck))) return { retired: [] };
     const isDraining = machines.get(primary)?.isCordoned === true;
     // The first criterion that differs decides.
     const merits = ([node, { suitsPods, isCordoned, isReady }]: [string, Machine]): string =>

@@ -7,7 +7,7 @@ import { copyAgeMs, isPrimaryLost, replicated, type ReplicatedVolume, type Volum
 import { decide, schedulableNodes, type Situation } from './decide';
 import { PROVISIONER, VolumeCache } from './volume-cache';
 
-/** Three missed heartbeats of the node. */
+/** Longer than the restart of a server during an upgrade. */
 const SILENCE_MS = 35_000;
 /** After an outage of the control plane all heartbeats are old, so a new leader gives the nodes time to renew them. */
 const NEW_LEADER_MS = 30_000;
