@@ -48,9 +48,12 @@ const shared = {
   testEnvironmentOptions: { customExportConditions: ['nestor-source', 'node', 'require', 'default'] },
   setupFilesAfterEnv: ['<rootDir>/tools/jest/seed.cjs', '<rootDir>/tools/jest/equal-buffers.cjs'],
   transform: transforms({ lazy: false }),
-  // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands.
+  // An `import()` of an index or a Nest module names a `.js` file, as TypeScript demands.
   // The example of an operator imports the package that is built from libs/operator.
-  moduleNameMapper: { '^(\\./index)\\.js$': '$1', '^@nestor/operator$': '<rootDir>/libs/operator/index.ts' },
+  moduleNameMapper: {
+    '^(\\./index|.+\\.module)\\.js$': '$1',
+    '^@nestor/operator$': '<rootDir>/libs/operator/index.ts',
+  },
   // Published as ESM only; jest's module loader needs CommonJS.
   transformIgnorePatterns: [
     '/node_modules/(?!(?:jose|openid-client|oauth4webapi|@marcbachmann/cel-js|re2js|parse5[^/]*|entities)/)',

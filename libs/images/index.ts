@@ -6,6 +6,7 @@ export {
   type GarbagePolicy,
   defaultGarbagePolicy,
   type ImageCollection,
+  type ImageContent,
   type ImageCredentials,
 } from './src/image-service';
 export { adoptImages, type ImageSelection, selectImages } from './src/image-transfer';

@@ -2,12 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gzipSync } from 'node:zlib';
 import { connectToDocker, createDockerRuntime, type DockerRuntime } from '#runtime';
 import { systemClock } from '#machinery';
 import { withHostMutex } from '#process';
 import { silentLogger } from '#telemetry';
 import { describeWith } from '../tools/requirements';
+import { configOf, layerOf } from '../uploads/layers';
 import { containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
+import { digestOf } from './images/made-image';
 import { describePods, Pods, until } from './pods.contract';
 import { SocketProxy } from './socket-proxy';
 
@@ -84,6 +88,33 @@ describeWith(['docker', 'root'], 'pods on Docker', () => {
   }
 
   describePods(() => pods);
+
+  test('adds an uploaded image from the layers that the engine lacks, and refuses a damaged one', async () => {
+    const [base, ...tops] = [0, 1, 2, 3].map((index) => layerOf(`${own} ${index}`)) as [Buffer, ...Buffer[]];
+    const nameOf = (version: number): string => `nestor.local/uploads/${own}:${version}`;
+    const add = async (version: number, readTop = () => tops[version]!): Promise<number> => {
+      const layers = [base, tops[version]!];
+      const openLayer = jest.fn(async (digest: string) => {
+        const content = gzipSync(digest === digestOf(base) ? base : readTop());
+        return { size: content.length, content: Readable.from([content]) };
+      });
+      await runtime.addImage?.(nameOf(version), {
+        config: configOf(layers),
+        layers: layers.map((layer) => digestOf(layer)),
+        openLayer,
+      });
+      return openLayer.mock.calls.length;
+    };
+    expect([await add(0), await add(1)]).toEqual([2, 1]);
+    await expect(add(2, () => layerOf('damaged'))).rejects.toThrow('invalid diffID');
+    const fail = (): never => {
+      throw new Error('the server is gone');
+    };
+    await expect(add(2, fail)).rejects.toThrow('the server is gone');
+    expect(await runtime.imageStatus(nameOf(1))).toBeDefined();
+    expect(await runtime.imageStatus(nameOf(2))).toBeUndefined();
+    for (const version of [0, 1]) await runtime.removeImage(nameOf(version));
+  });
 
   test('rejects calls while the engine does not respond, and makes watchers relist afterwards', async () => {
     const { id, config } = await pods.run(['sleep', '3600']);

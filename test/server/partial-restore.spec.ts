@@ -40,7 +40,8 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
       components: { gateway: { ENCRYPTION_PROVIDER_CONFIG: encryption } },
     });
     await lab.init('host1', `--runtime native --config ${settings}`);
-    await sh('kubectl apply --server-side -f test/server/shop.yaml');
+    await sh(`kubectl create namespace shop; tar -c -C examples hello | nestor image import -n shop - files
+              kubectl apply --server-side -f test/server/shop.yaml`);
     await inDatabase('shop', 'fs.writeFileSync("/data/rows", "saved")');
     await sh('sed s/web:1/web:2/ test/server/shop.yaml | kubectl apply --server-side -f -; nestor server backup');
   });
@@ -72,6 +73,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     expect(await get('-n shop sa/default', '.imagePullSecrets[0].name')).toBe('registry');
     expect(await get('-n shop service/web', '..nodePort')).toBe('30080');
     expect(await sh('kubectl rollout history -n shop deploy/web --revision 1')).toContain('web:1');
+    expect(await inDatabase('shop', 'fs.readdirSync("/files")[0]')).toBe('hello');
     // This conflicts unless the fields have their old manager.
     await sh('kubectl apply --server-side -f test/server/shop.yaml');
   });

@@ -60,7 +60,8 @@ spec:
         - name: main
           image: nestor.local/node
           command: [node, -e, 'setInterval(Date, 1e6)']
-          volumeMounts: [{ name: data, mountPath: /data }]
+          volumeMounts: [{ name: data, mountPath: /data }, { name: files, mountPath: /files }]
+      volumes: [{ name: files, image: { reference: files } }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }

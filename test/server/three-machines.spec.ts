@@ -4,19 +4,12 @@ import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status
 import { eventually } from '../tools/eventually';
 import { describeWith, fakeTimeLibrary } from '../tools/requirements';
 import { Database } from './database';
+import { documentedSteps } from './documented-steps';
 import { type HostCommand, ServersLab, START_MS } from './servers-lab';
 
 const page = readFileSync(join(__dirname, '../../docs/three-machines.md'), 'utf8');
 
-/** The shell blocks of a section of the page, once for each host in their first line. */
-function stepsOf(heading: string): { host: string; script: string }[] {
-  const section = page.split('\n## ').find((text) => text.startsWith(`${heading}\n`)) ?? '';
-  const steps = [...section.matchAll(/```sh\n# on (.*)\n([^`]*)```/g)].flatMap(([, hosts = '', script = '']) =>
-    hosts.split(' and ').map((address) => ({ host: `host${address.slice(-1)}`, script })),
-  );
-  if (steps.length === 0) throw new Error(`the page has no commands under ${heading}`);
-  return steps;
-}
+const stepsOf = (heading: string) => documentedSteps(page, heading);
 
 /** Drops everything from other machines except the ports in the page's table. */
 function firewall(): string {

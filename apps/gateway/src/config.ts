@@ -202,6 +202,14 @@ export interface GatewayConfig {
    * connection, since certificates are renewed.
    */
   readonly agents?: () => { readonly certificatePem: string; readonly keyPem: string; readonly caPem: string };
+  /** Where uploaded images are kept. It needs `agents`, whose certificate the gateways of the other servers accept. */
+  readonly uploads?: {
+    readonly directory: string;
+    /** For each namespace. */
+    readonly limitBytes: number;
+    /** SERVERS_FILE, and the URL of this gateway. */
+    readonly cluster: { readonly file: string; readonly gateway: string };
+  };
   /**
    * Identifies the gateway to extension API servers, which believe its `X-Remote-*` headers only with it. Absent: they
    * treat all requests as anonymous.

@@ -89,7 +89,9 @@ export function gatewayConfig(
   const { SERVICE_ACCOUNT_ISSUER: issuer } = settings;
   const accountSeed = settings.NATS_ACCOUNT_SEED_FILE?.trim();
   const address = settings.ADVERTISE_ADDRESS ?? (host === ANY ? (hostAddresses()[0] ?? '127.0.0.1') : host);
-  const { SERVERS_FILE: file } = settings;
+  const { SERVERS_FILE: file, UPLOADS_DIR: directory } = settings;
+  if (directory !== undefined && (file === undefined || kubeletClient === undefined))
+    throw new SettingsError(['UPLOADS_DIR needs SERVERS_FILE and KUBELET_CLIENT_CERT_FILE.']);
   const cluster = file === undefined ? undefined : { file, gateway: `https://${address}:${port}` };
   const agents = kubeletClient === undefined ? undefined : () => ({ ...kubeletClient, caPem: agentCa });
   return {
@@ -117,6 +119,7 @@ export function gatewayConfig(
       : { bus: { accountSeed, actsAs, cluster, servers: settings.NATS_ADVERTISE_URL ?? settings.NATS_URL } }),
     shutdownDelayMs: settings.SHUTDOWN_DELAY,
     ...(agents === undefined ? {} : { agents }),
+    ...(directory && cluster && { uploads: { directory, cluster, limitBytes: settings.UPLOADS_LIMIT * 2 ** 20 } }),
     ...(proxyClient === undefined || proxyCa === undefined
       ? {}
       : { frontProxy: { caPem: proxyCa, keyPair: () => proxyClient } }),

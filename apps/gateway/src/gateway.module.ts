@@ -26,12 +26,15 @@ export class GatewayModule {
   static forRoot(core: CoreOptions, encryption: EncryptionAtRest | undefined): DynamicModule {
     // Only the gateway that has started the workers maintains the default objects, compacts the store and publishes events.
     const isWorker = core.config.shared?.isWorker === true;
+    const loadUploads = async (): Promise<DynamicModule> =>
+      (await import('./extensions/uploads/uploads.module.js')).UploadsModule.forRoot(isWorker);
     return {
       module: GatewayModule,
       imports: [
         CoreModule.forRoot(core),
         isWorker ? BusRequestsModule : BootstrapModule,
         CustomResourcesModule,
+        ...(core.config.uploads === undefined ? [] : [loadUploads()]),
         ...(encryption === undefined ? [] : [EncryptionModule.with(encryption)]),
       ],
       providers: isWorker ? [] : [Compactor],

@@ -47,6 +47,11 @@ export const settings = {
   },
   ...auditSettings,
   ...encryptionSettings,
+  UPLOADS_LIMIT: {
+    kind: 'integer',
+    default: '20480',
+    help: 'MiB of compressed images that a namespace can upload to `nestor server`',
+  },
   SHUTDOWN_DELAY: {
     kind: 'duration',
     default: '0s',
@@ -59,6 +64,12 @@ export const settings = {
       optional: true,
       absent: 'fixed servers',
       help: 'list of servers that `nestor server` maintains; the gateway follows it, and reports it to components',
+    },
+    UPLOADS_DIR: {
+      kind: 'path',
+      optional: true,
+      absent: 'no uploads',
+      help: 'directory for the layers of uploaded images',
     },
     STORE_CA_FILE: {
       kind: 'file',

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { defaultGarbagePolicy, type GarbagePolicy } from '#images';
+import { type ServerAccess } from '#client';
 import { type Reservation } from './node/reserved';
 import { type EvictionPolicy } from './node/thresholds';
 
@@ -89,6 +90,8 @@ export interface NodeAgentConfig {
   readonly imageGarbage?: Partial<GarbagePolicy>;
   /** Whether pods with the pull policy Always use an image that was built or loaded here. Default false. */
   readonly prefersLocalImages?: boolean;
+  /** The gateways that serve uploaded images, with the node's current credentials. Only in a cluster of servers. */
+  readonly gateways?: () => readonly ServerAccess[];
   /** Thresholds of node-pressure eviction. Absent, and for simulated pods: there is none. */
   readonly eviction?: EvictionPolicy;
   /** Space for rotated logs that the log service has not stored yet. Default 1 GiB. */

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { obtainBusIdentity } from '#client';
+import { obtainBusIdentity, type ServerAccess } from '#client';
 import { kubeletClientRequest } from '#pki';
 import { hostAddresses, type ProcessContext, type ProcessIdentity, SettingsError, users } from '#process';
 import { type NodeAgentConfig } from './config';
@@ -21,6 +21,7 @@ export interface JoinedCluster {
   readonly clientCertificate?: NodeAgentConfig['clientCertificate'];
   /** Whether the cluster is one of `nestor server`. */
   readonly isOfServers?: boolean;
+  readonly gateways?: NodeAgentConfig['gateways'];
 }
 
 /** Gateways may do everything. */
@@ -95,15 +96,22 @@ export async function joinCluster(process: Process): Promise<JoinedCluster> {
     tls: () => ({ caPem: node.caPem, ...node.current() }),
   };
   const clientCertificate = { current: () => node.current(), renewalErrors: () => node.renewalErrors };
-  if (serving !== undefined)
-    return { identity, clientCertificate, isOfServers, server: { ...serving, clientCaPem, allowedClients } };
+  const accessTo = (server: string): ServerAccess => {
+    const { certificatePem: cert, keyPem: key } = node.current();
+    return { server, ca: node.caPem, cert, key };
+  };
+  const joined = {
+    identity,
+    clientCertificate,
+    isOfServers,
+    gateways: isOfServers ? () => gateways().map(accessTo) : undefined,
+  };
+  if (serving !== undefined) return { ...joined, server: { ...serving, clientCaPem, allowedClients } };
   const address = settings.NODE_IP ?? hostAddresses()[0] ?? '127.0.0.1';
   const renewed = await node.serving({ ipAddresses: [address] });
   return {
     ...(isOfServers && settings.CLIENT_CA_FILE === undefined ? { followCa: (bundle) => node.followCa(bundle) } : {}),
-    identity,
-    clientCertificate,
-    isOfServers,
+    ...joined,
     server: {
       ...renewed.current(),
       onRenewed: (listener) => {

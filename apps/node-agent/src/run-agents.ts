@@ -83,7 +83,7 @@ export async function runAgents(
 /** @throws SettingsError */
 function sharedConfig(
   settings: AgentSettings,
-  { host: { nodeIp }, nodeNames, hasRealPods, clientCertificate, isOfServers = false }: NodesDependencies,
+  { host: { nodeIp }, nodeNames, hasRealPods, clientCertificate, gateways, isOfServers = false }: NodesDependencies,
 ): Omit<NodeAgentConfig, 'nodeName'> {
   if (nodeNames.length > 1 && settings.LISTEN_ADDRESS.port !== 0) {
     throw new SettingsError([
@@ -108,5 +108,6 @@ function sharedConfig(
     hostRoot: settings.HOST_ROOT,
     logBufferBytes: settings.LOGS_BUFFER * 2 ** 20,
     clientCertificate,
+    gateways,
   };
 }

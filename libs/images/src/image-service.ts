@@ -1,4 +1,5 @@
 /** The terms of CRI's image service, which all runtimes share. */
+import { type Readable } from 'node:stream';
 
 export interface ImageStatus {
   readonly id: string;
@@ -50,4 +51,18 @@ export interface ImageCredentials {
   /** An OAuth 2 refresh token for the registry's token server. Takes precedence over the password. */
   readonly identityToken?: string;
   readonly serverAddress?: string;
+}
+
+export interface SizedStream {
+  readonly size: number;
+  readonly content: Readable;
+}
+
+/** An image whose layers are read on demand. */
+export interface ImageContent {
+  readonly config: Buffer;
+  /** The digests of the uncompressed layers, as the configuration lists them. */
+  readonly layers: readonly string[];
+  /** The content may be compressed, and is not verified. The caller reads or destroys it. */
+  openLayer(digest: string): Promise<SizedStream>;
 }

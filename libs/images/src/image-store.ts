@@ -5,6 +5,7 @@ import {
   defaultGarbagePolicy,
   type DiskUsage,
   type ImageCollection,
+  type ImageContent,
   type ImageCredentials,
   type ImageStatus,
 } from './image-service';
@@ -133,6 +134,11 @@ export class ImageStore {
    */
   import(archive: Readable, options: ImportOptions = {}): Promise<string> {
     return this.importer.import(archive, options);
+  }
+
+  /** Adds an image under a normalized name. Rejects with the errors of `image`, too. */
+  add(name: string, image: ImageContent): Promise<void> {
+    return this.importer.add(name, image);
   }
 
   /** Finds an image by tag, digest or ID. Undefined if it does not exist or the name is invalid. */

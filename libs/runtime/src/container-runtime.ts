@@ -1,5 +1,11 @@
 import { type Readable, type Writable } from 'node:stream';
-import { type GarbagePolicy, type ImageCollection, type ImageCredentials, type ImageStatus } from '#images';
+import {
+  type GarbagePolicy,
+  type ImageCollection,
+  type ImageCredentials,
+  type ImageStatus,
+  type ImageContent,
+} from '#images';
 import { type PodIdentity, type PodStats, type ResourceStats } from './stats/pod-stats';
 
 export { RuntimeError, type RuntimeErrorCode } from '#process/host';
@@ -346,6 +352,8 @@ export interface ContainerRuntime {
   listImages(): Promise<readonly ImageStatus[]>;
   /** @returns the image's id */
   pullImage(image: string, credentials?: ImageCredentials): Promise<string>;
+  /** Adds an image that no registry has, and verifies its layers. Absent if images are simulated. */
+  addImage?(name: string, image: ImageContent): Promise<void>;
   removeImage(image: string): Promise<void>;
   /**
    * Removes unused images, the least recently used first, if disk usage exceeds the policy's high threshold. Undefined: others

@@ -4,11 +4,12 @@ import { maxPathLength, type TarHeader } from '#images/tar';
 export const storeEntry = 'store.db';
 export const imagesEntry = 'images.json';
 
-const ownDirectories = /^(pki|layers|registry(\/blobs(\/\w+)?)?|nodes(\/[^/]+(\/(local-volumes|volume-records))?)?)$/;
+const ownDirectories =
+  /^(pki|layers|uploads|registry(\/blobs(\/\w+)?)?|nodes(\/[^/]+(\/(local-volumes|volume-records))?)?)$/;
 const ownFiles =
   /^(store\.db|images\.json|pki\/[^/]+|registry\/(manifests\.json|blobs\/\w+\/\w+)|nodes\/[^/]+\/(volume-records\/[^/]+|report\.json))$/;
-/** A volume or a layer. What is in it comes from containers, and may be of any type. */
-const tree = /^(nodes\/[^/]+\/local-volumes|layers)\/[^/]+/;
+/** A volume, a layer, or the uploaded images of a namespace. What is in it comes from containers, and may be of any type. */
+const tree = /^(nodes\/[^/]+\/local-volumes|layers|uploads)\/[^/]+/;
 
 export class LayoutError extends Error {
   override readonly name = 'LayoutError';

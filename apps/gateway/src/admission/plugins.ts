@@ -36,6 +36,7 @@ import { resourceQuotaAdmission } from './built-in/resource-quota/resource-quota
 import { runtimeClassAdmission } from './built-in/runtime-class';
 import { serviceAccountAdmission } from './built-in/service-account';
 import { taintNodesByCondition } from './built-in/taint-nodes-by-condition';
+import { uploadedImageAdmission } from './built-in/uploaded-images';
 import type * as dynamic from './dynamic';
 
 const latest = parseListOptions(new URLSearchParams(), false);
@@ -120,6 +121,8 @@ export class AdmissionPlugins extends AdmissionChain {
       podResizeAdmission(lookUp(resources.nodes)),
       escalationCheck(rbac),
       ...dynamicAdmission(table, webhooks, authorizer),
+      // After the webhooks, which may add containers.
+      ...(config.uploads === undefined ? [] : [uploadedImageAdmission(table, reader)]),
       resourceQuotaAdmission(
         quotaSource,
         () => ({ nowMs: clock.now(), extendedResourceOf }),

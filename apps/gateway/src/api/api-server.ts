@@ -1,4 +1,4 @@
-import { Inject, Injectable } from '@nestjs/common';
+import { Inject, Injectable, Optional } from '@nestjs/common';
 import { type ResourceDefinition } from '#api';
 import { ApiError, type JsonValue, genericServerResponse, notFound } from '#machinery';
 import { type Attributes, attributesOf, type Authorizer, AUTHORIZER } from '../auth/authz/attributes';
@@ -6,11 +6,14 @@ import { forbiddenBy } from '../auth/authz/forbidden';
 import { offerOf, representation } from '../core/request/accept';
 import { type ApiRequest } from '../core/request/api-request';
 import { type ApiResult, textResult } from '../core/request/api-result';
+import { isImageTransfer } from '../core/request/long-running';
 import { type RequestAudit } from '../core/request/request-audit';
 import { infoOf, type RequestInfo } from '../core/request/request-info';
 import { ResourceTable } from '../core/resources/resource-table';
 import { type ServedResource } from '../core/resources/served-resource';
+import { UPLOADS } from '../core/tokens';
 import { Aggregator } from '../extensions/aggregation/aggregator';
+import type { UploadsHandler } from '../extensions/uploads/uploads-handler';
 import { PathHandler } from './non-resource/path-handler';
 import { ResourceHandlers, methodNotAllowed } from './resource-handlers';
 import { type SubresourceHandler } from './subresource-handler';
@@ -33,6 +36,7 @@ export class ApiServer {
     private readonly subresources: Subresources,
     private readonly paths: PathHandler,
     private readonly aggregator: Aggregator,
+    @Optional() @Inject(UPLOADS) private readonly uploads?: UploadsHandler,
   ) {}
 
   /** Rejects with `ApiError` unless the request succeeds. */
@@ -44,6 +48,7 @@ export class ApiServer {
     if (!info.isResourceRequest) return this.paths.handle(request);
     const resource = this.table.find(info.group, info.version, info.resource);
     if (resource === undefined) {
+      if (this.uploads !== undefined && isImageTransfer(info)) return this.uploads.handle(request, info);
       if (info.resource === '' || !this.table.hasGroupVersion(info.group, info.version)) {
         return this.paths.handle(request);
       }

@@ -11,3 +11,5 @@ export const CLIENT = Symbol('ObjectClient');
 export const LOOPBACK = Symbol('loopback bus');
 /** Elects the gateway that publishes events. */
 export const ELECTOR = Symbol('LeaderElector');
+/** `UploadsHandler`. Absent if the gateway takes no uploads. */
+export const UPLOADS = Symbol('uploads');

@@ -1,6 +1,7 @@
 import { spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, open, rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
+import { mkdtemp, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { tryProgram } from '#process/host';
@@ -46,7 +47,8 @@ export async function withArchive(builder: Builder, name: string, use: (file: st
   const file = join(directory, 'image.tar');
   // Ctrl-C ends the builder, whose failure then removes the file.
   const wait = (): void => undefined;
-  process.on('SIGINT', wait);
+  const clean = (): void => rmSync(directory, { recursive: true, force: true });
+  process.on('SIGINT', wait).once('exit', clean);
   try {
     if (builder === 'buildah')
       await run(builder, ['push', '--quiet', name, `docker-archive:${file}:${name}`], 'inherit');
@@ -57,8 +59,8 @@ export async function withArchive(builder: Builder, name: string, use: (file: st
     }
     await use(file);
   } finally {
-    process.off('SIGINT', wait);
-    await rm(directory, { recursive: true, force: true });
+    process.off('SIGINT', wait).off('exit', clean);
+    clean();
   }
 }
 

@@ -4,11 +4,11 @@ import { normalizeImage } from '#images';
 import { UserError } from '#terminal';
 import { build, type Builder } from './builder';
 import { isEngine, runtimeOf, withEngine } from './cluster-images';
-import { builderFor, copyImage } from './image';
+import { builderFor, checkedName, copyImage, remoteImagesOf, uploadImage } from './image';
+import { type ImageOptions } from './image-options';
 import { restartWorkloads } from './restart-workloads';
 
-export interface BuildOptions {
-  readonly dataDir: string;
+export interface BuildOptions extends ImageOptions {
   readonly builder?: Builder;
   readonly tag?: readonly string[];
   readonly restart: boolean;
@@ -19,6 +19,21 @@ export interface BuildOptions {
 /** Builds an image with Docker, Podman or buildah, brings it to the cluster's runtime, and restarts the workloads that use it. */
 export async function buildImage(context: string, options: BuildOptions): Promise<void> {
   const names = (options.tag ?? [nameOfDirectory(context)]).map(checkedName);
+  const args = [...names.map((name) => `--tag=${name}`), ...options.builderFlags, '--', context];
+  const remote = await remoteImagesOf(options);
+  if (remote === undefined) return buildForThisMachine(names, args, options);
+  await remote.checkUpload(names);
+  const builder = await builderFor({}, options);
+  await build(builder, args);
+  await uploadImage(builder, names[0] ?? '', names, remote);
+  if (options.restart) await restart(options, names, remote.namespace);
+}
+
+async function buildForThisMachine(
+  names: readonly string[],
+  args: readonly string[],
+  { context: _, ...options }: BuildOptions,
+): Promise<void> {
   const directory = dataDirectory(options.dataDir);
   const target = { directory, runtime: await runtimeOf(directory) };
   const isReady = async (): Promise<boolean> => (await ask(directory.socket, 'report'))?.phase === 'ready';
@@ -27,7 +42,7 @@ export async function buildImage(context: string, options: BuildOptions): Promis
     asAdministrator(options, (client) => client.raw({ method: 'GET', path: '/version' })).catch(() => undefined);
   const builder = await builderFor(target, options);
   await Promise.all([
-    build(builder, [...names.map((name) => `--tag=${name}`), ...options.builderFlags, '--', context]),
+    build(builder, args),
     // Loads the engine's client meanwhile. If the engine is down, the copy reports it.
     isEngine(target.runtime) && withEngine(directory, (engine) => engine.status(names[0] ?? '')).catch(() => undefined),
   ]);
@@ -39,7 +54,13 @@ export async function buildImage(context: string, options: BuildOptions): Promis
   if (target.runtime !== 'fake') for (const name of names) await copyImage(builder, name, target);
   if (!options.restart) return;
   if (!(await isReady())) return console.log('The cluster is not running, so no workload was restarted');
-  const { lines, failures } = await asAdministrator(options, (client) => restartWorkloads(client, names, Date.now()));
+  await restart(options, names);
+}
+
+async function restart(options: ImageOptions, names: readonly string[], namespace?: string): Promise<void> {
+  const { lines, failures } = await asAdministrator(options, (client) =>
+    restartWorkloads(client, names, Date.now(), namespace),
+  );
   if (lines.length + failures.length === 0) console.log('No workload uses it yet');
   for (const line of lines) console.log(line);
   if (failures.length > 0) throw new UserError(failures.join('\n'));
@@ -50,12 +71,4 @@ function nameOfDirectory(context: string): string {
   if (context.includes('://') || normalizeImage(name) === undefined)
     throw new UserError(`${context} gives the image no name; choose one with -t`);
   return name;
-}
-
-/** With its registry, because Podman and buildah would add `localhost/` where pods expect `docker.io/`. */
-function checkedName(name: string): string {
-  const normalized = normalizeImage(name);
-  if (normalized === undefined || /@|^sha256:/.test(normalized))
-    throw new UserError(`${name} is not a valid name for an image; use lower case, like app or team/app:v1`);
-  return normalized;
 }

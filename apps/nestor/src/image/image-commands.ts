@@ -3,6 +3,7 @@ import { dataDirectory, hasNamespace } from '#cluster';
 import { dataDir, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { type BuildOptions } from './image-build';
+import { usesUploads } from './image-options';
 
 /** Flags that Docker, Podman and buildah have in common. */
 const builderFlags = {
@@ -23,14 +24,15 @@ const builderOption = (): Option =>
 export function addImageCommands(image: Command): void {
   image.addHelpText(
     'after',
-    "\nThese commands act on the cluster's runtime: its engine, or else the images of the native runtime.\n\n" +
-      'Examples:\n  nestor image build -t app .\n  nestor image pull registry.example/team/app:v1\n  nestor image load app:v1\n' +
+    "\nThese commands act on the cluster's runtime: its engine, or else the images of the native runtime.\n" +
+      'With the context of a cluster of servers, they act on the images that are uploaded to one namespace.\n\n' +
+      'Examples:\n  nestor image build -t app .\n  nestor image build -t app . --context prod\n  nestor image pull registry.example/team/app:v1\n  nestor image load app:v1\n' +
       '  nestor image import rootfs.tar.gz mine:1\n  nestor image prune --all',
   );
   // Files in images belong to subordinate user IDs, which are mapped only inside the user namespace.
   image.hook('preAction', async (_, command) => {
     // These run a builder first, and enter the namespace themselves.
-    if (['build', 'load'].includes(command.name())) return;
+    if (['build', 'load'].includes(command.name()) || usesUploads(command.opts())) return;
     const directory = dataDirectory(command.opts<{ dataDir: string }>().dataDir);
     if (hasNamespace(directory)) await (await import('../../../local/index.js')).rerunInNamespace(directory);
   });
@@ -81,6 +83,11 @@ export function addImageCommands(image: Command): void {
     .addOption(dataDir())
     .option('--all', 'also remove tagged images that no container uses, except pinned ones', false)
     .action(lazyCommand(async () => (await import('./image.js')).pruneImages));
+  for (const command of image.commands.filter((one) => one.name() !== 'pull')) {
+    command
+      .option('--kubeconfig <file>', 'kubeconfig of a cluster of servers')
+      .option('-n, --namespace <name>', "namespace of uploaded images (default: the context's)");
+  }
 }
 
 function addBuildCommand(image: Command): void {

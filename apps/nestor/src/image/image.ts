@@ -12,6 +12,7 @@ import {
   type Pruned,
   type RegistryConfig,
 } from '#images';
+import { taggedName } from '#images/pins';
 import { errorMessage } from '#machinery';
 import { RuntimeError } from '#runtime';
 import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
@@ -26,10 +27,8 @@ import {
   withEngine,
   withStore,
 } from './cluster-images';
-
-interface ImageOptions {
-  readonly dataDir: string;
-}
+import { type ImageOptions, usesUploads } from './image-options';
+import type { RemoteImages } from './remote-images';
 
 export interface PullOptions extends ImageOptions {
   readonly username?: string;
@@ -82,29 +81,68 @@ export async function loadImages(
   sources: readonly string[],
   options: ImageOptions & { readonly builder?: Builder },
 ): Promise<void> {
-  const target = await targetOf(options);
+  const target = (await remoteImagesOf(options)) ?? (await targetOf(options));
   for (const source of sources.length === 0 ? ['-'] : sources) {
     const isFile =
       statSync(source, { throwIfNoEntry: false })?.isDirectory() === false ||
       normalizeImage(source) === undefined ||
       /\.(tar|t?gz|zst)$/.test(source);
-    await (isFile ? loadArchive(source, target) : copyImage(await builderFor(target, options), source, target));
+    if ('runtime' in target)
+      await (isFile ? loadArchive(source, target) : copyImage(await builderFor(target, options), source, target));
+    else if (isFile) await target.load(await open(source));
+    else await uploadImage(await builderFor({}, options), source, [checkedName(source)], target);
   }
 }
 
+/** Undefined if the command acts on this machine's runtime. */
+export async function remoteImagesOf(options: ImageOptions): Promise<RemoteImages | undefined> {
+  return usesUploads(options) ? (await import('./remote-images.js')).RemoteImages.open(options) : undefined;
+}
+
+/** Uploads the builder's image `source` under the given names. */
+export async function uploadImage(
+  builder: Builder,
+  source: string,
+  names: readonly string[],
+  remote: RemoteImages,
+): Promise<void> {
+  await requireImage(builder, source);
+  await withArchive(builder, withTag(source), async (file) => remote.load(await open(file), names));
+}
+
+/** With its registry, because Podman and buildah would add `localhost/` where pods expect `docker.io/`. */
+export function checkedName(name: string): string {
+  const normalized = taggedName(name);
+  if (normalized === undefined)
+    throw new UserError(`${name} is not a valid name for an image; use lower case, like app or team/app:v1`);
+  return normalized;
+}
+
+/** @returns its ID */
+async function requireImage(builder: Builder, name: string): Promise<string> {
+  const id = await imageIdIn(builder, name);
+  if (id === undefined) throw new UserError(`${name} is neither a file nor an image of ${builder}`);
+  return id;
+}
+
+/** Without a tag, `docker save` would take all tags. */
+function withTag(name: string): string {
+  return /(:[^/]+|^[0-9a-f]{12,64})$/.test(name) ? name : `${name}:latest`;
+}
+
 /** The builder that the user has chosen, or the first that works. The cluster's own engine comes first. */
-export function builderFor({ runtime }: Target, { builder }: { readonly builder?: Builder }): Promise<Builder> {
+export function builderFor(
+  { runtime }: Partial<Target>,
+  { builder }: { readonly builder?: Builder },
+): Promise<Builder> {
   const preferred = runtime === 'podman' ? ['podman' as const] : [];
   return findBuilder(builder === undefined ? [...new Set([...preferred, ...builders])] : [builder]);
 }
 
 /** Copies an image of the builder to the cluster's runtime, unless that is the same engine. */
 export async function copyImage(builder: Builder, name: string, target: Target): Promise<void> {
-  const id = await imageIdIn(builder, name);
-  if (id === undefined) throw new UserError(`${name} is neither a file nor an image of ${builder}`);
-  // Without a tag, `docker save` would take all tags.
-  const tagged = /(:[^/]+|^[0-9a-f]{12,64})$/.test(name) ? name : `${name}:latest`;
-  const copy = (): Promise<void> => withArchive(builder, tagged, (file) => loadArchive(file, target));
+  const id = await requireImage(builder, name);
+  const copy = (): Promise<void> => withArchive(builder, withTag(name), (file) => loadArchive(file, target));
   if (!isEngine(target.runtime)) return copy();
   await withEngine(target.directory, async (engine) => {
     if ((await engine.status(name))?.id !== id) return copy();
@@ -137,6 +175,11 @@ async function loadArchive(file: string, { directory, runtime }: Target): Promis
 
 /** Creates an image from an archive of a root file system, like `docker import`. */
 export async function importImage(file: string, reference: string | undefined, options: ImageOptions): Promise<void> {
+  const remote = await remoteImagesOf(options);
+  if (remote !== undefined) {
+    if (reference === undefined) throw new UserError('an uploaded image needs a name: nestor image import FILE NAME');
+    return remote.import(await open(file), checkedName(reference));
+  }
   const { directory, runtime } = await targetOf(options);
   const archive = await open(file);
   if (isEngine(runtime)) return console.log(await withEngine(directory, (engine) => engine.import(archive, reference)));
@@ -147,6 +190,8 @@ export async function importImage(file: string, reference: string | undefined, o
 
 /** Prints the images, like `crictl images`. */
 export async function listImages(options: ImageOptions & OutputOptions): Promise<void> {
+  const remote = await remoteImagesOf(options);
+  if (remote !== undefined) return remote.list(options);
   const { directory, runtime } = await targetOf(options);
   if (isEngine(runtime)) return printImages(await withEngine(directory, (engine) => engine.list()), options);
   await withStore(directory, async (store) => printImages(await store.list(), options));
@@ -154,6 +199,8 @@ export async function listImages(options: ImageOptions & OutputOptions): Promise
 
 /** Removes tags, and each image whose last tag is removed. */
 export async function removeImages(images: readonly string[], options: ImageOptions): Promise<void> {
+  const remote = await remoteImagesOf(options);
+  if (remote !== undefined) return remote.remove(images);
   const { directory, runtime } = await targetOf(options);
   const absent = (image: string): Error => new UserError(`there is no image ${image}`);
   if (isEngine(runtime)) {
@@ -176,6 +223,8 @@ export async function removeImages(images: readonly string[], options: ImageOpti
 
 /** Removes untagged images, and with `all` every image that no container uses. */
 export async function pruneImages(options: ImageOptions & { readonly all: boolean }): Promise<void> {
+  const remote = await remoteImagesOf(options);
+  if (remote !== undefined) return remote.prune(options.all);
   const { directory, runtime } = await targetOf(options);
   if (isEngine(runtime)) {
     throw new UserError(

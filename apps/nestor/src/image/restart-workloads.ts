@@ -1,6 +1,6 @@
 import { type PodSpec, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { normalizeImage } from '#images';
+import { imageNamesOf } from '#images/pins';
 import { type DeepReadonly, errorMessage, ignoring, type KubernetesObject } from '#machinery';
 
 /** What Deployments, StatefulSets and DaemonSets have in common. */
@@ -20,24 +20,27 @@ export interface Restarts {
 }
 
 /**
- * Restarts the Deployments, StatefulSets and DaemonSets of all namespaces that use one of the images, as `kubectl rollout restart`
+ * Restarts the Deployments, StatefulSets and DaemonSets that use one of the images, as `kubectl rollout restart`
  * does. Does not wait for their new pods.
  * @param images normalized names
+ * @param scope a namespace; default: all
  */
 export async function restartWorkloads(
   client: ObjectClient,
   images: readonly string[],
   now: number,
+  scope?: string,
 ): Promise<Restarts> {
   const lines: string[] = [];
   const failures: string[] = [];
   const isAffected = (spec: DeepReadonly<PodSpec> | undefined): boolean =>
-    imagesOf(spec).some((image) => images.includes(normalizeImage(image) ?? ''));
+    imageNamesOf(spec).some((image) => images.includes(image));
   // With milliseconds, because two builds may end within a second.
   const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(now).toISOString() };
   const kinds = [resources.deployments, resources.statefulSets, resources.daemonSets] as readonly Resource<Workload>[];
   for (const kind of kinds) {
-    for (const { metadata: { namespace = '', name = '' } = {}, spec } of (await client.list(kind)).items) {
+    for (const { metadata: { namespace = '', name = '' } = {}, spec } of (await client.list(kind, { namespace: scope }))
+      .items) {
       if (!isAffected(spec?.template?.spec)) continue;
       const shown = `${kind.kind.toLowerCase()}/${name} in ${namespace}`;
       try {
@@ -56,16 +59,10 @@ export async function restartWorkloads(
       else lines.push(`Restarted ${shown}`);
     }
   }
-  const running = await client.list(resources.pods, { fieldSelector: 'status.phase=Running' });
+  const running = await client.list(resources.pods, { namespace: scope, fieldSelector: 'status.phase=Running' });
   for (const { metadata, spec } of running.items) {
     if (isAffected(spec) && !metadata?.ownerReferences?.length)
       lines.push(`Not restarted: pod/${metadata?.name} in ${metadata?.namespace} has no controller; create it again`);
   }
   return { lines, failures };
-}
-
-function imagesOf(spec: DeepReadonly<PodSpec> | undefined): string[] {
-  const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  const volumes = spec?.volumes ?? [];
-  return [...containers.map(({ image }) => image ?? ''), ...volumes.map(({ image }) => image?.reference ?? '')];
 }

@@ -14,7 +14,9 @@ import {
   someOf,
   storedVolumes,
   pathsIn,
+  readCredentials,
 } from '#cluster';
+import { UploadsClient } from '#images/uploads';
 import { errorMessage } from '#machinery';
 import { runProgram } from '#process/host';
 import { UserError, withInterruption } from '#terminal';
@@ -116,6 +118,10 @@ async function resign(
     );
   await members.checkRemoval(own);
   if (!force) {
+    if (existsSync(directory.uploads)) {
+      console.log('  checking that another server has the uploaded images');
+      await new UploadsClient(await readCredentials({ dataDir: directory.root }), '', signal).handOver();
+    }
     await asAdministrator({ dataDir: directory.root }, async (client) => {
       if (!deleteVolumes) await checkPoolCanMove(client, directory, self.name);
       console.log('  evicting pods');

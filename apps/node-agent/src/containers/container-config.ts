@@ -1,4 +1,3 @@
-import { type ImageStatus } from '#images';
 import { withFields } from '#machinery';
 import { type HostPort, hostPortsOf } from '#pods';
 import {
@@ -16,6 +15,7 @@ import { type ContainerSpec, findContainer, type PodObject } from '../pod-model/
 import { roundAnnotation } from '../pod-model/restart-policy';
 import { containerResources } from './resources';
 import { containerSecurity } from './security';
+import { type EnsuredImage } from '../images/image-manager';
 
 export interface SandboxInput {
   readonly attempt: number;
@@ -69,7 +69,7 @@ export interface ContainerInput {
   readonly attempt: number;
   /** The number of RestartAllContainers restarts so far, if the pod has such a rule. */
   readonly round?: number;
-  readonly image: ImageStatus;
+  readonly image: EnsuredImage;
   readonly env: ContainerConfig['env'];
   readonly mounts: readonly Mount[];
   readonly devices: ContainerConfig['devices'];
@@ -86,7 +86,7 @@ export function containerConfigOf(pod: PodObject, container: ContainerSpec, inpu
   return {
     name: container.name,
     attempt: input.attempt,
-    image: container.image ?? input.image.id,
+    image: input.image.name ?? container.image ?? input.image.id,
     command: expanded(container.command),
     args: expanded(container.args),
     ...(container.workingDir === undefined || container.workingDir === '' ? {} : { workingDir: container.workingDir }),

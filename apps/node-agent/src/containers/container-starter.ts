@@ -1,10 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Secret } from '#api';
 import { type EventRecorder } from '#controller';
-import { type ImageCredentials, type ImageStatus } from '#images';
+import { type ImageCredentials } from '#images';
 import { type DeepReadonly, errorMessage, goQuote, unlessAborted } from '#machinery';
 import { type ContainerRuntime, RuntimeError, type SandboxConfig } from '#runtime';
-import { ImageManager, type ImageRequest } from '../images/image-manager';
+import { type EnsuredImage, ImageManager, type ImageRequest } from '../images/image-manager';
 import { credentialsFor } from '../images/pull-secrets';
 import { ObjectReader } from '../node/object-reader';
 import { ContainerError } from '../pod-model/errors';
@@ -102,7 +102,7 @@ export class ContainerStarter {
     }
   }
 
-  private async imageOf(request: StartRequest): Promise<ImageStatus> {
+  private async imageOf(request: StartRequest): Promise<EnsuredImage> {
     const { pod, container } = request;
     const event = this.eventsOf(request);
     try {
@@ -115,7 +115,7 @@ export class ContainerStarter {
 
   private ensureImage(pod: PodObject, image: string, policy: string | undefined, event: ImageRequest['event']) {
     return this.images.ensure({
-      podUid: uidOf(pod),
+      pod,
       image,
       policy,
       credentials: () => this.credentials(pod, image),

@@ -27,7 +27,7 @@ function start(
 }
 
 const request = (...users: string[]): Parameters<ImageManager['ensure']>[0] => ({
-  podUid: 'uid',
+  pod: { metadata: { uid: 'uid' } },
   image: 'r.io/app:1',
   credentials: async () => users.map((username): ImageCredentials => ({ username, password: 'x' })),
   event: () => undefined,

@@ -1,16 +1,24 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type ImageCredentials, type ImageLogins, type ImageStatus } from '#images';
+import { isForeignUpload } from '#images/pins';
 import { type Clock, errorMessage, formatDuration, getOrCreate, goQuote } from '#machinery';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { type NodeConfig } from '../config';
 import { BackOff } from '../pod-model/back-off';
 import { ContainerError } from '../pod-model/errors';
+import { type PodObject, uidOf } from '../pod-model/pod-containers';
 import { CLOCK, CONFIG, IMAGE_LOGINS, RUNTIME } from '../tokens';
 import { defaultPullPolicy, normalizeImage } from './image-name';
 import { isBuiltIn, isLocalDespite, isNeverPulled } from './local-images';
+import { type Upload, UploadedImages } from './uploaded-images';
+
+export interface EnsuredImage extends ImageStatus {
+  /** Its name in the runtime, if that is not the name in the pod. */
+  readonly name?: string;
+}
 
 export interface ImageRequest {
-  readonly podUid: string;
+  readonly pod: PodObject;
   readonly image: string;
   readonly policy?: string;
   /** The pod's pull secrets. Called only when the image has to be pulled. */
@@ -33,24 +41,32 @@ export class ImageManager {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(IMAGE_LOGINS) private readonly logins: ImageLogins,
     @Inject(CONFIG) private readonly config: Pick<NodeConfig, 'prefersLocalImages'>,
+    private readonly uploads?: UploadedImages,
   ) {}
 
   /** Resolves to the image; rejects with `ContainerError`. */
-  async ensure(request: ImageRequest): Promise<ImageStatus> {
-    const image = normalizeImage(request.image);
+  async ensure(request: ImageRequest): Promise<EnsuredImage> {
+    return this.ensureVersion(request, this.uploads?.pinned(request.pod, request.image));
+  }
+
+  private async ensureVersion(request: ImageRequest, upload: Upload | undefined): Promise<EnsuredImage> {
+    const image = upload?.name ?? normalizeImage(request.image);
     if (image === undefined) {
       const message = `Failed to apply default image tag ${goQuote(request.image)}: couldn't parse image name ${goQuote(request.image)}: invalid reference format`;
       request.event('Warning', 'InspectFailed', message);
       throw new ContainerError('InvalidImageName', message);
     }
-    const policy = request.policy ?? defaultPullPolicy(request.image);
-    const present = await this.runtime.imageStatus(image);
+    // A version never changes. `Never` only rules out registries, so that manifests for loaded images work unchanged.
+    const policy = upload === undefined ? (request.policy ?? defaultPullPolicy(request.image)) : 'IfNotPresent';
+    const present = await this.statusOf(request, image, upload);
     const shown = goQuote(request.image);
     if (present !== undefined && policy !== 'Always') {
       const message = `Container image ${shown} already present on machine and can be accessed by the pod`;
       request.event('Normal', 'Pulled', message);
       return present;
     }
+    const current = upload === undefined ? await this.uploads?.current(request.pod, request.image) : undefined;
+    if (current !== undefined) return this.ensureVersion(request, current);
     if (policy === 'Never' && this.runtime.hasSimulatedImages !== true) {
       const message = `Container image ${shown} is not present with pull policy of Never`;
       request.event('Warning', 'ErrImageNeverPull', message);
@@ -58,7 +74,7 @@ export class ImageManager {
     }
     const local = this.config.prefersLocalImages && !this.runtime.hasSimulatedImages ? present : undefined;
     if (local !== undefined && isNeverPulled(image, local)) return useLocal(request, local);
-    return this.pull(request, image, local);
+    return this.pull(request, image, local, upload);
   }
 
   /** When the next pull of the pod's image may start; undefined if it may start now. */
@@ -71,10 +87,26 @@ export class ImageManager {
     for (const key of this.lastErrors.keys()) if (key.startsWith(`${podUid}_`)) this.lastErrors.delete(key);
   }
 
+  private async statusOf(
+    { pod }: ImageRequest,
+    image: string,
+    upload: Upload | undefined,
+  ): Promise<EnsuredImage | undefined> {
+    const status = await this.runtime.imageStatus(image);
+    if (status === undefined) return undefined;
+    if (upload !== undefined) return { ...status, name: upload.name };
+    return isForeignUpload(status, pod.metadata?.namespace ?? '') ? undefined : status;
+  }
+
   /** @param local the image on the node, if it may stand in for one that no registry has */
-  private async pull(request: ImageRequest, image: string, local: ImageStatus | undefined): Promise<ImageStatus> {
-    const { podUid, event } = request;
-    const key = `${podUid}_${request.image}`;
+  private async pull(
+    request: ImageRequest,
+    image: string,
+    local: ImageStatus | undefined,
+    upload: Upload | undefined,
+  ): Promise<EnsuredImage> {
+    const { pod, event } = request;
+    const key = `${uidOf(pod)}_${request.image}`;
     const shown = goQuote(request.image);
     if (this.backOff.blockedUntilSinceUpdate(key, this.clock.now()) !== undefined) {
       event('Normal', 'BackOff', `Back-off pulling image ${shown}`);
@@ -87,7 +119,7 @@ export class ImageManager {
     event('Normal', 'Pulling', `Pulling image ${shown}`);
     const startedAt = this.clock.monotonic();
     try {
-      await this.pullWithAny(image, await this.credentialsFor(request));
+      await (upload?.fetch() ?? this.pullWithAny(image, await this.credentialsFor(request)));
     } catch (error) {
       if (local !== undefined && isLocalDespite(error, image)) return useLocal(request, local);
       const cause = errorMessage(error);
@@ -102,7 +134,8 @@ export class ImageManager {
       this.lastErrors.set(key, `${reason}: ${message}`);
       throw new ContainerError(reason, message);
     }
-    const status = await this.runtime.imageStatus(image);
+    // A registry may serve the same image as another namespace has uploaded.
+    const status = await (isBuiltIn(image) ? this.statusOf(request, image, upload) : this.runtime.imageStatus(image));
     if (status === undefined)
       throw new ContainerError('ImageInspectError', `Failed to inspect image ${shown}: it is gone`);
     const took = formatDuration(Math.round(this.clock.monotonic() - startedAt));

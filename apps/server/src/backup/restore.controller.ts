@@ -1,7 +1,6 @@
-import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Body, Controller, Inject } from '@nestjs/common';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing, roomIn } from '#process/host';
 import { Operation } from '../api/operation';
 import { type Receiver, receiveVolumes, transfers } from './restored-volumes';
 import { listVolumes } from './volume-source';
@@ -9,19 +8,11 @@ import { listVolumes } from './volume-source';
 /** Token of a function that returns this machine's `Receiver`, with its current certificate. */
 export const RECEIVER = Symbol('Receiver');
 
-/** The node agent evicts pods when less of the disk is free. */
-const MIN_FREE_SHARE = 0.1;
-
 export interface DiskReport {
   /** The volumes whose directories exist. */
   readonly volumes: readonly string[];
   /** The bytes that restored volumes may take. */
   readonly room: number;
-}
-
-export async function roomIn(directory: string): Promise<number> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return Math.max(0, bavail - blocks * MIN_FREE_SHARE) * bsize;
 }
 
 /** Lets a server or a worker take volumes from the server that restores a part of a backup. */

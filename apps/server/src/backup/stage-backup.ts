@@ -1,7 +1,7 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathsIn, peerUrl, type ServerAddress, type ServerDirectory, volumeFolders } from '#cluster';
-import { readOptional, removeDirectory, runProgram } from '#process/host';
+import { readOptional, removeDirectory, runProgram, exists } from '#process/host';
 import { type BackupManifest, type Manifest, revisionsPerMs, stagingOf, storeEntry, unpack } from '#snapshot';
 import { restoreSnapshot } from '#store';
 import { type BackupGaps } from './backup-catalog';
@@ -55,6 +55,7 @@ export async function installBackup(
     minRevision: Date.now() * revisionsPerMs,
   });
   await move('pki', directory.authority);
+  if (await exists(join(unpacked, 'uploads'))) await move('uploads', directory.uploads);
   for (const machine of machinesOf(backup)) {
     const folder = join('nodes', machine);
     await rm(join(unpacked, folder, reportFile), { force: true });

@@ -35,6 +35,7 @@ import { encrypt } from './encryption';
 import { type BackupLocation, type WriteChunk } from './location';
 import { locationOptionsOf, readKey, withLocation } from './open-location';
 import { gapsOf, packReport, readBackup, reportFile, type ServerReport } from './read-backup';
+import { packUploads } from './uploaded-images';
 import { streamFromCommand } from './volume-command';
 import { SILENCE_MS } from './worker-source';
 
@@ -99,7 +100,7 @@ export function storeBackups({ directory }: LocalServer): BackupLocation {
   return new DirectoryLocation(join(directory.server, 'store-backups'));
 }
 
-/** Writes a backup without the data of volumes to this server's disk. It pauses no pod, and runs no hook. @throws UserError */
+/** Writes a backup without uploaded images and the data of volumes to this server's disk. It pauses no pod, and runs no hook. @throws UserError */
 export function takeStoreBackup(server: LocalServer, request: BackupRequest): Promise<BackupSummary> {
   const { backupKeyFile, storeBackupRetention } = server.config.options;
   return withClusterLock(server, `store backup of ${server.self.name}`, async () => {
@@ -136,6 +137,7 @@ async function writeVerified(
   // Finds a wrong bucket or wrong credentials before any container is paused.
   await location.list();
   let bytes = 0;
+  const imageProblems: string[] = [];
   say(`Writing ${location.urlOf(name)}`);
   await location.write(name, (write) => {
     const counted: WriteChunk = (chunk) => {
@@ -143,7 +145,8 @@ async function writeVerified(
       bytes += chunk.length;
       return write(chunk);
     };
-    const produce = (target: WriteChunk): Promise<void> => writeArchive(server, createdAt, target, request);
+    const produce = (target: WriteChunk): Promise<void> =>
+      writeArchive(server, createdAt, target, request, imageProblems);
     return key === undefined ? produce(counted) : encrypt(key, counted, produce);
   });
   say('Reading it back');
@@ -158,6 +161,7 @@ async function writeVerified(
     );
     for (const [node, { notes }] of reports) for (const note of notes) say(`Note: ${node}: ${note}.`);
     const volumes = [...reports.values()].flatMap(({ saved }) => saved).length;
+    const gaps = gapsOf(backup, reports);
     const summary = {
       name,
       url: location.urlOf(name),
@@ -165,7 +169,8 @@ async function writeVerified(
       createdAt,
       bytes,
       volumes,
-      ...gapsOf(backup, reports),
+      ...gaps,
+      namespaceProblems: [...(gaps.namespaceProblems ?? []), ...imageProblems],
     };
     await writeSummary(location, summary);
     return summary;
@@ -183,6 +188,7 @@ async function writeArchive(
   createdAt: string,
   write: WriteChunk,
   { signal, skipsVolumes }: BackupRequest,
+  imageProblems: string[],
 ): Promise<void> {
   const { directory, self, cluster } = server;
   const { name: _, ...ranges } = cluster;
@@ -205,6 +211,7 @@ async function writeArchive(
   });
   await archive.add(packFile(storeEntry, ...store.splice(0)));
   await archive.add(packKeys(directory.authority));
+  if (!skipsVolumes) await archive.add(packUploads(directory, signal, (problem) => imageProblems.push(problem)));
   await archive.add([packDirectory('nodes')]);
   const volumesOf = ({ name }: ServerAddress): ClusterVolume[] => volumes.filter(({ node }) => node === name);
   for (const machine of [...servers, ...workers]) {

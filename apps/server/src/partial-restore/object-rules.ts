@@ -13,6 +13,7 @@ import { volumeAnnotations } from '#volumes';
 import { type SavedObject } from './backup-contents';
 
 export const CLAIMS = 'core/persistentvolumeclaims';
+export const UPLOADED_IMAGES = 'images.nestor.dev/uploadedimages';
 
 /** Whether the cluster creates the object by itself, or it describes only a moment. Such objects are left out without a message. */
 export function isDerived({ resource, object }: SavedObject): boolean {

@@ -3,7 +3,15 @@ import { type ObjectClient } from '#client';
 import { controllerOf, getOrCreate, ignoring, type KubernetesObject } from '#machinery';
 import { UserError } from '#terminal';
 import { type BackupContents, type SavedObject } from './backup-contents';
-import { CLAIMS, creationRank, isDerived, isPlaceholder, reasonToSkip, toManifest } from './object-rules';
+import {
+  CLAIMS,
+  creationRank,
+  isDerived,
+  isPlaceholder,
+  reasonToSkip,
+  toManifest,
+  UPLOADED_IMAGES,
+} from './object-rules';
 
 export interface ClaimName {
   readonly namespace: string;
@@ -61,7 +69,7 @@ export async function planObjects(
         ? 'it has been deleted since; --claim restores it'
         : reasonToSkip(saved, namespace !== saved.object.metadata?.namespace);
     if (note !== undefined) steps.push({ ...step, action: 'skip', note });
-    else if (objects === undefined)
+    else if (objects === undefined && saved.resource !== UPLOADED_IMAGES)
       steps.push({
         ...step,
         action: 'skip',

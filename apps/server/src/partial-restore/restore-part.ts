@@ -2,18 +2,19 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ObjectClient } from '#client';
 import { asAdministrator, toUserError } from '#cluster';
+import { type UploadedImage } from '#images/pins';
 import { errorMessage, groupBy } from '#machinery';
-import { removeDirectory } from '#process/host';
+import { removeDirectory, roomIn } from '#process/host';
 import { stagingOf, unpack } from '#snapshot';
 import { alignColumns, bytes, terminalText, UserError } from '#terminal';
 import { listClusterVolumes } from '../backup/cluster-volumes';
-import { roomIn } from '../backup/restore.controller';
+import { restoreUploads } from '../backup/uploaded-images';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { type BackupReader, readContents } from './backup-contents';
 import { ClaimRestorer, type ClaimStep, type Transfer } from './claims';
 import { Machines } from './machines';
-import { CLAIMS } from './object-rules';
+import { CLAIMS, UPLOADED_IMAGES } from './object-rules';
 import { describeObject, type Part, planObjects, type Step } from './plan';
 import { writeObjects } from './write-objects';
 
@@ -72,6 +73,9 @@ async function restore(server: LocalServer, client: ObjectClient, request: Resto
     if (request.dryRun) return { actions, problems };
 
     const trees = new Set(transfers.map(({ volume }) => volume.tree));
+    const images = steps.filter(({ saved, action }) => saved.resource === UPLOADED_IMAGES && action !== 'skip');
+    const imageTree = `uploads/${images[0]?.saved.object.metadata?.namespace}`;
+    if (images.length > 0) trees.add(imageTree);
     if (trees.size > 0)
       await read((archive) => unpack(archive, server.directory, (problem) => problems.push(problem), trees));
     advice = 'The restore is not complete. Run the command again to complete it.';
@@ -82,10 +86,14 @@ async function restore(server: LocalServer, client: ObjectClient, request: Resto
       if (step.transfer !== undefined)
         steps[index] = await claims.restore(step, step.transfer, join(unpacked, step.transfer.volume.tree), say);
     }
+    if (images.length > 0) {
+      const manifests = images.map(({ manifest }) => manifest as UploadedImage);
+      await restoreUploads(server.directory, join(unpacked, imageTree), manifests, request);
+    }
     problems.push(
       ...(await writeObjects(
         client,
-        steps.filter((step) => !isFirst(step)),
+        steps.filter((step) => !isFirst(step) && !images.includes(step)),
         signal,
       )),
     );

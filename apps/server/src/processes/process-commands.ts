@@ -104,6 +104,7 @@ function wiringOf(
       STORE_ENDPOINTS: servers.map((one) => storeUrl(one.address)).join(','),
       NATS_URL: `tls://${address}:${serverPorts.nats}`,
       SERVERS_FILE: directory.serversFile,
+      UPLOADS_DIR: directory.uploads,
     },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },

@@ -1,10 +1,11 @@
 import { Controller } from '@nestjs/common';
+import { readCopiesReport } from '#images/uploads';
 import { AlertsService } from '../alerts/alerts.service';
 import { Operation } from '../api/operation';
 import { BackupService } from '../backup/backup.service';
 import { StoreBackupService } from '../backup/store-backup.service';
 import { KeysService } from '../keys/keys.service';
-import { LocalServer } from '../machine/local-server';
+import { LocalServer, type StatusSection } from '../machine/local-server';
 import { OwnMembership } from '../membership/own-membership';
 import { OptionalServices } from '../processes/optional-services';
 import { serverStatus, type ServerStatus } from '../processes/server-status';
@@ -39,7 +40,18 @@ export class StatusController {
       keys,
       settings,
       alerts,
+      images: { status: () => this.imageStatus() },
     };
     return serverStatus(this.local, this.supervisor.status(), sources);
+  }
+
+  private async imageStatus(): Promise<StatusSection> {
+    const report = await readCopiesReport(this.local.directory.uploads);
+    return {
+      lines: report?.images ? [`uploaded images: ${report.images}`] : [],
+      problems: report?.problems ?? [],
+      nextStep:
+        'start the server that has the image, free disk space, or upload the image again with nestor image load',
+    };
   }
 }

@@ -26,6 +26,8 @@ export interface ServerDirectory extends DataDirectory {
   readonly logsMarker: string;
   /** Copies of the files that the `cluster.yaml` of the inviting server names. */
   readonly settingFiles: string;
+  /** The blobs of uploaded images. */
+  readonly uploads: string;
 }
 
 /** How the other servers know a server. Its node and its store member have the same name. */
@@ -74,6 +76,7 @@ export function serverDirectory(path: string): ServerDirectory {
     authority: join(server, 'pki', 'authority'),
     logs: join(server, 'logs'),
     logsMarker: join(server, 'collects-logs'),
+    uploads: join(server, 'uploads'),
     settingFiles: join(server, 'settings'),
   };
 }

@@ -1,19 +1,21 @@
 import fs from 'node:fs/promises';
-import { type Readable } from 'node:stream';
-import { type Clock, errorMessage } from '#machinery';
+import { join } from 'node:path';
+import { addAbortSignal, type Readable } from 'node:stream';
+import { type Clock, errorMessage, Semaphore } from '#machinery';
 import { RuntimeError } from '#process/host';
 import { type BlobStore } from '../content/blob-store';
 import { chainIds, digestOf } from '../content/digest';
 import { invalidImageName } from '../errors';
 import { type ImageAdder, type ImageProgress } from '../image-adder';
 import { parseConfig, type ParsedConfig } from '../image-config';
+import { type ImageContent } from '../image-service';
 import { type ChainLayer, type LayerStore } from '../layers/layer-store';
 import { diffIdOf } from '../layers/unpack';
 import { type ImageLimits } from '../options';
 import { formatReference, parseReference } from '../reference';
 import { type Platform } from '../registry/platform';
 import { archivedImages, configOf } from './image-archive';
-import { Spool, store } from './spool';
+import { Spool, type SpooledFile, store } from './spool';
 
 export interface ImportOptions {
   readonly reference?: string;
@@ -91,6 +93,31 @@ export class ArchiveImporter {
         await fs.rm(file, { force: true });
       }
     });
+  }
+
+  /** Adds an image under a normalized name. Reads only the layers that the store lacks, and verifies them. */
+  async add(name: string, image: ImageContent): Promise<void> {
+    const { blobs, layers, adder, signal } = this.dependencies;
+    const parsed = parseConfig(image.config);
+    const id = await blobs.write(image.config);
+    const directory = layers.newTemporary('add');
+    const downloads = new Semaphore(3);
+    let count = 0;
+    const download = async (diffId: string, aborted: AbortSignal): Promise<SpooledFile> => {
+      aborted.throwIfAborted();
+      const { content } = await image.openLayer(diffId);
+      return store(join(directory, `${count++}`), addAbortSignal(aborted, content)).finally(() => content.destroy());
+    };
+    const chain = localChain(parsed, []).map((layer): ChainLayer => ({
+      ...layer,
+      archive: (aborted) => downloads.run(() => download(layer.diffId, aborted)),
+    }));
+    try {
+      await fs.mkdir(directory, { mode: 0o700 });
+      await adder.add(chain, () => undefined, signal, { id, tags: [name], digests: [], blobs: [id], parsed });
+    } finally {
+      await fs.rm(directory, { recursive: true, force: true });
+    }
   }
 }
 

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
-import { type ImageCredentials, type ImageStatus } from '#images';
+import { type ImageCredentials, type ImageStatus, type ImageContent } from '#images';
 import { delay, errorMessage } from '#machinery';
 import { ignoreCodes } from '#process/host';
 import { execBounded } from '../bounded-exec';
@@ -51,6 +51,7 @@ import { PodNetwork } from './network';
 import { type NodeContainer, NodeContainerNetwork } from './node-container-network';
 import { OomScores } from './oom-score';
 import { podStatsOf } from './pod-stats';
+import { addImage } from './add-image';
 
 export interface DockerRuntimeOptions extends PodNetworkConfig, DockerImageVolumesOptions {
   /** Default: the socket in `DOCKER_HOST`, if that names one, else `/var/run/docker.sock`. */
@@ -313,6 +314,10 @@ export class DockerRuntime implements ContainerRuntime {
   }
 
   /** Images of `nestor.local/` are created on this machine instead. */
+  addImage(name: string, image: ImageContent): Promise<void> {
+    return addImage(this.engine, name, image);
+  }
+
   async pullImage(image: string, credentials?: ImageCredentials): Promise<string> {
     if (!isLocalImage(image)) return this.images.pull(image, credentials);
     await this.local.ensureAll();

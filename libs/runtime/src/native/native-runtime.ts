@@ -6,6 +6,7 @@ import {
   type ImageCredentials,
   type ImageStatus,
   type ImageStore,
+  type ImageContent,
 } from '#images';
 import { PeriodicTask, Semaphore } from '#machinery';
 import { execBounded } from '../bounded-exec';
@@ -300,6 +301,10 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   /** Images of `nestor.local/` are built on this machine and never pulled. */
+  async addImage(name: string, image: ImageContent): Promise<void> {
+    await (await this.images()).add(name, image);
+  }
+
   async pullImage(image: string, credentials?: ImageCredentials): Promise<string> {
     const images = await this.images();
     if (!isLocalImage(image)) return images.pull(image, credentials);

@@ -1,9 +1,16 @@
+import { uploadedImages } from '#images/pins';
 import { type RequestInfo } from './request-info';
 
 /** Streams, whose duration depends on the client. */
 const subresources = new Set(['attach', 'exec', 'log', 'portforward', 'proxy']);
 
-/** `BasicLongRunningRequestCheck`, with the verbs and subresources of kube-apiserver. */
-export function isLongRunning({ verb, subresource }: Pick<RequestInfo, 'verb' | 'subresource'>): boolean {
-  return verb === 'watch' || verb === 'proxy' || subresources.has(subresource);
+/** `BasicLongRunningRequestCheck`, with the verbs and subresources of kube-apiserver, and the transfers of images. */
+export function isLongRunning(info: Pick<RequestInfo, 'verb' | 'subresource'> & Partial<RequestInfo>): boolean {
+  const { verb, subresource } = info;
+  return verb === 'watch' || verb === 'proxy' || subresources.has(subresource) || isImageTransfer(info);
+}
+
+/** Whether the request is for one of the resources of uploads that are no objects. */
+export function isImageTransfer({ group, resource = '' }: Partial<RequestInfo>): boolean {
+  return group === uploadedImages.group && ['uploads', 'blobs', 'handovers'].includes(resource);
 }

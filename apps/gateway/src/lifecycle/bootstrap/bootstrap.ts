@@ -27,6 +27,7 @@ import { covers } from '../../auth/authz/rules';
 import { systemContext } from '../../core/request/write-context';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
+import { uploadRoleBindings, uploadRoles } from '../../extensions/uploads/objects';
 import { Writer } from '../../storage/registry/writer';
 
 const autoUpdate = 'rbac.authorization.kubernetes.io/autoupdate';
@@ -61,6 +62,11 @@ export class Bootstrap {
       this.ensureAll(resources.priorityLevelConfigurations, defaultPriorityLevelConfigurations()),
       this.ensureAll(resources.flowSchemas, defaultFlowSchemas()),
     ]);
+  }
+
+  async ensureUploadRoles(): Promise<void> {
+    await this.ensureAll(resources.clusterRoles, uploadRoles, reconcileRole);
+    await this.ensureAll(resources.clusterRoleBindings, uploadRoleBindings, reconcileBinding);
   }
 
   /** Creates the default namespaces. */

@@ -1,0 +1,149 @@
+import { Inject, Injectable } from '@nestjs/common';
+import { type Node, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { blobsOf, type ImageVersion, objectNameOf, taggedName, uploadedImages } from '#images/pins';
+import {
+  machinePlatform,
+  openImage,
+  type Platform,
+  rankPlatform,
+  type UploadRequest,
+  type UploadResponse,
+} from '#images/uploads';
+import {
+  badRequest,
+  type Clock,
+  delay,
+  errorMessage,
+  formatTime,
+  hasReason,
+  ignoring,
+  serviceUnavailable,
+} from '#machinery';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLIENT, CLOCK } from '../../core/tokens';
+import { Copies } from './copies';
+import { cachedObjects, findUploadedImages } from './image-users';
+import { uploadedImageDefinition } from './objects';
+
+const MAX_NAMES_IN_NAMESPACE = 1_000;
+const MAX_LAYERS = 498;
+const MAX_WRITE_ATTEMPTS = 10;
+
+const formatPlatform = ({ os, architecture }: Platform): string => `${os}/${architecture}`;
+
+/** Gives an image its names, once its blobs are on two servers. */
+@Injectable()
+export class Committer {
+  constructor(
+    private readonly copies: Copies,
+    private readonly table: ResourceTable,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {}
+
+  /** Checks the namespace, and creates the CRD, which also starts the removal of abandoned blobs. */
+  async prepare(namespace: string): Promise<void> {
+    const { metadata } = await this.client.get(resources.namespaces, { namespace: '', name: namespace });
+    if (metadata?.deletionTimestamp !== undefined) throw badRequest(`the namespace ${namespace} is being deleted`);
+    if (findUploadedImages(this.table) !== undefined) return;
+    await ignoring(this.client.create(resources.customResourceDefinitions, uploadedImageDefinition), 'AlreadyExists');
+    for (let checks = 0; findUploadedImages(this.table) === undefined; checks++) {
+      if (checks === 200)
+        throw serviceUnavailable(`the CRD ${uploadedImageDefinition.metadata?.name} is not established`);
+      await delay(this.clock, 50);
+    }
+  }
+
+  /** May be repeated, also on another server. */
+  async commit(namespace: string, user: string, { id, names = [] }: UploadRequest): Promise<UploadResponse> {
+    const platforms = this.nodePlatforms();
+    const respond = (missing: readonly string[], warnings: readonly string[] = []): UploadResponse => ({
+      platforms,
+      missing,
+      warnings,
+    });
+    this.checkNames(namespace, names);
+    if (id === undefined) return respond([]);
+    await this.copies.verify(namespace, id);
+    if ((await this.gather(namespace, [id])).missing.length > 0) return respond([id]);
+    const { layers, platform } = await openImage(id, (digest) => this.copies.folder.open(namespace, digest)).catch(
+      (error: unknown) => {
+        throw badRequest(`invalid image: ${errorMessage(error)}`);
+      },
+    );
+    if (layers.length > MAX_LAYERS) throw badRequest(`the image has more than ${MAX_LAYERS} layers`);
+    const warnings = checkPlatform(platform, platforms);
+    const blobs = blobsOf([{ id, layers }]);
+    const { missing, bytes } = await this.gather(namespace, blobs);
+    if (missing.length > 0) return respond(missing);
+    if (!(await this.copies.copyToAnotherServer(namespace, blobs)))
+      warnings.push('the cluster has one server, so only backups have another copy of the image');
+    const version = { id, layers, bytes, uploadedAt: formatTime(this.clock.now()), uploadedBy: user };
+    for (const name of names) await this.record(namespace, name, version);
+    // The removal of another image may have taken a shared layer meanwhile.
+    return respond((await this.gather(namespace, blobs)).missing, warnings);
+  }
+
+  private checkNames(namespace: string, names: readonly string[]): void {
+    for (const name of names) {
+      if (taggedName(name) !== name)
+        throw badRequest(`${JSON.stringify(name)} is not a complete image name with a tag`);
+      if (name.startsWith('nestor.local/'))
+        throw badRequest(`cannot upload ${name}: nestor.local/ is reserved for built-in images`);
+    }
+    const served = findUploadedImages(this.table);
+    const existing = served === undefined ? [] : cachedObjects(served, namespace).map(({ metadata }) => metadata?.name);
+    if (new Set([...existing, ...names.map(objectNameOf)]).size > MAX_NAMES_IN_NAMESPACE)
+      throw badRequest(
+        `a namespace can have ${MAX_NAMES_IN_NAMESPACE} image names; nestor image prune --all removes unused ones`,
+      );
+  }
+
+  /** Behind a load balancer, the client may have sent the blobs to other servers. */
+  private async gather(namespace: string, digests: readonly string[]): Promise<{ missing: string[]; bytes: number }> {
+    const missing: string[] = [];
+    let bytes = 0;
+    for (const digest of digests) {
+      await ignoring(this.copies.fetch(namespace, digest, { skipsSilentServers: true }), 'ServiceUnavailable');
+      await this.copies.folder.hold(namespace, digest);
+      const size = await this.copies.folder.size(namespace, digest);
+      if (size === undefined) missing.push(digest);
+      else bytes += size;
+    }
+    return { missing, bytes };
+  }
+
+  private async record(namespace: string, image: string, version: ImageVersion, attempt = 1): Promise<void> {
+    const metadata = { namespace, name: objectNameOf(image) };
+    const existing = await ignoring(this.client.get(uploadedImages, metadata), 'NotFound');
+    const spec = {
+      image,
+      versions: [version, ...(existing?.spec.versions ?? []).filter(({ id }) => id !== version.id)],
+    };
+    try {
+      if (existing === undefined) await this.client.create(uploadedImages, { metadata, spec });
+      else await this.client.update(uploadedImages, { ...existing, spec });
+    } catch (error) {
+      if (attempt === MAX_WRITE_ATTEMPTS || !hasReason(error, 'Conflict', 'AlreadyExists')) throw error;
+      await this.record(namespace, image, version, attempt + 1);
+    }
+  }
+
+  private nodePlatforms(): Platform[] {
+    const nodes = cachedObjects<Node>(this.table.require(resources.nodes), '');
+    const architectures = new Set(nodes.flatMap(({ status }) => status?.nodeInfo?.architecture || []));
+    if (architectures.size === 0) architectures.add(machinePlatform().architecture);
+    return [...architectures].map((architecture) => ({ os: 'linux', architecture }));
+  }
+}
+
+/** @returns a warning if only some nodes can run the image */
+function checkPlatform(image: Platform, nodes: readonly Platform[]): string[] {
+  const others = nodes.filter((node) => rankPlatform(image, node) === undefined).map(formatPlatform);
+  if (others.length === 0) return [];
+  const fact = `the image is for ${formatPlatform(image)}`;
+  if (others.length === nodes.length)
+    throw badRequest(`${fact}, but the nodes are ${others.join(' and ')}; build it with --platform ${others[0]}`);
+  return [`${fact}, and some nodes are not; its pods need the node selector kubernetes.io/arch=${image.architecture}`];
+}

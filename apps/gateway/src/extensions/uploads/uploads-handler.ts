@@ -1,0 +1,160 @@
+import { type Readable } from 'node:stream';
+import { Inject, Injectable } from '@nestjs/common';
+import { type Pod, resources } from '#api';
+import { type ObjectClient } from '#client';
+import { blobsOf, imageNamesOf, uploadedImages } from '#images/pins';
+import {
+  badRequest,
+  type Clock,
+  forbidden,
+  genericServerResponse,
+  ignoring,
+  isStringList,
+  notFound,
+  tooManyRequests,
+} from '#machinery';
+import { nodeNameOf } from '../../auth/authz/node/node-name';
+import { type ApiRequest } from '../../core/request/api-request';
+import { type ApiResult, jsonResult } from '../../core/request/api-result';
+import { type RequestInfo } from '../../core/request/request-info';
+import { ResourceTable } from '../../core/resources/resource-table';
+import { CLIENT, CLOCK, CONFIG } from '../../core/tokens';
+import { Committer } from './committer';
+import { Copies, type UploadsConfig } from './copies';
+import { cachedObjects } from './image-users';
+
+const MAX_UPLOADS = 16;
+const MAX_UPLOADS_IN_NAMESPACE = 4;
+const STALL_MS = 60_000;
+const blobs = { group: uploadedImages.group, resource: 'blobs' };
+
+/** Serves the authorized requests of `UploadsClient`. */
+@Injectable()
+export class UploadsHandler {
+  /** The namespace of each request of an upload. These requests are long-running, so Priority and Fairness does not limit them. */
+  private readonly uploads = new Map<ApiRequest, string>();
+
+  constructor(
+    private readonly copies: Copies,
+    private readonly committer: Committer,
+    private readonly table: ResourceTable,
+    @Inject(CONFIG) private readonly config: UploadsConfig,
+    @Inject(CLIENT) private readonly client: ObjectClient,
+    @Inject(CLOCK) private readonly clock: Clock,
+  ) {}
+
+  async handle(
+    request: ApiRequest,
+    { verb, version, resource, subresource, namespace, name }: RequestInfo,
+  ): Promise<ApiResult> {
+    const route = version === uploadedImages.version && subresource === '' ? `${verb} ${resource}` : '';
+    if (route === 'create handovers' && namespace === '') return this.handOver();
+    // The namespace becomes the name of a folder.
+    if (!/^[a-z0-9-]{1,63}$/.test(namespace))
+      throw badRequest(`${JSON.stringify(namespace)} is not the name of a namespace`);
+    if (route === 'create uploads') return this.upload(request, namespace, name);
+    if (route === 'get blobs') return this.download(request, namespace, name);
+    if (route === 'create blobs') return this.copy(request, namespace);
+    throw genericServerResponse(404);
+  }
+
+  private async upload(request: ApiRequest, namespace: string, digest: string): Promise<ApiResult> {
+    const running = [...this.uploads.values()];
+    if (running.length >= MAX_UPLOADS || running.filter((one) => one === namespace).length >= MAX_UPLOADS_IN_NAMESPACE)
+      throw tooManyRequests('too many uploads at the same time', 5);
+    this.uploads.set(request, namespace);
+    try {
+      await this.committer.prepare(namespace);
+      if (digest === '') return await this.commit(request, namespace);
+      if (request.wire === undefined) throw badRequest('layers are uploaded over HTTPS');
+      await this.copies.folder.write(
+        namespace,
+        digest,
+        this.unlessStalled(request.wire.body),
+        this.config.uploads.limitBytes,
+      );
+      return jsonResult(200, {});
+    } finally {
+      this.uploads.delete(request);
+    }
+  }
+
+  private async commit(request: ApiRequest, namespace: string): Promise<ApiResult> {
+    const { id, names = [] } = await readObject(request);
+    if (!isStringList(names) || (id !== undefined && (typeof id !== 'string' || names.length === 0)))
+      throw badRequest('an upload needs an id and names');
+    return jsonResult(200, await this.committer.commit(namespace, request.user.name, { id, names }));
+  }
+
+  /** Leaves the connection open if the reader stops early, so that the client gets the reason. */
+  private async *unlessStalled(body: Readable): AsyncGenerator<Buffer> {
+    const giveUp = (): void => void body.destroy();
+    let timer = this.clock.setTimer(STALL_MS, giveUp);
+    try {
+      for await (const chunk of body.iterator({ destroyOnReturn: false })) {
+        timer.cancel();
+        yield chunk as Buffer;
+        timer = this.clock.setTimer(STALL_MS, giveUp);
+      }
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  private async download({ user, query }: ApiRequest, namespace: string, digest: string): Promise<ApiResult> {
+    const node = nodeNameOf(user);
+    if (node !== undefined && !(await this.isNeededOn(node, namespace, digest)))
+      throw forbidden(
+        blobs,
+        digest,
+        `it is not part of an image that was uploaded to the namespace ${namespace} and that a pod on ${node} uses`,
+      );
+    if (query.get('verify') !== 'false') await this.copies.verify(namespace, digest);
+    if (query.get('local') !== 'true') await this.copies.fetch(namespace, digest);
+    if ((await this.copies.folder.size(namespace, digest)) === undefined) throw notFound(blobs, digest);
+    const { content: body, size } = await this.copies.folder.open(namespace, digest);
+    const headers = { 'content-type': 'application/octet-stream', 'content-length': `${size}` };
+    return { type: 'stream', status: 200, headers, body, endsOnStop: true };
+  }
+
+  /**
+   * A node gets only the blobs of complete images. Otherwise a pod could be pinned to a configuration that lists the layers which another
+   * namespace has brought to the node.
+   */
+  private async isNeededOn(node: string, namespace: string, digest: string): Promise<boolean> {
+    const { items = [] } = (await ignoring(this.client.list(uploadedImages, { namespace }), 'NotFound')) ?? {};
+    const pods = cachedObjects<Pod>(this.table.require(resources.pods), namespace);
+    const used = new Set(pods.flatMap(({ spec }) => (spec?.nodeName === node ? imageNamesOf(spec) : [])));
+    return items.some(({ spec }) => used.has(spec.image) && blobsOf(spec.versions).includes(digest));
+  }
+
+  private async copy(request: ApiRequest, namespace: string): Promise<ApiResult> {
+    const { digests } = await readObject(request);
+    if (!isStringList(digests)) throw badRequest('digests must be a list of strings');
+    for (const digest of digests) {
+      await this.copies.fetch(namespace, digest);
+      await this.copies.folder.hold(namespace, digest);
+    }
+    return jsonResult(200, {});
+  }
+
+  private async handOver(): Promise<ApiResult> {
+    const { items = [] } = (await ignoring(this.client.list(uploadedImages), 'NotFound')) ?? {};
+    for (const { metadata: { namespace = '' } = {}, spec } of items) {
+      const own: string[] = [];
+      for (const digest of blobsOf(spec.versions))
+        if ((await this.copies.folder.size(namespace, digest)) !== undefined) own.push(digest);
+      await this.copies.copyToAnotherServer(namespace, own);
+    }
+    return jsonResult(200, {});
+  }
+}
+
+async function readObject({ body }: ApiRequest): Promise<Readonly<Record<string, unknown>>> {
+  const text = String(await body.bytes());
+  try {
+    return { ...(JSON.parse(text) as object) };
+  } catch {
+    throw badRequest('the body is not JSON');
+  }
+}

@@ -1,0 +1,71 @@
+import { createReadStream } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { readCredentials, type ServerDirectory, withCluster } from '#cluster';
+import { blobsOf, uploadedImages, type UploadedImage } from '#images/pins';
+import { encodeHeader, packDirectory, paddingAfter } from '#images/tar';
+import { UploadsClient } from '#images/uploads';
+import { errorMessage, groupBy, hasReason, ignoring, objectKey } from '#machinery';
+import { ignoreMissing } from '#process/host';
+
+/** The entries `uploads/<namespace>/<blob>` of a backup. This server's gateway verifies each blob, and fetches those that it lacks. */
+export async function* packUploads(
+  { root }: ServerDirectory,
+  signal: AbortSignal,
+  onProblem: (message: string) => void,
+): AsyncGenerator<Buffer> {
+  const access = await readCredentials({ dataDir: root });
+  const { items = [] } =
+    (await withCluster(access, (client) => ignoring(client.list(uploadedImages), 'NotFound'))) ?? {};
+  if (items.length > 0) yield packDirectory('uploads');
+  for (const [namespace, images] of groupBy(items, ({ metadata }) => metadata?.namespace ?? '')) {
+    yield packDirectory(`uploads/${namespace}`);
+    const client = new UploadsClient(access, namespace, signal);
+    const owners = new Map(
+      images.flatMap(({ spec }) => blobsOf(spec.versions).map((digest) => [digest, spec.image] as const)),
+    );
+    for (const [digest, image] of owners) {
+      const blob = await client.download(digest).catch((error: unknown) => {
+        if (!hasReason(error, 'ServiceUnavailable', 'NotFound', 'RequestEntityTooLarge')) throw error;
+        onProblem(`${namespace}: the image ${image} is incomplete: ${errorMessage(error)}`);
+      });
+      if (blob === undefined) continue;
+      try {
+        const path = `uploads/${namespace}/${digest.slice('sha256:'.length)}`;
+        yield encodeHeader({ path, type: 'file', mode: 0o600, size: blob.size });
+        yield* blob.content;
+        yield paddingAfter(blob.size);
+      } finally {
+        blob.content.destroy();
+      }
+    }
+  }
+}
+
+/**
+ * Adds the saved versions of one namespace's images to the versions that it has.
+ * @param folder the unpacked blobs
+ * @param overwrite whether the saved current version becomes current again
+ */
+export async function restoreUploads(
+  { root }: ServerDirectory,
+  folder: string,
+  images: readonly UploadedImage[],
+  { overwrite, signal }: { readonly overwrite: boolean; readonly signal: AbortSignal },
+): Promise<void> {
+  const access = await readCredentials({ dataDir: root });
+  const uploads = new UploadsClient(access, images[0]?.metadata?.namespace ?? '', signal);
+  // Creates the CRD, also if the backup has no blobs.
+  await uploads.commit({});
+  for (const name of (await readdir(folder).catch(ignoreMissing)) ?? [])
+    await uploads.upload(`sha256:${name}`, createReadStream(join(folder, name)));
+  await withCluster(access, async (client) => {
+    for (const saved of images) {
+      const existing = await ignoring(client.get(uploadedImages, objectKey(saved)), 'NotFound');
+      const all = (overwrite ? [saved, existing] : [existing, saved]).flatMap((one) => one?.spec.versions ?? []);
+      const versions = [...new Map(all.map((version) => [version.id, version])).values()];
+      if (existing === undefined) await client.create(uploadedImages, saved);
+      else await client.update(uploadedImages, { ...existing, spec: { ...existing.spec, versions } });
+    }
+  });
+}

@@ -1,0 +1,12 @@
+/** The objects and annotations of uploaded images (ADR 57), without the code that transfers them. */
+export { imageNamesOf, pinAnnotation, type Pins, readPins, taggedName } from './src/pins';
+export {
+  blobsOf,
+  type ImageVersion,
+  isForeignUpload,
+  nameOnNode,
+  objectNameOf,
+  shortId,
+  type UploadedImage,
+  uploadedImages,
+} from './src/uploaded-image';

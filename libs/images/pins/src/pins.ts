@@ -1,0 +1,38 @@
+import { type PodSpec, type PodTemplateSpec } from '#api';
+import { type DeepReadonly } from '#machinery';
+import { normalizeImage } from '../../src/normalize-image';
+
+/** Of pods and pod templates. Its value is a list of words, in which `<image>=<image ID>` pins an image name to a version. */
+export const pinAnnotation = 'images.nestor.dev/versions';
+
+/** Image IDs by normalized name. */
+export type Pins = ReadonlyMap<string, string>;
+
+export function readPins(pod: DeepReadonly<PodTemplateSpec> | undefined): Pins {
+  const pins = new Map<string, string>();
+  for (const word of pod?.metadata?.annotations?.[pinAnnotation]?.split(' ') ?? []) {
+    const [, image, id] = /^([^=]+)=(sha256:[0-9a-f]{64})$/.exec(word) ?? [];
+    if (image !== undefined && id !== undefined) pins.set(image, id);
+  }
+  return pins;
+}
+
+/** The normalized name. Undefined if an image cannot have it as a tag: it is invalid, an ID, or has a digest. */
+export function taggedName(image: string): string | undefined {
+  const name = image.length > 400 ? undefined : normalizeImage(image);
+  return name === undefined || /@|^sha256:/.test(name) ? undefined : name;
+}
+
+/** The tagged names of the images that a pod's containers and volumes use, each once. */
+export function imageNamesOf(spec: DeepReadonly<PodSpec> | undefined): string[] {
+  const containers = [
+    ...(spec?.initContainers ?? []),
+    ...(spec?.containers ?? []),
+    ...(spec?.ephemeralContainers ?? []),
+  ];
+  const images = [
+    ...containers.map(({ image }) => image),
+    ...(spec?.volumes ?? []).map(({ image }) => image?.reference),
+  ];
+  return [...new Set(images.flatMap((image) => taggedName(image ?? '') ?? []))];
+}

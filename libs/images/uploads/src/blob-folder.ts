@@ -1,0 +1,174 @@
+import { randomUUID } from 'node:crypto';
+import fs from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { ApiError, badRequest, type Clock } from '#machinery';
+import { ignoreCodes, ignoreMissing, readOptional, roomIn } from '#process/host';
+import { parseDigest } from '../../src/content/digest';
+import { type SizedStream } from '../../src/image-service';
+import { diffIdOf } from '../../src/layers/unpack';
+import { defaultLimits } from '../../src/options';
+
+/** What a server knows about its copies of the images, for `nestor status`. */
+export interface CopiesReport {
+  readonly images: number;
+  readonly problems: readonly string[];
+}
+
+const reportFile = 'report.json';
+/** How long the blobs of an unfinished upload are kept, so that it can continue. */
+const UNFINISHED_MS = 3_600_000;
+/** The limits are checked again after this many bytes, because other uploads write at the same time. */
+const CHECK_BYTES = 16 * 2 ** 20;
+const MAX_FILES = 5_000;
+
+/** Undefined if nothing was ever uploaded. */
+export async function readCopiesReport(directory: string): Promise<CopiesReport | undefined> {
+  const text = await readOptional(join(directory, reportFile));
+  return text === undefined ? undefined : (JSON.parse(text) as CopiesReport);
+}
+
+/**
+ * The blobs on one server, in `<namespace>/<SHA-256 of the uncompressed content>`. Namespaces share none, so knowing a digest gives no
+ * access to a layer. A file's modification time is when an upload last needed it, or zero once an image has it. Several processes may
+ * use the folder. Callers pass valid names of namespaces.
+ */
+export class BlobFolder {
+  constructor(
+    private readonly directory: string,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Undefined if the blob is missing. */
+  async size(namespace: string, digest: string): Promise<number | undefined> {
+    return (await fs.stat(this.path(namespace, digest)).catch(ignoreMissing))?.size;
+  }
+
+  /** Keeps a blob for an upload that has not finished. */
+  async hold(namespace: string, digest: string): Promise<void> {
+    const now = new Date(this.clock.now());
+    await fs.utimes(this.path(namespace, digest), now, now).catch(ignoreMissing);
+  }
+
+  async open(namespace: string, digest: string): Promise<SizedStream> {
+    const path = this.path(namespace, digest);
+    const { size } = await fs.stat(path);
+    return { size, content: (await fs.open(path)).createReadStream() };
+  }
+
+  /** Removes the blob if its content does not have its digest. @returns whether it was removed */
+  async removeIfDamaged(namespace: string, digest: string): Promise<boolean> {
+    const path = this.path(namespace, digest);
+    const isDamaged = (await hasDigest(path, digest).catch(ignoreMissing)) === false;
+    if (isDamaged) await fs.rm(path, { force: true });
+    return isDamaged;
+  }
+
+  /**
+   * Resolves when the verified blob is on the disk.
+   * @param limitBytes for all blobs of the namespace
+   * @throws ApiError if the content is damaged or does not fit
+   */
+  async write(namespace: string, digest: string, content: AsyncIterable<Buffer>, limitBytes = Infinity): Promise<void> {
+    const path = this.path(namespace, digest);
+    const draft = `${path}.${randomUUID()}`;
+    try {
+      await fs.mkdir(dirname(path), { recursive: true, mode: 0o700 });
+      await fs.writeFile(draft, this.whileItFits(namespace, content, limitBytes), { mode: 0o600, flush: true });
+      if (!(await hasDigest(draft, digest)))
+        throw badRequest(`the layer ${digest} is damaged: its content has another digest`);
+      await fs.rename(draft, path);
+      for (const folder of [dirname(path), this.directory]) {
+        const handle = await fs.open(folder);
+        await handle.sync().finally(() => handle.close());
+      }
+    } catch (error) {
+      await fs.rm(draft, { force: true });
+      throw ['ENOSPC', 'EDQUOT'].includes((error as NodeJS.ErrnoException).code ?? '') ? diskFull() : error;
+    }
+  }
+
+  /** Removes what neither an image nor an unfinished upload needs. @param wanted digests by namespace */
+  async removeUnwanted(wanted: ReadonlyMap<string, ReadonlySet<string>>): Promise<void> {
+    for (const entry of (await fs.readdir(this.directory, { withFileTypes: true }).catch(ignoreMissing)) ?? []) {
+      if (!entry.isDirectory()) continue;
+      const folder = join(this.directory, entry.name);
+      for await (const { name, mtimeMs } of this.filesOf(entry.name)) {
+        const isWanted = wanted.get(entry.name)?.has(`sha256:${name}`) === true;
+        if (isWanted && mtimeMs > 0) await fs.utimes(join(folder, name), 0, 0).catch(ignoreMissing);
+        if (!isWanted && !this.isRecent(mtimeMs)) await fs.rm(join(folder, name), { force: true });
+      }
+      if (!this.isRecent((await fs.stat(folder)).mtimeMs)) await fs.rmdir(folder).catch(ignoreCodes('ENOTEMPTY'));
+    }
+  }
+
+  async writeReport(report: CopiesReport): Promise<void> {
+    const [path, text] = [join(this.directory, reportFile), JSON.stringify(report)];
+    if ((await readOptional(path)) === text) return;
+    await fs.mkdir(this.directory, { recursive: true, mode: 0o700 });
+    await fs.writeFile(`${path}.new`, text, { flush: true });
+    await fs.rename(`${path}.new`, path);
+  }
+
+  private isRecent(time: number): boolean {
+    return this.clock.now() - time < UNFINISHED_MS;
+  }
+
+  private async *whileItFits(
+    namespace: string,
+    content: AsyncIterable<Buffer>,
+    limitBytes: number,
+  ): AsyncGenerator<Buffer> {
+    let granted = 0;
+    for await (const chunk of content) {
+      if (granted < chunk.length) granted = await this.grant(namespace, chunk.length, limitBytes);
+      granted -= chunk.length;
+      yield chunk;
+    }
+  }
+
+  /** @returns how many bytes may be written before the next check */
+  private async grant(namespace: string, neededBytes: number, limitBytes: number): Promise<number> {
+    const room = await roomIn(this.directory);
+    if (room < neededBytes) throw diskFull();
+    let [left, files] = [limitBytes, 0];
+    if (limitBytes < Infinity)
+      for await (const { size } of this.filesOf(namespace)) [left, files] = [left - size, files + 1];
+    if (left >= neededBytes && files <= MAX_FILES) return Math.min(room, left, CHECK_BYTES);
+    const limit =
+      files > MAX_FILES ? `${MAX_FILES} layers` : `${limitBytes / 2 ** 20} MiB (the gateway's UPLOADS_LIMIT)`;
+    throw noRoom(`the images of the namespace ${namespace} would have more than ${limit}`);
+  }
+
+  private async *filesOf(namespace: string): AsyncGenerator<{ name: string; size: number; mtimeMs: number }> {
+    for (const name of await fs.readdir(join(this.directory, namespace))) {
+      const stats =
+        /^[0-9a-f]{64}\b/.test(name) && (await fs.stat(join(this.directory, namespace, name)).catch(ignoreMissing));
+      if (stats) yield { name, size: stats.size, mtimeMs: stats.mtimeMs };
+    }
+  }
+
+  private path(namespace: string, digest: string): string {
+    const parsed = parseDigest(digest);
+    if (parsed?.algorithm !== 'sha256') throw badRequest(`${JSON.stringify(digest)} is not a SHA-256 digest`);
+    return join(this.directory, namespace, parsed.hex);
+  }
+}
+
+/** Rejects only if the file cannot be read. */
+async function hasDigest(path: string, digest: string): Promise<boolean> {
+  try {
+    return (await diffIdOf(path, defaultLimits)) === digest;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall !== undefined) throw error;
+    return false;
+  }
+}
+
+function diskFull(): ApiError {
+  return noRoom("the server's disk is too full: images must leave a tenth of it free");
+}
+
+function noRoom(cause: string): ApiError {
+  const message = `${cause}; nestor image prune --all removes the images that no workload uses`;
+  return new ApiError({ ...badRequest(message).status, code: 413, reason: 'RequestEntityTooLarge' });
+}
