@@ -6,8 +6,9 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, cpus } from 'node:os';
 import { dirname, join, relative } from 'node:path';
+import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { printSummary, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
@@ -31,8 +32,7 @@ const ONLINE = /^test\/package\//;
 const HEAVY =
   /^test\/(server(?!\/volumes\/(pool|simulation))|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
 /** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
-const ALONE =
-  /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures))|package\/fresh-clone\.)/;
+const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures)))/;
 /** Suites that mostly wait for a timer. */
 const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
 /** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
@@ -54,6 +54,9 @@ const CHECKS = ['format', 'layers', 'lint', 'perl', 'types', 'unused'];
 
 /** A job that keeps a processor busy takes two slots. One that mostly waits for its cluster takes one, or half of one. */
 const SLOTS = 2 * Math.max(2, availableParallelism());
+/** Further slots, which are given out only while the processors have time left. In a container, `cpus` may list those of its host. */
+const SPARE_SLOTS = cpus().length === availableParallelism() ? SLOTS / 2 : 0;
+const MIN_IDLE_SHARE = 0.2;
 /** The unit suites of a job share their modules. Larger jobs load less code, and smaller ones use more processors. */
 const UNIT_SUITES_PER_JOB = 130;
 /** How long jest may take to exit after its report. */
@@ -128,6 +131,7 @@ function suitesOf(project) {
 
 function slotsOf(path) {
   if (ALONE.test(path) || (options.long && path.startsWith('test/runtime/leaks.'))) return SLOTS;
+  if (path.startsWith('test/package/fresh-clone.')) return SLOTS - 1;
   if (HEAVY.test(path)) return 2;
   return WAITING.test(path) ? 0.5 : 1;
 }
@@ -246,18 +250,30 @@ async function runJob(job) {
   return suites;
 }
 
+/** Resolves after two seconds with the share of that time in which the processors were idle. */
+async function measureIdleShare() {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+  const [before, start] = [idleMs(), performance.now()];
+  await wait(2000, undefined, { ref: false });
+  return (idleMs() - before) / (performance.now() - start);
+}
+
 /** Starts the jobs in order, as slots become free. A job that waits for Docker or for more slots lets later ones pass. */
 async function runJobs(jobs) {
   const waiting = [...jobs];
   const running = new Map();
   const suites = [];
+  let idleShare = 0;
   while (waiting.length + running.size > 0) {
     const active = [...running.keys()];
     const free = active.reduce((rest, { slots }) => rest - slots, SLOTS);
     const isDockerBusy = active.some(({ usesDocker }) => usesDocker);
-    const next = waiting.find(({ slots, usesDocker }) => slots <= free && !(usesDocker && isDockerBusy));
+    const hasSpare = idleShare > MIN_IDLE_SHARE && !options.long && active.every(({ slots }) => slots < SLOTS);
+    const fits = (slots) => slots <= free || (hasSpare && slots <= Math.min(2, free + SPARE_SLOTS));
+    const next = waiting.find(({ slots, usesDocker }) => fits(slots) && !(usesDocker && isDockerBusy));
+    idleShare = 0;
     if (next === undefined) {
-      await Promise.race(running.values());
+      idleShare = (await Promise.race([...running.values(), measureIdleShare()])) ?? 0;
       continue;
     }
     waiting.splice(waiting.indexOf(next), 1);
