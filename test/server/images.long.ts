@@ -88,15 +88,16 @@ describeWith(
       );
 
       writeVersion('b');
-      const before = await received();
-      expect(await load()).toContain('sent 1 of 3 layers, 1MB');
-      await onLaptop('kubectl rollout restart ds/app; kubectl rollout status ds/app');
-      const bytes = largestGrowth(before, await received());
-      print(
-        'all traffic to a server during the upload and rollout of 1 MB',
-        bytes,
-        `, goal 2, ratio ${(bytes / 2e6).toFixed(2)}`,
-      );
+      const measureRollout = async (sent: string): Promise<number[]> => {
+        const before = await received();
+        expect(await load()).toContain(sent);
+        await onLaptop('kubectl rollout restart ds/app; kubectl rollout status ds/app');
+        return (await received()).map((bytes, index) => bytes - before[index]!);
+      };
+      const changed = await measureRollout('sent 1 of 3 layers, 1MB');
+      const bytes = largestGrowth(await measureRollout('sent 0 of 3 layers'), changed);
+      print('all traffic to a server during the upload and rollout of 1 MB', Math.max(...changed));
+      print('the same, less the traffic without a change', bytes, `, goal 2, ratio ${(bytes / 2e6).toFixed(2)}`);
       expect(await runningVersions()).toBe('bbb');
     });
 
