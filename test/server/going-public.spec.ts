@@ -1,0 +1,107 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { captureSwitch } from '../network/capture';
+import { eventually } from '../tools/eventually';
+import { Pebble } from '../tools/pebble';
+import { describeWith } from '../tools/requirements';
+import { documentedSteps } from './documented-steps';
+import { ServersLab, START_MS } from './servers-lab';
+
+const page = readFileSync(join(__dirname, '../../docs/going-public.md'), 'utf8');
+const addresses = ['10.0.0.11', '10.0.0.12', '10.0.0.13'];
+
+jest.setTimeout(2 * START_MS);
+
+describeWith(
+  ['nats', 'root', 'nft', 'ip', 'busybox', 'dockerd', 'pebble', 'wireguard'],
+  'the commands of docs/going-public.md',
+  () => {
+    let lab: ServersLab;
+    let pebble: Pebble;
+    const home = '/var/lib/laptop';
+
+    function run({ host, script }: { host: string; script: string }): Promise<string> {
+      const asUser = `cd ${home}/shop; export HOME=${home} KUBECONFIG=${home}/prod.kubeconfig CURL_CA_BUNDLE=${pebble.rootFile}
+      setpriv --reuid 65534 --regid 65534 --clear-groups sh -e <<'END'\n${script}\nEND`;
+      return lab.sh(host, host === 'host4' ? asUser : `cd /var/lib\n${script}`).catch((error: Error) => {
+        throw new Error(`${error.message}\n${lab.logs()}`);
+      });
+    }
+    const follow = (heading: string, index = 0): Promise<string> => run(documentedSteps(page, heading)[index]!);
+    const onLaptop = (script: string): Promise<string> => run({ host: 'host4', script });
+    const visit = (address: string): string =>
+      `curl -fsS --cacert ${pebble.rootFile} --resolve shop.example.com:443:${address} https://shop.example.com`;
+    const visitAll = (): Promise<string> => onLaptop(addresses.map(visit).join('\n'));
+
+    beforeAll(async () => {
+      lab = await ServersLab.create(4);
+      pebble = await Pebble.startInLab(lab);
+      pebble.setNames({ 'shop.example.com': addresses });
+      await lab.startDocker('host4');
+      // The base image is made here, because there is no registry.
+      await lab.sh(
+        'host4',
+        `mkdir -p ${home}/bin; cp -r examples/shop ${home}; cd ${home}; cp "$(which busybox)" bin; ln -s busybox bin/httpd
+       tar -c bin | docker import - busybox:1.37; chown -R 65534 . /run/docker.sock`,
+      );
+    });
+    afterAll(async () => {
+      await pebble?.destroy();
+      await lab?.destroy();
+    });
+
+    it('creates three servers, whose internal ports the laptop cannot reach', async () => {
+      const [init, ...others] = documentedSteps(page, 'Create the cluster');
+      const [token = ''] =
+        /nestor1:\S+/.exec(await run({ ...init!, script: `${init!.script.trim()} ${pebble.flags}` })) ?? [];
+      await Promise.all(
+        others.slice(0, 2).map(({ host, script }) => run({ host, script: script.replace('<token>', token) })),
+      );
+      await Promise.all(others.slice(2).map(run));
+      await expect(onLaptop('curl -sS --connect-timeout 1 https://10.0.0.12:9345')).rejects.toThrow('curl: (28)');
+    });
+
+    it('serves an image from the laptop over HTTPS on every server', async () => {
+      await follow('Connect the laptop');
+      await lab.sh('host4', `install -o 65534 ${lab.path('host1', '../prod.kubeconfig')} ${home}`);
+      await follow('Connect the laptop', 1);
+      expect(await follow('Deploy')).toContain('The shop is open');
+      expect(await eventually(visitAll)).toBe('<h1>The shop is open</h1>\n'.repeat(3));
+      expect(await onLaptop('curl -sI https://shop.example.com')).toMatch(/^strict-transport-security: max-age/im);
+      expect(pebble.counts.certificates).toBe(1);
+    });
+
+    it("shows neither a pod's text nor a DNS name on the network", async () => {
+      const frames = await captureSwitch(lab, async () => {
+        await visitAll();
+        const lookUp = `for try in 1 2 3 4 5 6; do busybox nslookup hidden-name.default.svc.cluster.local; done; true`;
+        expect(await onLaptop(`kubectl exec deployment/shop -- busybox sh -c '${lookUp}'`)).toContain('NXDOMAIN');
+      });
+      // TLS sends the public name in plaintext, which shows that the capture works.
+      expect(['shop.example.com', 'shop is open', 'hidden-name'].filter((text) => frames.includes(text))).toEqual([
+        'shop.example.com',
+      ]);
+    });
+
+    it('releases a second version and rolls back, without a failed request', async () => {
+      const visitors = addresses.map((address) =>
+        lab.start('host4', `exec ${visit(address)}'/?[1-99999]' --no-buffer --rate 10/s`),
+      );
+      const expectServed = (text: string): Promise<void> =>
+        eventually(async () => expect(await visitAll()).toBe(`<h1>${text}</h1>\n`.repeat(3)));
+      expect(await follow('Release a second version')).toContain('sent 1 of 2 layers');
+      await expectServed('Half price today');
+      await follow('Roll back');
+      await expectServed('The shop is open');
+      await eventually(async () => expect(await onLaptop('kubectl get pods')).not.toContain('Terminating'));
+      for (const visitor of visitors) {
+        await visitor.stop();
+        expect(new Set(visitor.output.trim().split('\n'))).toEqual(
+          new Set(['<h1>The shop is open</h1>', '<h1>Half price today</h1>']),
+        );
+      }
+      await expect(onLaptop('nestor image rm shop --context prod')).rejects.toThrow('deployment/shop uses');
+      await lab.waitUntilHealthy('host2');
+    });
+  },
+);
