@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { rbac } from '#api';
 import { apiSubject, base32, eventSubject, inboxPrefix } from '#bus';
 import { logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
@@ -47,6 +48,9 @@ describe('credentials for the bus', () => {
     harness = await startHarness(undefined, {
       bus: { accountSeed: operator.accountSeed, actsAs: (user) => components[user] },
       groupsOf: () => ['system:serviceaccounts'],
+      roles: [
+        { name: 'widgets', user: 'system:two-controllers', rules: [rbac.rule('watch', 'example.com', 'widgets')] },
+      ],
       tokens: [
         token('admin', 'system:masters'),
         token('system:kube-scheduler'),
@@ -82,6 +86,12 @@ describe('credentials for the bus', () => {
       processMetricsSubject,
     ]);
     expect(nats.resp).toBeUndefined();
+  });
+
+  it("allow the event stream of a custom resource in a component's role before its CRD exists", async () => {
+    const widgets = eventSubject('example.com', 'widgets');
+    expect(claimsOf(await ask('system:two-controllers')).nats.sub.allow).toContain(widgets);
+    expect(claimsOf(await ask('system:kube-scheduler')).nats.sub.allow).not.toContain(widgets);
   });
 
   it('allow requests as the users that the sender may act as', async () => {

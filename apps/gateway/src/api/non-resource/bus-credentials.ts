@@ -1,3 +1,4 @@
+import { type DeclaredRole } from '#api';
 import { base32, eventSubject, idleSubject, inboxPrefix, requestSubjects } from '#bus';
 import { logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
@@ -26,6 +27,7 @@ export interface BusCredentialsOptions {
   readonly groupsOf: (user: string) => readonly string[];
   readonly authorizer: Authorizer;
   readonly table: ResourceTable;
+  readonly roles?: readonly DeclaredRole[];
   readonly clock: Clock;
 }
 
@@ -84,12 +86,11 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
   // The wildcard includes custom resources that are defined later.
   const streams = seesAll
     ? ['nestor.event.*.*']
-    : [...options.table.all, ...options.table.views]
-        .filter(({ definition: { verbs } }) => verbs.includes('watch'))
-        .filter(({ definition: { group, plural } }) =>
+    : watchableResources(options)
+        .filter(({ group, plural }) =>
           users.some((who) => isAllowed(options.authorizer, who, { verb: 'watch', group, resource: plural })),
         )
-        .map(({ definition: { group, plural } }) => eventSubject(group, plural));
+        .map(({ group, plural }) => eventSubject(group, plural));
   const readMetrics = { verb: 'get', group: '', resource: 'nodes', subresource: 'metrics' };
   const publish = requestSubjects(user.name, actsAs);
   if (users.some((who) => isAllowed(options.authorizer, who, readMetrics))) {
@@ -116,6 +117,18 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
     publish,
     subscribe: [`${inboxPrefix(user.name)}.>`, idleSubject, ...new Set(streams)],
   };
+}
+
+/** Includes what the roles of components name, because a CRD may be installed while a credential is in use. */
+function watchableResources({ table, roles = [] }: BusCredentialsOptions): { group: string; plural: string }[] {
+  const declared = roles
+    .flatMap(({ rules }) => rules)
+    .flatMap(({ verbs, apiGroups = [], resources = [] }) =>
+      apiGroups.flatMap((group) => resources.map((plural) => ({ verbs, group, plural }))),
+    )
+    .filter(({ group, plural }) => group !== '*' && /^\w+$/.test(plural));
+  const served = [...table.all, ...table.views].map(({ definition }) => definition);
+  return [...served, ...declared].filter(({ verbs }) => verbs.includes('watch'));
 }
 
 function isAllowed(

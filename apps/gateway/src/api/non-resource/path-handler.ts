@@ -57,7 +57,9 @@ export class PathHandler {
       issuerRoute(keys, () => status.address),
       metrics.route(shared && (() => shared.renderMetrics())),
       changesRoute(changes),
-      ...(bus === undefined ? [] : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, clock })]),
+      ...(bus === undefined
+        ? []
+        : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, roles: config.roles, clock })]),
     ];
   }
 
