@@ -1,5 +1,12 @@
 import { isIP } from 'node:net';
-import { type Backend, type Endpoint, type Limits, type Route, type VirtualHost } from '../table/routing-table';
+import {
+  type Backend,
+  challengePath,
+  type Endpoint,
+  type Limits,
+  type Route,
+  type VirtualHost,
+} from '../table/routing-table';
 
 /** Requests for these paths of a host. The most specific location applies: an exact path, then the longest prefix. */
 export interface Location {
@@ -44,7 +51,9 @@ export function locationsOf({ routes }: VirtualHost, isTls: boolean): readonly L
   }
   for (const [path, location] of prefixes) if (path !== '' && !exact.has(path)) exact.set(path, location);
   const below = [...prefixes.values()].map((one): Location => ({ ...one, type: 'prefix', path: `${one.path}/` }));
-  return [...exact.values(), ...below, ...(prefixes.has('') ? [] : [other])];
+  const all = [...exact.values(), ...below, ...(prefixes.has('') ? [] : [other])];
+  // Only the built-in proxy knows who may answer an ACME challenge.
+  return [...all.filter(({ path }) => !path.startsWith(challengePath)), { type: 'prefix', path: challengePath }];
 }
 
 function directRoute(route: Route, isTls: boolean): DirectRoute | undefined {

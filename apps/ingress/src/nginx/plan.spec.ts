@@ -53,6 +53,12 @@ describe('nginx', () => {
     expect(directPaths([route('/', more)])).toEqual([]);
   });
 
+  it('leaves ACME challenges to the built-in proxy', () => {
+    const routes = [route('/'), route('/.well-known/acme-challenge/token')];
+    expect(directPaths(routes)).toEqual(['prefix /']);
+    expect(configuration(planOf(routes))).toContain('location "/.well-known/acme-challenge/" { return 418; }');
+  });
+
   it('leaves all paths of a host with an expression to the built-in proxy', () => {
     const expression = route('', { path: { type: 'expression', value: '/x.*' } });
     expect(directPaths([route('/'), expression])).toEqual([]);

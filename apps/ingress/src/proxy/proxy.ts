@@ -2,11 +2,13 @@ import { randomBytes } from 'node:crypto';
 import { type Clock } from '#machinery';
 import { Counter, type Logger, type Registry } from '#telemetry';
 import {
+  challengePath,
   type Changes,
   type Endpoint,
   type ExternalAuth,
   type Listener,
   listenerKey,
+  type Route,
   type RoutingTable,
   type WeightedBackend,
 } from '../table/routing-table';
@@ -42,6 +44,8 @@ export interface ProxyDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Registry;
+  /** Gets each request under `challengePath` before any policy of its route applies. Undefined leaves the request to the route. */
+  readonly answerChallenge?: (host: string, path: string, route: Route | undefined) => LocalResponse | undefined;
 }
 
 export interface ProxyOptions {
@@ -179,6 +183,8 @@ export class Proxy {
     const host = hostOf(request.authority);
     if (this.isMisdirected(request.origin, host)) return misdirected;
     const compiled = this.current.routers.get(request.origin.listener)?.find(host, path, request);
+    const answer = path.startsWith(challengePath) && this.dependencies.answerChallenge?.(host, path, compiled?.route);
+    if (answer) return answer;
     if (compiled === undefined) return { status: 404, message: 'no rule for this host and path' };
     return new RoutedRequest(exchange, compiled, path, this.nextId());
   }

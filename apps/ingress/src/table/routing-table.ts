@@ -11,6 +11,9 @@ export interface RoutingTable {
   readonly backends: Readonly<Record<string, Backend>>;
 }
 
+/** Where CAs request the tokens of HTTP-01 challenges (RFC 8555, section 8.3). */
+export const challengePath = '/.well-known/acme-challenge/';
+
 /** A port that clients connect to. */
 export interface Listener {
   readonly port: number;

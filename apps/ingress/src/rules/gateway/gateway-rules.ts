@@ -69,6 +69,7 @@ export interface GatewaySettings {
 
 export interface GatewayRules {
   readonly table: RoutingTable;
+  readonly listeners: readonly ListenerState[];
   /** By `Gateway/namespace/name`, and the like for other kinds. */
   readonly gateways: ReadonlyMap<string, GatewayStatus>;
   readonly listenerSets: ReadonlyMap<string, ListenerSetStatus>;
@@ -167,6 +168,7 @@ class Compiler {
         datagramListeners: ports.flatMap((port) => port.datagramListeners()),
         backends: { ...this.backends.all, [invalidBackend]: without },
       },
+      listeners: this.states,
       gateways: new Map(gateways.map((gateway) => [`Gateway/${keyOf(gateway)}`, this.gatewayStatus(gateway)])),
       listenerSets: new Map(
         listenerSets
