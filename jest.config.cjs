@@ -48,10 +48,10 @@ const shared = {
   testEnvironmentOptions: { customExportConditions: ['nestor-source', 'node', 'require', 'default'] },
   setupFilesAfterEnv: ['<rootDir>/tools/jest/seed.cjs', '<rootDir>/tools/jest/equal-buffers.cjs'],
   transform: transforms({ lazy: false }),
-  // An `import()` of an index or a Nest module names a `.js` file, as TypeScript demands.
+  // Components load their `index.ts` by `import('./index.js')`, as TypeScript demands. Optional parts are loaded the same way.
   // The example of an operator imports the package that is built from libs/operator.
   moduleNameMapper: {
-    '^(\\./index|.+\\.module)\\.js$': '$1',
+    '^(\\./index|\\..*/(?:[\\w-]+\\.module|ca-session|nginx/[\\w-]+))\\.js$': '$1',
     '^@nestor/operator$': '<rootDir>/libs/operator/index.ts',
   },
   // Published as ESM only; jest's module loader needs CommonJS.

@@ -34,6 +34,16 @@ export const component = electedComponent({
           'gateway.networking.k8s.io',
           'backendtlspolicies/status gatewayclasses/status gateways/status grpcroutes/status httproutes/status listenersets/status tcproutes/status tlsroutes/status udproutes/status',
         ),
+        // Certificates by ACME.
+        rule('create update', 'core', 'secrets'),
+        rule(
+          'create patch',
+          'apiextensions.k8s.io',
+          'customresourcedefinitions',
+          'acmecertificates.ingress.nestor.dev',
+        ),
+        rule(`${read} create update delete`, 'ingress.nestor.dev', 'acmecertificates'),
+        rule('list', 'cert-manager.io', 'certificates'),
         recordEvents,
       ],
     },

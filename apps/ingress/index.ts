@@ -17,6 +17,7 @@ export async function createIngress(
 ): Promise<RunningIngress> {
   let ports: IngressPorts = config;
   const own = { ...config, onListening: (opened: IngressPorts) => void (ports = opened) };
-  const running = await startController({ name: 'ingress', module: IngressModule, config: own, dependencies });
+  const root = config.acme === undefined ? IngressModule : (await import('./src/acme/acme.module.js')).AcmeModule;
+  const running = await startController({ name: 'ingress', module: root, config: own, dependencies });
   return { ...running, ports };
 }

@@ -1,3 +1,4 @@
+import { DomainLimits } from '#acme';
 import { hostAddresses, type Settings } from '#process';
 import { type settings } from './settings';
 
@@ -9,7 +10,20 @@ export interface IngressPorts {
 /** `auto`: nginx, if one is installed that can do all that the built-in data plane can. */
 export type DataPlaneChoice = 'auto' | 'nginx' | 'builtin';
 
+export interface AcmeConfig {
+  readonly email: string;
+  readonly directory: string;
+  /** The CA of the ACME server's own certificate. Default: the public CAs. */
+  readonly caPem?: string;
+  readonly limits: DomainLimits;
+  readonly checksHosts: boolean;
+}
+
+export type AcmeIngressConfig = IngressConfig & { readonly acme: AcmeConfig };
+
 export interface IngressConfig {
+  /** Absent: no certificates are ordered. */
+  readonly acme?: AcmeConfig;
   /** Address to listen on. */
   readonly host: string;
   /** 0: any free port. */
@@ -38,6 +52,7 @@ export function ingressConfig(values: Settings<typeof settings>): IngressConfig 
   const { INGRESS_GATEWAY_NETWORK: gatewayNetwork } = values;
   return {
     host,
+    acme: acmeConfig(values),
     httpPort: values.HTTP_PORT,
     httpsPort: values.HTTPS_PORT,
     addresses: addresses.length > 0 ? addresses : [host],
@@ -47,5 +62,16 @@ export function ingressConfig(values: Settings<typeof settings>): IngressConfig 
     avoidsLostPods: values.AVOIDS_LOST_PODS,
     dataPlane: values.INGRESS_DATA_PLANE,
     drainMs: values.DRAIN_TIMEOUT,
+  };
+}
+
+function acmeConfig(values: Settings<typeof settings>): AcmeConfig | undefined {
+  if (values.ACME_EMAIL === undefined) return undefined;
+  return {
+    email: values.ACME_EMAIL,
+    directory: values.ACME_DIRECTORY ?? 'https://acme-v02.api.letsencrypt.org/directory',
+    caPem: values.ACME_CA_FILE,
+    limits: new DomainLimits(values.ACME_DOMAINS),
+    checksHosts: values.ACME_SELF_CHECK,
   };
 }

@@ -7,5 +7,6 @@ import { RoutingService } from './controller/routing.service';
 
 @Module({
   providers: [RoutingService, PortAnnouncer, IngressClassReconciler, IngressStatusReconciler, GatewayStatusReconciler],
+  exports: [RoutingService],
 })
 export class IngressModule {}

@@ -37,6 +37,9 @@ const olderVersionNote =
 
 /** Flags that only `nestor server init` has. */
 const serverFlags: Readonly<Record<string, string>> = {
+  acmeCaFile: '--acme-ca-file',
+  acmeDirectory: '--acme-directory',
+  acmeEmail: '--acme-email',
   clusterCidr: '--cluster-cidr',
   serviceCidr: '--service-cidr',
   replicatedVolumes: '--replicated-volumes',

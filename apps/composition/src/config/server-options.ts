@@ -8,6 +8,34 @@ export const serverOptions = {
     optional: true,
     help: 'nestor server: additional DNS names and IP addresses in the certificate of the API',
   },
+  acmeEmail: {
+    kind: 'string',
+    optional: true,
+    help: "nestor server: contact address for ACME; setting it orders missing TLS certificates, and accepts the CA's terms of service",
+  },
+  acmeDirectory: {
+    kind: 'string',
+    optional: true,
+    absent: "Let's Encrypt",
+    help: 'nestor server: URL of the ACME directory',
+  },
+  acmeCaFile: {
+    kind: 'path',
+    optional: true,
+    absent: 'public CAs',
+    help: "nestor server: CA of the ACME server's own certificate",
+  },
+  acmeDomains: {
+    kind: 'list',
+    optional: true,
+    absent: 'no limits',
+    help: 'nestor server: the only domains for which namespaces get certificates, such as `shop=example.com` or `shop=*.example.com`',
+  },
+  acmeSelfCheck: {
+    kind: 'bool',
+    default: 'true',
+    help: 'nestor server: check that a host leads to the cluster before ordering its certificate',
+  },
   alertUrlFile: {
     kind: 'path',
     optional: true,

@@ -26,9 +26,9 @@ export class NamedObjects<T extends KubernetesObject> {
     for (const key of wanted) if (!this.objects.has(key)) await this.read(key);
   }
 
-  /** Reads all again. */
-  async refresh(): Promise<void> {
-    for (const key of [...this.objects.keys()]) {
+  /** Reads some or all again. Keys that are not followed are skipped. */
+  async refresh(keys = [...this.objects.keys()]): Promise<void> {
+    for (const key of keys) {
       const before = this.objects.get(key);
       if (this.objects.has(key)) await this.read(key);
       if (this.objects.get(key) !== before) this.onChange();

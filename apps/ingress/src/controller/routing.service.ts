@@ -21,12 +21,14 @@ import { type DeepReadonly, keyOf, type KubernetesObject, type Timer } from '#ma
 import { serviceNameLabel } from '#network';
 import { createCa } from '#pki';
 import { type IngressConfig } from '../config';
+import { type ProxyDependencies } from '../proxy/proxy';
 import { referencedObjects } from '../rules/annotations/context';
 import { type ClusterObjects, type Problem } from '../rules/cluster-objects';
 import { OwnClasses } from '../rules/ingress-classes';
 import { type GatewayRules, gatewayRules } from '../rules/gateway/gateway-rules';
 import { policyConfigMaps } from '../rules/gateway/backend-tls-policies';
 import { wantedGatewayConfigMaps, wantedGatewaySecrets } from '../rules/gateway/listener-references';
+import { type ListenerState } from '../rules/gateway/listener-state';
 import { type IngressRules, ingressRules, wantedSecrets } from '../rules/ingress-rules';
 import { mergeTables } from '../rules/merge-tables';
 import { httpPort, httpsPort } from '../rules/ports';
@@ -53,9 +55,24 @@ export interface OpenPort {
   readonly protocol: 'TCP' | 'UDP';
 }
 
+/** What a routing table was computed from. */
+export interface RoutedObjects {
+  readonly ingresses: readonly DeepReadonly<Ingress>[];
+  readonly listeners: readonly ListenerState[];
+  readonly objects: ClusterObjects;
+}
+
+/** Decides who answers ACME challenges. */
+interface Challenges {
+  readonly answer: NonNullable<ProxyDependencies['answerChallenge']>;
+  restrict(table: RoutingTable): RoutingTable;
+}
+
 /** Keeps the data plane's routing table up to date. Runs in every replica, whether it leads or not. */
 @Injectable()
 export class RoutingService implements OnApplicationBootstrap, OnApplicationShutdown {
+  /** Set before the bootstrap, if ACME is on. */
+  challenges: Challenges | undefined;
   private readonly ingresses: Informer<Ingress>;
   private readonly classes: Informer<IngressClass>;
   private readonly services: Informer<Service>;
@@ -75,6 +92,7 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
   private routed: ReadonlySet<string | undefined> = new Set();
   private onIngress: (key: string) => void = () => undefined;
   private onStatus: (key: string) => void = () => undefined;
+  private onObjects: (objects: RoutedObjects) => void = () => undefined;
   private openPorts: readonly OpenPort[] = [];
   private onPorts: (ports: readonly OpenPort[]) => void = () => undefined;
   private unreachable: UnreachablePeers | undefined;
@@ -143,8 +161,21 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     if (this.openPorts.length > 0) listener(this.openPorts);
   }
 
+  /** Calls the listener after each new table. */
+  watchObjects(listener: (objects: RoutedObjects) => void): void {
+    this.onObjects = listener;
+  }
+
+  /** Applies a change of a Secret without waiting for the next refresh. @param key `namespace/name` */
+  rereadSecret(key: string): void {
+    this.secrets
+      .refresh([key])
+      .catch((error: unknown) => this.dependencies.logger.warn({ err: error, key }, 'cannot read a Secret'));
+  }
+
   async onApplicationBootstrap(): Promise<void> {
-    const { config, dependencies } = this;
+    const { config, challenges } = this;
+    const dependencies = { ...this.dependencies, answerChallenge: challenges?.answer.bind(challenges) };
     const { httpPort: http, httpsPort: https, host, drainMs, dataPlane } = config;
     const ports = new Map([
       [httpPort, http],
@@ -261,7 +292,8 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
     // Before the table is applied: changes of its Services during that time lead to another one.
     this.rules = rules;
     const table = mergeTables(rules.table, this.gatewayRules.table);
-    const failed = await this.plane?.apply(table);
+    const failed = await this.plane?.apply(this.challenges?.restrict(table) ?? table);
+    this.onObjects({ ingresses, listeners: this.gatewayRules.listeners, objects: this.objects });
     this.reportPorts(table, failed);
     const added = ingresses.filter((ingress) => !this.routes(ingress));
     this.routed = new Set(ingresses.map(({ metadata }) => metadata.uid));

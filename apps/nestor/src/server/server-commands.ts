@@ -41,6 +41,9 @@ export function addServerCommands(root: Command): void {
     )
     .option('--virtual-address <ip>', 'an unused address for the API and the ingress, which moves to a healthy server')
     .option('--ingress', 'serve Ingresses on the ports 80 and 443 of each server')
+    .option('--acme-email <address>', "order missing TLS certificates by ACME, and accept the CA's terms of service")
+    .option('--acme-directory <url>', "the CA's ACME directory (default: Let's Encrypt)")
+    .option('--acme-ca-file <file>', "CA of the ACME server's own certificate (default: public CAs)")
     .option(
       '--replicated-volumes <size|directory>',
       'a pool on each server for volumes with a standby copy: 200Gi, or a directory on btrfs',

@@ -82,6 +82,18 @@ function sharedVariables(server: LocalServer, servers: readonly ServerAddress[])
   };
 }
 
+function acmeVariables({ options }: LocalServer['config']): Variables {
+  const { acmeEmail, acmeDirectory, acmeCaFile, acmeDomains, acmeSelfCheck } = options;
+  if (acmeEmail === undefined) return {};
+  return {
+    ACME_EMAIL: acmeEmail,
+    ACME_SELF_CHECK: String(acmeSelfCheck),
+    ...(acmeDirectory && { ACME_DIRECTORY: acmeDirectory }),
+    ...(acmeCaFile && { ACME_CA_FILE: acmeCaFile }),
+    ...(acmeDomains && { ACME_DOMAINS: acmeDomains.join(',') }),
+  };
+}
+
 /** By component. `cluster.yaml` overrides these. */
 function wiringOf(
   { directory, self, config }: LocalServer,
@@ -120,6 +132,7 @@ function wiringOf(
       LISTEN_ADDRESS: `0.0.0.0:${serverPorts.nodeAgent}`,
     },
     ingress: {
+      ...acmeVariables(config),
       INGRESS_ADDRESSES: config.options.virtualAddress ?? address,
       AVOIDS_LOST_PODS: String(self.runtime !== 'fake'),
       REACHES_PODS: String(self.runtime !== 'fake'),

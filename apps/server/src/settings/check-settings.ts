@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
+import { DomainLimits } from '#acme';
 import { errorMessage, isDns1123Subdomain } from '#machinery';
+import { readCertificates } from '#pki';
 import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { timesOf } from '../backup/backup-state';
@@ -12,10 +14,31 @@ export async function checkServerSettings(config: ClusterConfig, source: string)
   timesOf(config, source, Date.now());
   timesOf(config, source, Date.now(), 'storeBackupSchedule');
   await readKey(backupKeyFile);
+  await checkAcme(config);
   for (const file of [alertUrlFile, heartbeatUrlFile]) if (file !== undefined) await readUrlFile(file);
   for (const name of tlsSan) {
     if (isIP(name) === 0 && isDns1123Subdomain(name.toLowerCase().replace(/^\*\./, '').replaceAll('_', '-')).length > 0)
       throw new UserError(`tlsSan in ${source} has ${name}, which is neither a DNS name nor an IP address`);
+  }
+}
+
+async function checkAcme({ options }: ClusterConfig): Promise<void> {
+  const { acmeEmail, acmeDirectory, acmeCaFile, acmeDomains, ingress } = options;
+  if (acmeEmail !== undefined && !/^[^\s@,:?]+@[^\s@,?]+\.[^\s@,?]+$/.test(acmeEmail))
+    throw new UserError(`acmeEmail (--acme-email) must be one email address, not "${acmeEmail}"`);
+  if (acmeEmail !== undefined && !ingress)
+    throw new UserError('acmeEmail (--acme-email) needs ingress (--ingress), which answers the challenges of the CA');
+  if (acmeDirectory !== undefined && !(acmeDirectory.startsWith('https://') && URL.canParse(acmeDirectory)))
+    throw new UserError(`acmeDirectory (--acme-directory) must be an https URL, not "${acmeDirectory}"`);
+  try {
+    if (acmeCaFile !== undefined) readCertificates(await readFile(acmeCaFile, 'utf8'));
+  } catch (error) {
+    throw new UserError(`acmeCaFile (--acme-ca-file) cannot be used: ${errorMessage(error)}`, { cause: error });
+  }
+  try {
+    new DomainLimits(acmeDomains);
+  } catch (error) {
+    throw new UserError(`acmeDomains: ${errorMessage(error)}`, { cause: error });
   }
 }
 

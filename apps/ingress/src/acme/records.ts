@@ -1,0 +1,118 @@
+import { createHash } from 'node:crypto';
+import { Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import { type AcmeCertificate, acmeCertificates, type AcmeStatus } from '#acme';
+import { type CustomResourceDefinition, resources } from '#api';
+import { type ObjectClient } from '#client';
+import {
+  type ControllerDependencies,
+  deepEqualSemantic,
+  type Informer,
+  type InformerFactory,
+  InjectDependencies,
+} from '#controller';
+import { type DeepReadonly, hasReason, ignoring, objectKey } from '#machinery';
+
+const { group, version, kind, plural } = acmeCertificates;
+const columns = { Hosts: '.spec.hosts', Expires: '.status.certificate.notAfter', Problem: '.status.problem' };
+
+/** It has no schema, so that an older server prunes no field of a newer one. */
+const definition: CustomResourceDefinition = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: `${plural}.${group}` },
+  spec: {
+    group,
+    names: { kind, plural },
+    scope: 'Cluster',
+    versions: [
+      {
+        name: version,
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+        additionalPrinterColumns: Object.entries(columns).map(([name, jsonPath]) => ({
+          name,
+          type: 'string',
+          jsonPath,
+        })),
+      },
+    ],
+  },
+};
+
+export function secretKey({ spec }: Pick<AcmeCertificate, 'spec'>): string {
+  return `${spec.namespace}/${spec.secretName}`;
+}
+
+/** The latest version of a record, during one `reconcile`. */
+export class OpenRecord {
+  constructor(
+    private readonly client: ObjectClient,
+    public value: DeepReadonly<AcmeCertificate>,
+  ) {}
+
+  get name(): string {
+    return objectKey(this.value).name;
+  }
+
+  /** Writes only if something changes. `undefined` removes a field. */
+  async save(changes: AcmeStatus, spec = this.value.spec): Promise<void> {
+    const changed = { ...this.value, spec, status: { ...this.value.status, ...changes } };
+    if (!deepEqualSemantic(changed, this.value))
+      this.value = await this.client.update<AcmeCertificate>(acmeCertificates, changed);
+  }
+
+  async delete(): Promise<void> {
+    await ignoring(this.client.delete(acmeCertificates, objectKey(this.value)), 'NotFound');
+  }
+}
+
+/** Reads and writes the AcmeCertificates. */
+@Injectable()
+export class Records implements OnApplicationShutdown {
+  readonly informer: Informer<AcmeCertificate>;
+  private readonly informers: InformerFactory;
+  private readonly client: ObjectClient;
+
+  constructor(@InjectDependencies() { informers, client }: ControllerDependencies) {
+    this.client = client;
+    // The leader installs the CRD, so its term must not wait for this informer.
+    this.informers = informers.temporary();
+    this.informer = this.informers.informer(acmeCertificates);
+  }
+
+  onApplicationShutdown(): Promise<void> {
+    return this.informers.stop();
+  }
+
+  async install(): Promise<void> {
+    const options = { fieldManager: 'nestor', force: true };
+    await this.client.patch(resources.customResourceDefinitions, objectKey(definition), 'apply', definition, options);
+  }
+
+  /** Bypasses the cache, because an outdated record could repeat an order. @param key `namespace/name` of the Secret */
+  async open(key: string): Promise<OpenRecord | undefined> {
+    const found = await ignoring(
+      this.client.get(acmeCertificates, { namespace: '', name: recordName(key) }),
+      'NotFound',
+    );
+    return found && new OpenRecord(this.client, found);
+  }
+
+  async create(spec: AcmeCertificate['spec']): Promise<OpenRecord> {
+    const metadata = { name: recordName(secretKey({ spec })) };
+    const record = { apiVersion: `${group}/${version}`, kind, metadata, spec, status: {} };
+    try {
+      return new OpenRecord(this.client, await this.client.create(acmeCertificates, record));
+    } catch (error) {
+      // Somebody has deleted the CRD. The retry needs it.
+      if (hasReason(error, 'NotFound')) await this.install();
+      throw error;
+    }
+  }
+}
+
+/** The name of a namespace has no dots, so two Secrets never share a record. */
+function recordName(key: string): string {
+  return key.length <= 240 ? key.replace('/', '.') : createHash('sha224').update(key).digest('hex');
+}

@@ -1,0 +1,51 @@
+import { randomBytes } from 'node:crypto';
+import dns from 'node:dns/promises';
+import { get } from 'node:http';
+import { isLocalAddress } from '../table/networks';
+import { challengePath } from '../table/routing-table';
+
+const timeoutMs = 3_000;
+const maximumAddresses = 16;
+
+/**
+ * Requests a challenge from each address of a host, as the CA will. A silent address is tolerated beside a correct one, because a server
+ * may be down, or this machine may have no IPv6.
+ *
+ * Tenants choose the host and read the result. So the path is random, no redirect is followed, and the result quotes nothing
+ * of a response.
+ * @returns the problem, if there is one
+ */
+export async function checkHost(host: string, thumbprint: string): Promise<string | undefined> {
+  let addresses: string[];
+  try {
+    const found = await dns.lookup(host, { all: true });
+    addresses = [...new Set(found.map(({ address }) => address))].sort().slice(0, maximumAddresses);
+  } catch (error) {
+    return `${host} has no address in DNS (${(error as NodeJS.ErrnoException).code}); add an A record for the cluster`;
+  }
+  if (addresses.some(isLocalAddress))
+    return `${host} resolves to a loopback or link-local address; correct its DNS record, or /etc/hosts on the servers`;
+  const results = await Promise.all(addresses.map((address) => probe(address, host, thumbprint)));
+  if (results.includes('correct') && !results.includes('wrong')) return undefined;
+  const others = addresses.filter((_, index) => results[index] !== 'correct').join(', ');
+  return `${host} resolves to ${others}, where port 80 does not lead to this cluster; correct its DNS record or the firewall`;
+}
+
+function probe(address: string, host: string, thumbprint: string): Promise<'correct' | 'wrong' | 'silent'> {
+  const token = randomBytes(32).toString('base64url');
+  const signal = AbortSignal.timeout(timeoutMs);
+  return new Promise((resolve) => {
+    get({ host: address, path: challengePath + token, headers: { host }, agent: false, signal }, (response) => {
+      let body = '';
+      response.setEncoding('latin1').on('data', (text: string) => {
+        if ((body += text).length > 256) response.destroy();
+      });
+      response.on('close', () => resolve(body.trimEnd() === `${token}.${thumbprint}` ? 'correct' : 'wrong'));
+    })
+      .on('upgrade', (_, socket) => {
+        socket.destroy();
+        resolve('wrong');
+      })
+      .on('error', () => resolve('silent'));
+  });
+}

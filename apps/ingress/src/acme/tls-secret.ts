@@ -1,0 +1,81 @@
+import { X509Certificate } from 'node:crypto';
+import { type AcmeCertificate } from '#acme';
+import { type Secret } from '#api';
+import { type ObjectClient } from '#client';
+import { type DeepReadonly, ignoring, type ObjectKey } from '#machinery';
+import { readCertificate } from '../rules/read-certificate';
+import { type Demand } from './demands';
+
+const managerLabel = 'app.kubernetes.io/managed-by';
+const manager = 'nestor-acme';
+const directoryAnnotation = 'ingress.nestor.dev/acme-directory';
+const serialAnnotation = 'ingress.nestor.dev/acme-serial-number';
+const tlsAcmeAnnotation = 'kubernetes.io/tls-acme';
+
+/** Times are milliseconds since the epoch. */
+export interface StoredCertificate {
+  readonly hosts: readonly string[];
+  readonly serialNumber: string;
+  readonly directory: string | undefined;
+  readonly lifetimeMs: number;
+  readonly renewAt: number;
+  readonly notAfter: number;
+}
+
+/** Undefined if the Secret is missing or damaged. The rules of the ingress report the damage. */
+export function inspectSecret(secret: DeepReadonly<Secret> | undefined): StoredCertificate | undefined {
+  if (secret === undefined) return undefined;
+  try {
+    const { certificatePem, names: hosts } = readCertificate(secret);
+    const { serialNumber, validFrom, validTo } = new X509Certificate(certificatePem);
+    const notAfter = Date.parse(validTo);
+    const lifetimeMs = notAfter - Date.parse(validFrom);
+    const directory = secret.metadata?.annotations?.[directoryAnnotation];
+    return { hosts, serialNumber, directory, lifetimeMs, renewAt: notAfter - lifetimeMs / 3, notAfter };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Keeps the labels, annotations and keys that others have added to the existing Secret. */
+export function buildSecret(
+  existing: DeepReadonly<Secret> | undefined,
+  { namespace, secretName: name, directory }: AcmeCertificate['spec'],
+  chainPem: string,
+  keyPem: string,
+): DeepReadonly<Secret> {
+  const { metadata, data } = existing ?? {};
+  const { serialNumber } = new X509Certificate(chainPem);
+  const labels = { ...metadata?.labels, [managerLabel]: manager };
+  const annotations = { ...metadata?.annotations, [directoryAnnotation]: directory, [serialAnnotation]: serialNumber };
+  return {
+    ...existing,
+    metadata: { ...metadata, namespace, name, labels, annotations },
+    type: 'kubernetes.io/tls',
+    data: { ...data, 'tls.crt': btoa(chainPem), 'tls.key': btoa(keyPem) },
+  };
+}
+
+/** Whether somebody else has written the Secret, or is asked to write it. */
+export async function isForeignSecret(
+  client: ObjectClient,
+  { namespace, name }: ObjectKey,
+  secret: DeepReadonly<Secret> | undefined,
+  { users }: Demand,
+): Promise<boolean> {
+  if (secret !== undefined) {
+    const { labels, annotations } = secret.metadata ?? {};
+    const serialNumber = inspectSecret(secret)?.serialNumber;
+    // The label stays when a user applies a certificate of their own to the Secret.
+    const isReplaced = serialNumber !== undefined && serialNumber !== annotations?.[serialAnnotation];
+    if (labels?.[managerLabel] !== manager || isReplaced) return true;
+  }
+  const annotations = users.flatMap(({ metadata }) => Object.entries(metadata?.annotations ?? {}));
+  const tlsAcme = annotations.flatMap(([key, value]) => (key === tlsAcmeAnnotation ? value : []));
+  if (tlsAcme.includes('false') || annotations.some(([key]) => key.startsWith('cert-manager.io/'))) return true;
+  const path = `/apis/cert-manager.io/v1/namespaces/${namespace}/certificates`;
+  const list = await ignoring(client.raw({ method: 'GET', path }), 'NotFound');
+  if (list === undefined) return false;
+  const { items } = list as { items: { spec?: { secretName?: string } }[] };
+  return tlsAcme.includes('true') || items.some(({ spec }) => spec?.secretName === name);
+}

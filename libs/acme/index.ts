@@ -1,0 +1,3 @@
+/** The objects and settings of certificates by ACME. See README.md. */
+export { DomainLimits } from './src/domain-limits';
+export { type AcmeCertificate, acmeCertificates, acmeEvents, type AcmeStatus, type FailureReason } from './src/objects';
