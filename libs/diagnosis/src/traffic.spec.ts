@@ -165,3 +165,24 @@ describe('an Ingress to a Deployment without replicas', () => {
     expect(idsOf(causes)).toEqual(['service-without-endpoints']);
   });
 });
+
+describe('a failed ACME order', () => {
+  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
+  const front = object('Ingress', 'front', { spec: { tls: [{ secretName: 'tls' }] }, status });
+  const secret = object('Secret', 'tls', { data: { 'tls.crt': '' } });
+  const event = (reason: string, seconds: number, fieldPath = 'tls{tls}'): KubernetesObject => {
+    const involvedObject = { kind: 'Ingress', namespace: 'shop', name: 'front', fieldPath };
+    return object('Event', reason, { involvedObject, reason, message: 'no address', lastTimestamp: ago(seconds) });
+  };
+  const failed = event('CertificateFailed', 60);
+  const cause = { id: 'certificate-order-failed', evidence: [{ text: 'no address' }] };
+
+  it.each([
+    ['is the cause of a missing Secret', [failed], [{ ...cause, severity: 'critical' }]],
+    ['is a warning while the old certificate serves', [failed, secret], [{ ...cause, severity: 'warning' }]],
+    ['is not reported after it has ended', [failed, secret, event('CertificateSettled', 5)], []],
+    ['does not concern other Secrets', [secret, event('CertificateFailed', 5, 'tls{other}')], []],
+  ])('%s', (_, objects, causes) => {
+    expect(diagnose(snapshot([front, ...objects]))).toMatchObject(causes);
+  });
+});

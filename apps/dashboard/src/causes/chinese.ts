@@ -339,6 +339,10 @@ export const chinese: Catalogue = {
       summary: 'Service“{name}”收到带有前缀 {path} 的请求，并全部以 404 响应。',
       nextStep: '请通过重写（rewrite-target 或 URLRewrite 过滤器）去掉该前缀，或让程序在 {path} 下提供服务。',
     },
+    'certificate-order-failed': {
+      summary: '通过 ACME 为 Secret“{name}”申请证书失败。',
+      nextStep: '请排除事件中指出的原因，之后会自动重新申请。',
+    },
     'tls-secret-missing': {
       summary: 'TLS Secret“{name}”不存在。',
       nextStep: '请用 kubectl create secret tls 在命名空间 {namespace} 中创建它，或检查其签发者。',

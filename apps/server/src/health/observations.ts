@@ -1,3 +1,4 @@
+import { type AcmeCertificate, acmeCertificates } from '#acme';
 import { resources } from '#api';
 import {
   asAdministrator,
@@ -61,6 +62,7 @@ export interface ApiObjects {
   readonly volumes: readonly ClusterVolume[];
   readonly replicatedVolumes?: readonly ReplicatedVolume[];
   readonly pools?: readonly DeepReadonly<VolumePool>[];
+  readonly certificates?: readonly DeepReadonly<AcmeCertificate>[];
 }
 
 const RESPONSE_MS = 10_000;
@@ -112,7 +114,7 @@ async function readServer(directory: ServerDirectory, server: ServerAddress): Pr
 }
 
 async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [nodeList, apiList, volumes, replicatedVolumes, pools] = await asAdministrator(
+  const [nodeList, apiList, volumes, replicatedVolumes, pools, certificates] = await asAdministrator(
     { dataDir: directory.root },
     (client) =>
       Promise.all([
@@ -121,6 +123,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
         listClusterVolumes({ directory }),
         listReplicatedVolumes(client),
         ignoring(client.list(volumePools), 'NotFound'),
+        ignoring(client.list(acmeCertificates), 'NotFound'),
       ]),
   );
   const { recoveries = [] } = readServerIdentity(directory);
@@ -149,7 +152,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     const available = findCondition(status, 'Available');
     return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
   });
-  return { nodes, unavailableApis, volumes, replicatedVolumes, pools: pools?.items };
+  return { nodes, unavailableApis, volumes, replicatedVolumes, pools: pools?.items, certificates: certificates?.items };
 }
 
 function addWorkerVersions(

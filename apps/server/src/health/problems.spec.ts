@@ -68,3 +68,24 @@ it('compares shared settings, and ignores keys of one machine and servers of old
   });
   expect(problems.map(({ summary }) => summary)).toEqual(['logLevel in cluster.yaml differs between (a) and (b)']);
 });
+
+it.each([
+  [31, 'the CA is down', false, []],
+  [29, 'the CA is down', false, ['its renewal fails: the CA is down']],
+  [29, undefined, false, []],
+  [13, undefined, false, ['shop/tls expires at']],
+  [-1, undefined, true, ['shop/tls expired at']],
+])('judges a TLS certificate with %d days left and the problem %s', (days, problem, isForeign, summaries) => {
+  const inDays = (count: number): string => new Date(Date.now() + count * 86_400_000).toISOString();
+  const certificate = { serialNumber: '1', renewAt: inDays(days - 30), notAfter: inDays(days), isForeign };
+  const spec = { namespace: 'shop', secretName: 'tls', hosts: [], directory: '', email: '' };
+  const api = {
+    nodes: [],
+    unavailableApis: [],
+    volumes: [],
+    certificates: [{ spec, status: { certificate, problem } }],
+  };
+  expect(find({ api }).problems.map(({ summary }) => summary)).toEqual(
+    summaries.map((text) => expect.stringContaining(text)),
+  );
+});

@@ -24,6 +24,7 @@ export interface Findings {
 }
 
 const QUOTA_WARNING = 0.8;
+const EXPIRY_WARNING_MS = 14 * 24 * 3600_000;
 const supervisorLog = 'journalctl -u nestor-server';
 
 /** The next steps for the problems in a module's section. Other sections refer to the supervisor's log. */
@@ -81,11 +82,12 @@ class ProblemFinder {
     this.checkSections();
     this.checkStore();
     if ('error' in api) {
-      this.unchecked.push('nodes/', 'apis/', 'volumes/');
+      this.unchecked.push('nodes/', 'apis/', 'volumes/', 'certificates/');
       if (this.hasLeader) this.add('apis/core', `the API is unavailable: ${api.error}`, this.readLog('gateway'));
     } else {
       this.checkObjects(api);
       this.checkReplicatedVolumes(api);
+      this.checkTlsCertificates(api);
     }
     this.compareServers();
     return { problems: this.problems, unchecked: this.unchecked };
@@ -248,6 +250,29 @@ class ProblemFinder {
           `nodes/${name}/unknown-volumes`,
           `${name}: its pool has volumes that the cluster does not know: ${someOf(unknownVolumes)}`,
           `save their files there, and run btrfs subvolume delete ${volumes}/<volume>/*`,
+        );
+    }
+  }
+
+  private checkTlsCertificates({ certificates = [] }: ApiObjects): void {
+    const now = systemClock.now();
+    for (const { spec, status } of certificates) {
+      const { certificate, problem } = status;
+      if (certificate === undefined) continue;
+      const [renewAt, notAfter] = [Date.parse(certificate.renewAt), Date.parse(certificate.notAfter)];
+      const overdueAt = Math.max((renewAt + notAfter) / 2, notAfter - EXPIRY_WARNING_MS);
+      if (now < (problem === undefined ? overdueAt : renewAt)) continue;
+      const secret = `${spec.namespace}/${spec.secretName}`;
+      const id = `certificates/${secret}`;
+      const expiry = `the certificate in the Secret ${secret} ${now < notAfter ? 'expires' : 'expired'} at ${certificate.notAfter}`;
+      if (certificate.isForeign) this.add(id, expiry, 'renew it at its issuer; Nestor does not manage this Secret');
+      else if (problem !== undefined)
+        this.add(id, `${expiry}, and its renewal fails: ${problem}`, `run nestor why -n ${spec.namespace}`);
+      else
+        this.add(
+          id,
+          expiry,
+          `${this.readLog('ingress')}; if ACME is off for good, run kubectl delete acmecertificates --all`,
         );
     }
   }

@@ -1,8 +1,9 @@
+import { acmeEvents } from '#acme';
 import { backendsOf, matchesHost, type Route } from '../backends';
 import { type Field, refOf } from '../cause';
-import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
+import { type ClusterView, nameOf, namespaceOf, timeOfEvent } from '../cluster-view';
 import { type Context } from '../context';
-import { type Finding, finding, fromCondition, type Problem, problem } from '../finding';
+import { type Finding, finding, fromCondition, type Problem, problem, quote } from '../finding';
 import { hintsFor, likelyName } from '../near-names';
 import { findServicePort } from '../ports';
 import { type AnyObject, type Of } from '../snapshot';
@@ -123,7 +124,20 @@ interface TlsUse {
   readonly field: Field;
 }
 
-function* certificateProblems(
+/** A failed ACME order is the cause of whatever is wrong with its Secret. It is only a warning while the old certificate serves. */
+function certificateProblems(view: ClusterView, user: AnyObject, use: TlsUse): Problem[] {
+  const { name, field } = use;
+  const problems = [...secretProblems(view, user, use)];
+  const [failed, settled] = [acmeEvents.failed, acmeEvents.settled].map((reason) =>
+    view.eventsOf(user, reason).find(({ involvedObject }) => involvedObject.fieldPath === acmeEvents.fieldPath(name)),
+  );
+  if (failed === undefined || (settled !== undefined && timeOfEvent(settled) >= timeOfEvent(failed))) return problems;
+  const severity = problems.length > 0 ? 'critical' : 'warning';
+  const evidence = quote('event', failed.message);
+  return [problem('certificate-order-failed', { name }, { field, severity, evidence, since: failed.firstTimestamp })];
+}
+
+function* secretProblems(
   view: ClusterView,
   { metadata }: AnyObject,
   { namespace, name, hosts, field }: TlsUse,

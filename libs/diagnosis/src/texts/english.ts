@@ -380,6 +380,10 @@ export const englishCauses = {
     nextStep:
       'Remove the prefix with a rewrite (rewrite-target, or a URLRewrite filter), or make the program serve below {path}.',
   },
+  'certificate-order-failed': {
+    summary: 'Ordering a certificate for Secret "{name}" by ACME has failed.',
+    nextStep: 'Remove the cause that the event names. The order is then repeated automatically.',
+  },
   'tls-secret-missing': {
     summary: 'TLS Secret "{name}" does not exist.',
     nextStep: 'Create it in namespace {namespace} with kubectl create secret tls, or check its issuer.',
