@@ -30,6 +30,7 @@ async function ownPair(): Promise<Secret['data']> {
 describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
   let pebble: Pebble;
   let lab: AcmeLab;
+  let hasLongLifetime = false;
   const strangerPaths: string[] = [];
   const strangerServer = createServer(({ url = '' }, response) => {
     strangerPaths.push(url);
@@ -51,16 +52,21 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
 
   /** The next certificate lasts longer, because Pebble's clock does not skip. */
   async function issueAndRestartCa(hosts: string[]): Promise<string> {
-    await pebble.restart();
+    if (hasLongLifetime) await pebble.restart();
+    hasLongLifetime = true;
     lab.cluster.add(ingress(hosts));
     const serial = await lab.served('a.test');
     await pebble.restart({ lifetimeSeconds: 900 * 86_400 });
     return serial;
   }
 
-  it('orders again only for an added host, when Ingresses share a Secret or are re-created', async () => {
+  it('waits for DNS, and orders again only for an added host when Ingresses share a Secret or are re-created', async () => {
     const annotations = { 'nginx.ingress.kubernetes.io/whitelist-source-range': '192.0.2.0/24' };
+    lab.setNames({ 'a.test': [stranger] });
     lab.cluster.add(ingress(['a.test'], { annotations }));
+    await lab.expectProblem(/a.test resolves to 198.51.100.7/);
+    lab.setNames({ 'a.test': [ownAddress], 'b.test': [ownAddress] });
+    lab.clock.skipTo(lab.status().failure?.retryAt);
     await lab.served('a.test');
     const key = lab.cluster.get(resources.secrets, 'shop/tls')?.data?.['tls.key'];
     lab.cluster.add(ingress(['b.test'], { name: 'second' }));
@@ -88,6 +94,7 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
     for (let day = 1; day <= 8; day++) {
       lab.clock.skip(DAY);
       await eventually(() => expect(lab.status().failure?.count).toBe(day));
+      await lab.idle();
     }
     await lab.expectProblem(/the CA at 127.0.0.1:14001 is unavailable: socket hang up/);
     expect(lab.cluster.events.filter((event) => event.includes('CertificateFailed'))).toHaveLength(8);
@@ -96,24 +103,6 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
     lab.clock.skip(HOUR + 1000);
     await lab.served('a.test', old);
     expect(lab.status().problem).toBeUndefined();
-  });
-
-  it('names a wrong DNS record, orders nothing for it, and renews the other hosts before they expire', async () => {
-    const old = await issueAndRestartCa(['a.test', 'b.test']);
-    lab.setNames({ 'a.test': [ownAddress], 'b.test': [ownAddress, stranger] });
-    lab.clock.skip(61 * DAY);
-    await lab.expectProblem(/^b.test resolves to 198.51.100.7, where port 80 does not lead to this cluster/);
-    expect([await lab.served('b.test'), lab.orders]).toEqual([old, 1]);
-    expect(strangerPaths).toContainEqual(expect.stringContaining('acme-challenge'));
-    expect([...strangerPaths, ...lab.cluster.events].join()).not.toMatch(/private/);
-
-    lab.clock.skip(21 * DAY);
-    await lab.served('a.test', old);
-    await lab.idle();
-    lab.setNames({ 'a.test': [ownAddress], 'b.test': [ownAddress] });
-    lab.clock.skip(121_000);
-    await lab.served('b.test', old);
-    expect(lab.orders).toBe(3);
   });
 
   it.each(['/chalZ', '/finalize-order', '/certZ'])('continues the same order after a stop at %s', async (step) => {
@@ -186,6 +175,24 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
   });
 
   onlyInLongRun(() => {
+    it('names a wrong DNS record, orders nothing for it, and renews the other hosts before they expire', async () => {
+      const old = await issueAndRestartCa(['a.test', 'b.test']);
+      lab.setNames({ 'a.test': [ownAddress], 'b.test': [ownAddress, stranger] });
+      lab.clock.skip(61 * DAY);
+      await lab.expectProblem(/^b.test resolves to 198.51.100.7, where port 80 does not lead to this cluster/);
+      expect([await lab.served('b.test'), lab.orders]).toEqual([old, 1]);
+      expect(strangerPaths).toContainEqual(expect.stringContaining('acme-challenge'));
+      expect([...strangerPaths, ...lab.cluster.events].join()).not.toMatch(/private/);
+
+      lab.clock.skip(21 * DAY);
+      await lab.served('a.test', old);
+      await lab.idle();
+      lab.setNames({ 'a.test': [ownAddress], 'b.test': [ownAddress] });
+      lab.clock.skip(121_000);
+      await lab.served('b.test', old);
+      expect(lab.orders).toBe(3);
+    });
+
     it('passes no TLS connection through to a namespace that may not use the host', async () => {
       const annotations = { 'nginx.ingress.kubernetes.io/ssl-passthrough': 'true' };
       lab.cluster.add(ingress(['a.test']));
@@ -193,6 +200,15 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
       lab.cluster.add(ingress(['a.test'], { annotations }));
       await lab.start({ limits: new DomainLimits(['other=a.test']) });
       await lab.served('a.test');
+    });
+
+    it('extends the certificate as the DNS records of its hosts appear one by one', async () => {
+      const hosts = ['a.test', 'b.test', 'c.test', 'd.test'];
+      lab.cluster.add(ingress(hosts));
+      for (const [index, host] of hosts.entries()) {
+        lab.setNames(Object.fromEntries(hosts.slice(0, index + 1).map((name) => [name, [ownAddress]])));
+        await lab.served(host);
+      }
     });
 
     it('replaces a deleted Secret, but only three times a day', async () => {

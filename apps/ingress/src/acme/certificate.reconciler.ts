@@ -19,7 +19,7 @@ import { type RoutedObjects, RoutingService } from '../controller/routing.servic
 import { collectDemands, type Demand } from './demands';
 import { Issuer } from './issuer';
 import { type OpenRecord, Records, secretKey } from './records';
-import { afterFailure, afterIssuance, AttemptError, endOfLimits, findPause, hourMs, needsOrder } from './schedule';
+import { afterFailure, AttemptError, countIssuance, endOfLimits, findPause, hourMs, needsOrder } from './schedule';
 import { buildSecret, inspectSecret, isForeignSecret, type StoredCertificate } from './tls-secret';
 
 const installKey = 'install';
@@ -149,7 +149,9 @@ export class CertificateReconciler implements KeyReconciler {
     if (issued === undefined || record.value.status.order?.hosts.some((host) => !issued.hosts.includes(host)))
       throw new AttemptError('Refused', 'the certificate from the CA does not match the key or the hosts of the order');
     await this.client[secret === undefined ? 'create' : 'update'](resources.secrets, changed);
-    await record.save(afterIssuance(record.value, issued, this.clock.now()));
+    // The DNS records of several hosts may appear one by one, and such certificates are not duplicates.
+    const addsHost = stored !== undefined && issued.hosts.some((host) => !stored.hosts.includes(host));
+    await record.save({ failure: undefined, ...(!addsHost && countIssuance(record.value, issued, this.clock.now())) });
     await this.issuer.endOrder(record);
     const message = `Secret "${record.value.spec.secretName}" has a new certificate, valid until ${formatTime(issued.notAfter)}`;
     for (const user of demand.users) this.recorder.event(user, 'Normal', 'CertificateIssued', message);

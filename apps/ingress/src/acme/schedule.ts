@@ -100,15 +100,14 @@ export function afterFailure(
   };
 }
 
-export function afterIssuance(
+export function countIssuance(
   { spec, status }: DeepReadonly<AcmeCertificate>,
   stored: StoredCertificate,
   now: number,
 ): AcmeStatus {
   const until = formatTime(now + Math.min(24 * hourMs, stored.lifetimeMs));
   const recent = (status.issued ?? []).filter((one) => Date.parse(one.until) > now).slice(-10);
-  const issued = [...recent, { directory: spec.directory, hosts: spec.hosts, until }];
-  return { issued, failure: undefined, hold: undefined };
+  return { issued: [...recent, { directory: spec.directory, hosts: spec.hosts, until }] };
 }
 
 /** The record of an unused Secret stays until this time, so that re-creating an Ingress resets no limit. */
