@@ -34,7 +34,7 @@ export const component = electedComponent({
           'gateway.networking.k8s.io',
           'backendtlspolicies/status gatewayclasses/status gateways/status grpcroutes/status httproutes/status listenersets/status tcproutes/status tlsroutes/status udproutes/status',
         ),
-        // Certificates by ACME.
+        // Certificates by ACME. The admission plugin IngressSecretRestriction limits which Secrets.
         rule('create update', 'core', 'secrets'),
         rule(
           'create patch',

@@ -1,3 +1,12 @@
 /** The objects and settings of certificates by ACME. See README.md. */
 export { DomainLimits } from './src/domain-limits';
-export { type AcmeCertificate, acmeCertificates, acmeEvents, type AcmeStatus, type FailureReason } from './src/objects';
+export {
+  type AcmeCertificate,
+  acmeCertificates,
+  acmeEvents,
+  acmeKeysSecret,
+  acmeLabels,
+  type AcmeStatus,
+  type FailureReason,
+  hasAcmeLabel,
+} from './src/objects';

@@ -1,5 +1,5 @@
 import type { Resource } from '#api';
-import { type KubernetesObject } from '#machinery';
+import { type DeepReadonly, type KubernetesObject } from '#machinery';
 
 export type FailureReason = 'SelfCheck' | 'Unavailable' | 'Refused' | 'RateLimited' | 'Storage';
 
@@ -70,3 +70,15 @@ export const acmeEvents = {
   settled: 'CertificateSettled',
   fieldPath: (secretName: string): string => `tls{${secretName}}`,
 } as const;
+
+/** The Secret with the private keys of the account and of unfinished orders. */
+export const acmeKeysSecret = { namespace: 'kube-system', name: 'nestor-acme' } as const;
+
+const managerLabel = 'app.kubernetes.io/managed-by';
+
+/** Marks the TLS Secrets that the controller has created. */
+export const acmeLabels = { [managerLabel]: 'nestor-acme' } as const;
+
+export function hasAcmeLabel({ metadata }: DeepReadonly<KubernetesObject>): boolean {
+  return metadata?.labels?.[managerLabel] === acmeLabels[managerLabel];
+}

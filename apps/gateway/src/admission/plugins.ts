@@ -24,6 +24,7 @@ import { defaultStorageClassAdmission } from './built-in/default-storage-class';
 import { defaultTolerationSeconds } from './built-in/default-toleration-seconds';
 import { escalationCheck } from './built-in/escalation';
 import { extendedResourceToleration } from './built-in/extended-resource-toleration';
+import { ingressSecretRestriction } from './built-in/ingress-secrets';
 import { limitRanger } from './built-in/limit-ranges/limit-ranger';
 import { namespaceLifecycle } from './built-in/namespace-lifecycle';
 import { nodeRestriction } from './built-in/node-restriction/node-restriction';
@@ -101,6 +102,7 @@ export class AdmissionPlugins extends AdmissionChain {
         volume: (name) => volume('', name),
         csiDriver: (name) => csiDriver('', name),
       }),
+      ingressSecretRestriction,
       taintNodesByCondition,
       podSecurityAdmission(
         lookUp(resources.namespaces),

@@ -1,11 +1,10 @@
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { Injectable } from '@nestjs/common';
+import { acmeKeysSecret } from '#acme';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { InjectClient } from '#controller';
 import { ignoring, Semaphore } from '#machinery';
-
-const metadata = { namespace: 'kube-system', name: 'nestor-acme' };
 
 /** Keeps the private keys of the account and of unfinished orders in one Secret, where the next leader finds them. */
 @Injectable()
@@ -27,7 +26,7 @@ export class AcmeKeys {
 
   deleteOrderKey(record: string): Promise<void> {
     return this.turn.run(async () => {
-      const secret = await ignoring(this.client.get(resources.secrets, metadata), 'NotFound');
+      const secret = await ignoring(this.client.get(resources.secrets, acmeKeysSecret), 'NotFound');
       const { [`order.${record}`]: deleted, ...data } = secret?.data ?? {};
       if (deleted !== undefined) await this.client.update(resources.secrets, { ...secret, data });
     });
@@ -35,11 +34,11 @@ export class AcmeKeys {
 
   private ensure(name: string): Promise<string> {
     return this.turn.run(async () => {
-      const secret = await ignoring(this.client.get(resources.secrets, metadata), 'NotFound');
+      const secret = await ignoring(this.client.get(resources.secrets, acmeKeysSecret), 'NotFound');
       if (secret?.data?.[name]) return atob(secret.data[name]);
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       const pem = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
-      const changed = { metadata, ...secret, data: { ...secret?.data, [name]: btoa(pem) } };
+      const changed = { metadata: acmeKeysSecret, ...secret, data: { ...secret?.data, [name]: btoa(pem) } };
       await this.client[secret === undefined ? 'create' : 'update'](resources.secrets, changed);
       return pem;
     });

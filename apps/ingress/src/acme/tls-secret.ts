@@ -1,13 +1,11 @@
 import { X509Certificate } from 'node:crypto';
-import { type AcmeCertificate } from '#acme';
+import { type AcmeCertificate, acmeLabels, hasAcmeLabel } from '#acme';
 import { type Secret } from '#api';
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, ignoring, type ObjectKey } from '#machinery';
 import { readCertificate } from '../rules/read-certificate';
 import { type Demand } from './demands';
 
-const managerLabel = 'app.kubernetes.io/managed-by';
-const manager = 'nestor-acme';
 const directoryAnnotation = 'ingress.nestor.dev/acme-directory';
 const serialAnnotation = 'ingress.nestor.dev/acme-serial-number';
 const tlsAcmeAnnotation = 'kubernetes.io/tls-acme';
@@ -46,7 +44,7 @@ export function buildSecret(
 ): DeepReadonly<Secret> {
   const { metadata, data } = existing ?? {};
   const { serialNumber } = new X509Certificate(chainPem);
-  const labels = { ...metadata?.labels, [managerLabel]: manager };
+  const labels = { ...metadata?.labels, ...acmeLabels };
   const annotations = { ...metadata?.annotations, [directoryAnnotation]: directory, [serialAnnotation]: serialNumber };
   return {
     ...existing,
@@ -64,11 +62,10 @@ export async function isForeignSecret(
   { users }: Demand,
 ): Promise<boolean> {
   if (secret !== undefined) {
-    const { labels, annotations } = secret.metadata ?? {};
     const serialNumber = inspectSecret(secret)?.serialNumber;
     // The label stays when a user applies a certificate of their own to the Secret.
-    const isReplaced = serialNumber !== undefined && serialNumber !== annotations?.[serialAnnotation];
-    if (labels?.[managerLabel] !== manager || isReplaced) return true;
+    const isReplaced = serialNumber !== undefined && serialNumber !== secret.metadata?.annotations?.[serialAnnotation];
+    if (!hasAcmeLabel(secret) || isReplaced) return true;
   }
   const annotations = users.flatMap(({ metadata }) => Object.entries(metadata?.annotations ?? {}));
   const tlsAcme = annotations.flatMap(([key, value]) => (key === tlsAcmeAnnotation ? value : []));
