@@ -26,9 +26,13 @@ const preloaded = [
 ];
 /** Packages that are loaded on first use, from `node_modules`. */
 const unbundled = ['pg', 'typeorm'];
-/** dockerode's clients for SSH and BuildKit, which Nestor never calls. They would double its memory, and need native code. */
-const omitted = /[\\/](docker-modem[\\/]lib[\\/]ssh|dockerode[\\/]lib[\\/](session|buildkit))\.js$/;
-const omittedCode = "module.exports = () => { throw new Error('the bundle omits this part of dockerode'); };";
+/**
+ * Modules that Nestor never calls. dockerode's clients for SSH and BuildKit would double its memory, and need native code. The legacy
+ * cryptography of acme-client would add node-forge.
+ */
+const omitted =
+  /[\\/](docker-modem[\\/]lib[\\/]ssh|dockerode[\\/]lib[\\/](session|buildkit)|acme-client[\\/]src[\\/]crypto[\\/]forge)\.js$/;
+const omittedCode = "module.exports = () => { throw new Error('the bundle omits this module'); };";
 
 /** Changes to the code of packages. */
 const patches = [
