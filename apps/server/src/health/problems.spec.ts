@@ -86,6 +86,6 @@ it.each([
     certificates: [{ spec, status: { certificate, problem } }],
   };
   expect(find({ api }).problems.map(({ summary }) => summary)).toEqual(
-    summaries.map((text) => expect.stringContaining(text)),
+    summaries.map((text): unknown => expect.stringContaining(text)),
   );
 });
