@@ -5,7 +5,7 @@ export { createPolicyHost, removeNetworkPolicies } from './src/network-policy/po
 export { createOverlay } from './src/overlay/overlay';
 export { createOverlayHost, type OverlayHost, removeOverlay } from './src/overlay/overlay-host';
 export { podNetworkOptions } from './src/overlay/pod-network';
-export { type HostFiles } from './src/host/host-files';
+export { type HostFiles, hostFiles } from './src/host/host-files';
 export { tryConnect } from './src/host/try-connect';
 export { UnreachablePeers } from './src/host/unreachable-peers';
 export type { AnnouncedAddresses } from './src/service-proxy/announced-addresses/announced-addresses';

@@ -55,6 +55,7 @@ export {
   overlayDeviceName,
   type OverlayOptions,
   type OverlayPlan,
+  VXLAN_PORT,
 } from './src/overlay';
 export {
   OVERLAY_ROUTE_PROTOCOL,
@@ -72,4 +73,14 @@ export {
 } from './src/service-rules';
 export { ServiceTable } from './src/service-table';
 export { renderUdpFrontends, udpFrontends } from './src/udp-frontends';
+export { renderFirewall } from './src/firewall';
+export { type TunnelGuard, tunnelMarks } from './src/tunnel-guard';
+export {
+  computeWireGuard,
+  isWireGuardKey,
+  wireGuard,
+  type WireGuardOptions,
+  type WireGuardPeer,
+  type WireGuardPlan,
+} from './src/wireguard';
 export { ingressService, isIngressSlice } from './src/ingress-ports';

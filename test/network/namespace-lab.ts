@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, type ChildProcessWithoutNullStreams, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRunCommand, type RunCommand } from '#host-network';
 
@@ -76,6 +76,11 @@ export class NamespaceLab {
   /** Returns a function that runs programs in a namespace. */
   run(where: string, timeoutMs = 10_000): RunCommand {
     return createRunCommand(timeoutMs, ['ip', 'netns', 'exec', this.namespace(where)]);
+  }
+
+  /** Starts a program in a namespace. It ends with the lab at the latest. */
+  spawn(where: string, argv: readonly string[]): ChildProcessWithoutNullStreams {
+    return this.keep(spawn('ip', ['netns', 'exec', this.namespace(where), ...argv]));
   }
 
   /** Runs a shell command in a namespace. Resolves to its output; rejects if it fails. */

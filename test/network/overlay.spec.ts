@@ -1,6 +1,6 @@
 import { type Node } from '#api';
 import { createOverlayHost, type OverlayHost, removeOverlay } from '#host-network';
-import { computeOverlay, type OverlayBackend, type OverlayOptions, overlayDeviceName } from '#network';
+import { computeOverlay, type OverlayOptions, overlayDeviceName } from '#network';
 import { silentLogger } from '#telemetry';
 import { eventually } from '../tools/eventually';
 import { HostsLab, type LabHost, nodeOf } from './hosts-lab';
@@ -10,7 +10,7 @@ const cluster = 'lab';
 const { clusterCidr, ipv6ClusterCidr } = HostsLab;
 const suite = canMakeNamespaces() ? describe : describe.skip;
 
-suite.each<OverlayBackend>(['vxlan', 'host-gw'])('three hosts, with %s', (backend) => {
+suite.each<OverlayOptions['backend']>(['vxlan', 'host-gw'])('three hosts, with %s', (backend) => {
   let lab: HostsLab;
   let overlays: ReadonlyMap<string, OverlayHost>;
   const optionsFor = (host: LabHost) => ({

@@ -32,6 +32,8 @@ const checks = {
     if (!existsSync('/usr/lib/cni/bridge')) throw new Error('containernetworking-plugins is not installed');
   },
   ip: () => execFileSync('ip', ['-V'], { stdio: 'pipe' }),
+  wireguard: () => execFileSync('which', ['wg', 'wireguard-go', 'tcpdump'], { stdio: 'pipe' }),
+  iperf3: () => execFileSync('which', ['iperf3'], { stdio: 'pipe' }),
   faketime: () => fakeTimeLibrary(),
   /** The server's programs, which are not on the PATH. */
   postgres: () => {

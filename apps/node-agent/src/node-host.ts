@@ -61,12 +61,13 @@ export async function inspectHost(
   const overlay = settings.OVERLAY !== 'none' && mayFilter && rootless === undefined ? settings.OVERLAY : undefined;
   const proxyMasquerades = settings.SERVICE_PROXY && mayFilter;
   const [clusterCidr, ipv6] = settings.CLUSTER_CIDR;
+  const gateway = nthAddress(clusterCidr, 1);
   const common = {
     cluster: settings.CLUSTER_NAME,
     clusterCidr,
-    gateway: nthAddress(clusterCidr, 1),
+    gateway,
     ipv6: ipv6 === undefined ? undefined : { clusterCidr: ipv6, gateway: nthAddress(ipv6, 1) },
-    ...(await podNetworkOptions({ proxyMasquerades, localIp: nodeIp, backend: overlay })),
+    ...(await podNetworkOptions({ proxyMasquerades, localIp: nodeIp, backend: overlay, gateway })),
     clock,
     random,
     logger,

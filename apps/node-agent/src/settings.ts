@@ -63,7 +63,7 @@ export const settings = {
   },
   OVERLAY: {
     kind: 'choice',
-    choices: ['vxlan', 'host-gw', 'none'],
+    choices: ['vxlan', 'wireguard', 'host-gw', 'none'],
     default: 'vxlan',
     help: 'transport to pods of other machines, the same on all nodes',
   },

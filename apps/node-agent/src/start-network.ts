@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { resources } from '#api';
 import { type ControllerDependencies } from '#controller';
 import {
@@ -7,8 +9,9 @@ import {
   createOverlayHost,
   createPolicyHost,
   createServiceProxy,
+  hostFiles,
 } from '#host-network';
-import { nthAddress } from '#network';
+import { nthAddress, overlayDeviceName, type TunnelGuard } from '#network';
 import { podAddresses } from '#pods';
 import { type ComponentContext, SettingsError } from '#process';
 import { nodeAddress, RelayedPorts } from '#runtime';
@@ -26,6 +29,7 @@ interface LocalNodes {
 
 /** The port of supervisors, which firewalls leave open between all machines of a cluster of servers. */
 const supervisorPort = 9345;
+const serverDnsPort = 10_053;
 
 /** Starts the service proxy, the overlay and network policies for all nodes of this machine, as far as this process may. */
 export async function startNetwork(
@@ -48,10 +52,28 @@ export async function startNetwork(
   const ranges = { cluster, clusterCidr, ipv6ClusterCidr };
   const localNodes = new Set(nodeNames);
   const mayFilter = networkError === undefined;
-  const startOverlay = async (): Promise<void> => {
-    if (backend === undefined) return;
-    const overlayHost = createOverlayHost({ ...ranges, localIp, logger });
-    add(await createOverlay({ ...ranges, backend, localIp, localNodes }, { ...dependencies, host: overlayHost }));
+  const tunnel = settings.OVERLAY === 'wireguard' ? await planTunnel(settings, { host, nodeNames }) : undefined;
+  const [nodeName = ''] = nodeNames;
+  // The file has the node's name, so that a cloned or renamed machine gets a key of its own.
+  const keyFile = join(settings.DATA_DIR, 'identity', `wireguard-${nodeName}.key`);
+  const options = { ...ranges, localIp, logger, nodeName, keyFile };
+  const startOverlay = async (): Promise<NetworkHooks> => {
+    if (tunnel !== undefined) {
+      const { applyWireGuard, WireGuardOverlay } = await import('#host-network/wireguard');
+      return add(
+        new WireGuardOverlay(options, (plan) => applyWireGuard(plan, { ...options, ...tunnel }), dependencies),
+      );
+    }
+    if (mayFilter && existsSync(keyFile)) {
+      const { removeWireGuard, withdrawKey } = await import('#host-network/wireguard');
+      await removeWireGuard(options);
+      add(withdrawKey(nodeName, keyFile, dependencies));
+    }
+    if (backend === 'vxlan' || backend === 'host-gw') {
+      const overlayHost = createOverlayHost(options);
+      add(await createOverlay({ ...ranges, backend, localIp, localNodes }, { ...dependencies, host: overlayHost }));
+    }
+    return {};
   };
   if (!settings.SERVICE_PROXY) {
     if (backend !== undefined) {
@@ -82,12 +104,13 @@ export async function startNetwork(
         ipv6,
         nodeNames,
         peerPort,
+        tunnel,
         ...forwarding,
       },
       { ...dependencies, network, nodePorts: relay && new RelayedPorts(relay) },
     ),
   );
-  await startOverlay();
+  const overlay = await startOverlay();
   const hasIpv6 = ipv6 !== undefined;
   const policies = add(
     await createNetworkPolicies(
@@ -98,6 +121,27 @@ export async function startNetwork(
   return {
     beforeSigterm: (pod) => proxy.beforeSigterm(pod),
     beforeNetworkRemoval: (pod, ip) => proxy.beforeNetworkRemoval(pod, ip),
-    beforeSandbox: (pod, ip, ipv6Address) => policies.beforeSandbox(pod, ip, ipv6Address),
+    beforeSandbox: async (pod, ip, ipv6Address) => {
+      await overlay.beforeSandbox?.(pod, ip);
+      await policies.beforeSandbox(pod, ip, ipv6Address);
+    },
+  };
+}
+
+/** @throws SettingsError if the node cannot encrypt, because it must not run without encryption then */
+async function planTunnel(settings: AgentSettings, { host, nodeNames }: LocalNodes): Promise<TunnelGuard> {
+  const refusal = (need: string): Error => new SettingsError([`OVERLAY=wireguard needs ${need}.`]);
+  if (host.overlay === undefined) throw refusal("root, nftables and the machine's own network");
+  if (!settings.SERVICE_PROXY) throw refusal('SERVICE_PROXY=true');
+  if (nodeNames.length > 1) throw refusal('a machine for each node');
+  // An additional address of an interface may have a label such as eth0:1.
+  const uplink = (await hostFiles.interfaces()).find(({ address }) => address === host.nodeIp)?.name.split(':')[0];
+  if (uplink === undefined || uplink === 'lo')
+    throw refusal(`a connected interface other than loopback with the node's address ${host.nodeIp}`);
+  return {
+    device: overlayDeviceName(settings.CLUSTER_NAME),
+    uplink,
+    clusterDns: settings.CLUSTER_DNS,
+    dnsPort: settings.RUNS_ON_SERVER ? serverDnsPort : undefined,
   };
 }

@@ -3,6 +3,7 @@ import { getOrCreate } from '#machinery';
 import { inFamily } from './nft-family';
 import { type NftChain, type NftSet, type NftTable } from './nft-table';
 import { type Backend, type Decision, type RuleSet, type ServicePortRule } from './service-rules';
+import { guardChains, guardHooks, type TunnelGuard } from './tunnel-guard';
 
 export interface NftOptions {
   /** Default: `ip`. All addresses are of this family. */
@@ -30,6 +31,8 @@ export interface NftOptions {
    * on the other host.
    */
   readonly gateway?: string;
+  /** Present with the overlay `wireguard`. */
+  readonly tunnel?: TunnelGuard | undefined;
 }
 
 /** Replaces characters that nft does not allow in identifiers by `_`. */
@@ -49,6 +52,7 @@ const hooks = {
   'filter-input': 'type filter hook input priority -10; policy accept;',
   'filter-forward': 'type filter hook forward priority -10; policy accept;',
   'filter-output': 'type filter hook output priority -10; policy accept;',
+  ...guardHooks,
 } as const;
 
 const SERVICE_KEY = 'ip daddr . meta l4proto . th dport';
@@ -100,6 +104,8 @@ export function baseTable(options: NftOptions): TableBuilder {
   table.chain('unserved-nodeports', [`${TO_NODE} meta l4proto . th dport vmap @no-endpoint-nodeports`]);
   // TCP resets, since the kernel limits ICMP errors to one per second and client (`icmp_ratelimit`).
   table.chain('refuse', ['meta l4proto tcp reject with tcp reset', 'reject']);
+  if (options.tunnel !== undefined)
+    for (const [name, rules] of Object.entries(guardChains(options.tunnel, clusterCidr))) table.chain(name, rules);
 
   return table;
 }

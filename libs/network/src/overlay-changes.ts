@@ -14,12 +14,17 @@ export interface OverlayChanges {
 /** Protocol number that marks the overlay's routes (rtnetlink(7): numbers above 4 are for applications). */
 export const OVERLAY_ROUTE_PROTOCOL = 78;
 
-/** Size of the IPv4, UDP and VXLAN headers and the inner Ethernet header (RFC 7348). */
-const VXLAN_OVERHEAD = 50;
+const overheads: Readonly<Record<OverlayBackend, number>> = {
+  // The IPv4, UDP and VXLAN headers and the inner Ethernet header (RFC 7348).
+  vxlan: 50,
+  // WireGuard's own default, which leaves room for an outer IPv6 header.
+  wireguard: 80,
+  'host-gw': 0,
+};
 
 /** The MTU for pods, given the MTU between the hosts. */
 export function overlayMtu(backend: OverlayBackend, underlayMtu: number): number {
-  return backend === 'vxlan' ? underlayMtu - VXLAN_OVERHEAD : underlayMtu;
+  return underlayMtu - overheads[backend];
 }
 
 /**

@@ -8,12 +8,13 @@ import { blocksOverlap, formatIpv4Block, type Ipv4Block, isIpv4, parseIpv4Block 
 
 /**
  * How packets reach pods of other hosts. `vxlan` encapsulates them in UDP and works wherever the hosts reach each other.
- * `host-gw` uses plain routes and requires all hosts to be on the same layer 2 network.
+ * `host-gw` uses plain routes and requires all hosts to be on the same layer 2 network. `wireguard` encrypts them, and has a plan of
+ * its own: see `computeWireGuard`.
  */
-export type OverlayBackend = 'vxlan' | 'host-gw';
+export type OverlayBackend = 'vxlan' | 'host-gw' | 'wireguard';
 
 export interface OverlayOptions {
-  readonly backend: OverlayBackend;
+  readonly backend: Exclude<OverlayBackend, 'wireguard'>;
   /** Name of the cluster, the same on every host. The device name and the VXLAN network identifier are derived from it. */
   readonly cluster: string;
   readonly clusterCidr: string;
@@ -57,7 +58,7 @@ export interface OverlayPlan {
 }
 
 /** The default port of the Linux kernel and of flannel. Several clusters on one host can share it. */
-const VXLAN_PORT = 8472;
+export const VXLAN_PORT = 8472;
 
 /** The fields of a node that the overlay needs. */
 interface Member {
@@ -127,11 +128,16 @@ export function overlayDeviceName(cluster: string): string {
 
 const nothing: OverlayPlan = { routes: [], neighbours: [], forwarding: [] };
 
-function membersOf(nodes: readonly DeepReadonly<Node>[], options: OverlayOptions): Member[] {
+/** @param rank orders the nodes. If two podCIDRs overlap, the first node keeps its range. */
+export function membersOf(
+  nodes: readonly DeepReadonly<Node>[],
+  options: Pick<OverlayOptions, 'clusterCidr' | 'ipv6ClusterCidr'>,
+  rank = (node: DeepReadonly<Node>): string => node.metadata?.name ?? '',
+): Member[] {
   const cluster = parseIpv4Block(options.clusterCidr);
   const taken: Ipv4Block[] = [];
   const takenIpv6 = new Set<string>();
-  const sorted = [...nodes].sort((a, b) => ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1));
+  const sorted = [...nodes].sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
   return sorted.flatMap(({ metadata, spec, status }): Member[] => {
     const { name } = metadata ?? {};
     const ips = (status?.addresses ?? []).flatMap(({ type, address }) => (type === 'InternalIP' ? [address] : []));
@@ -185,7 +191,7 @@ function routesTo(
 }
 
 /** Overlay and MAC address of a host with these nodes. The MAC is locally administered (0x02 is set in its first byte). */
-function endpointOf(cluster: string, members: readonly Member[]): Endpoint {
+export function endpointOf(cluster: string, members: readonly Member[]): Endpoint {
   const block = members[0]?.blocks[0];
   const cidr = block === undefined ? '' : formatIpv4Block(block);
   const bytes = [0x0e, ...digest(`${cluster} ${cidr}`).subarray(0, 5)];

@@ -18,7 +18,7 @@ export interface DirectoryContents {
  * `depth` levels down.
  */
 const folders: ReadonlyMap<string, { readonly sign: RegExp; readonly depth?: number }> = new Map([
-  ['identity', { sign: /^(kubelet\.conf|gateways|(client|serving)\.pem)$/ }],
+  ['identity', { sign: /^(kubelet\.conf|gateways|wireguard-.+\.key|(client|serving)\.pem)$/ }],
   ['images', { sign: /^(images\.json|blobs|layers)$/ }],
   ['namespace', { sign: /^(holder\.json|resolv\.conf)/ }],
   ['native', { sign: /^(sandboxes|exits|programs)$/, depth: 2 }],

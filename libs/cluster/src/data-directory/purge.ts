@@ -107,6 +107,7 @@ export async function removeFromHost(
   await removeServiceRules(network);
   await removeNetworkPolicies(network);
   await removeOverlay(network);
+  await (await import('#host-network/wireguard')).removeWireGuard(network);
   return leftovers;
 }
 

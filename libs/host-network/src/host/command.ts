@@ -23,3 +23,16 @@ export function createRunCommand(timeoutMs = 10_000, prefix: readonly string[] =
     return result;
   };
 }
+
+/** Resolves with the standard output of a program. Rejects with its error output if it fails. */
+export async function runChecked(run: RunCommand, argv: readonly string[], input?: string): Promise<string> {
+  const { code, stdout, stderr } = await run(argv, input);
+  if (code !== 0) throw new Error(`${argv.join(' ')}: ${stderr.trim().slice(0, 2000)}`);
+  return stdout;
+}
+
+/** Resolves with the entries that `ip -json` or `bridge -json` prints. */
+export async function runForJson<T>(run: RunCommand, argv: readonly string[]): Promise<readonly T[]> {
+  const stdout = await runChecked(run, argv);
+  return stdout.trim() === '' ? [] : (JSON.parse(stdout) as T[]).filter((entry) => entry !== null);
+}

@@ -9,7 +9,7 @@ import {
 } from '#network';
 import { ignoreMissing } from '#process/host';
 import { type Logger } from '#telemetry';
-import { createRunCommand, type RunCommand } from '../host/command';
+import { createRunCommand, type RunCommand, runForJson } from '../host/command';
 import { type HostFiles, hostFiles } from '../host/host-files';
 
 /** Configures the kernel's routes, neighbours and VXLAN device for the overlay. */
@@ -45,10 +45,13 @@ interface Link {
     readonly info_data?: { readonly id?: number; readonly port?: number; readonly local?: string };
   };
 }
-interface Interface {
+export interface Interface {
   readonly ifname: string;
   readonly mtu: number;
-  readonly addr_info: readonly { readonly family?: string; readonly local?: string }[];
+  readonly flags: readonly string[];
+  /** Only with `-details`. */
+  readonly linkinfo?: { readonly info_kind?: string };
+  readonly addr_info: readonly { readonly family?: string; readonly local?: string; readonly prefixlen?: number }[];
 }
 interface Route {
   readonly dst: string;
@@ -93,7 +96,7 @@ class LinuxOverlayHost implements OverlayHost {
     const state = await this.state(interfaces);
     const underlayMtu = this.interfaceWith(interfaces, this.options.localIp)?.mtu ?? DEFAULT_MTU;
     const errors = await this.execute(overlayChanges(state, plan, { name: this.name, underlayMtu }));
-    const isComplete = plan.routes.length === 0 || (await this.proxyArpForRemotePods(interfaces));
+    const isComplete = plan.routes.length === 0 || (await proxyArpForRemotePods(interfaces, this.options));
     if (errors.length > 0) throw new Error(errors.join('\n'));
     return isComplete;
   }
@@ -167,37 +170,39 @@ class LinuxOverlayHost implements OverlayHost {
     return errors;
   }
 
-  /**
-   * The subnet of the pods' bridge is the whole cluster CIDR, so pods send ARP requests even for pods of other hosts. Proxy ARP makes this host respond to them
-   * and forward the packets (RFC 1027); `proxy_delay` 0 avoids Linux' delay before such responses.
-   * @returns whether the bridge exists
-   */
-  private async proxyArpForRemotePods(interfaces: readonly Interface[]): Promise<boolean> {
-    const { clusterCidr, logger } = this.options;
-    let hasBridge = false;
-    for (const { ifname, addr_info: addresses } of interfaces) {
-      if (ifname === this.name || !addresses.some(({ local = '' }) => isInCidr(local, clusterCidr))) continue;
-      hasBridge = true;
-      for (const [name, value] of [
-        [`conf/${ifname}/proxy_arp`, '1'],
-        [`neigh/${ifname}/proxy_delay`, '0'],
-      ] as const) {
-        const path = `/proc/sys/net/ipv4/${name}`;
-        if ((await this.files.read(path)) === value) continue;
-        await this.files.write(path, value);
-        logger.info({ path, value }, 'changed a kernel setting');
-      }
-    }
-    return hasBridge;
-  }
-
   private interfaceWith(interfaces: readonly Interface[], address: string): Interface | undefined {
     return interfaces.find(({ addr_info: addresses }) => addresses.some(({ local }) => local === address));
   }
 
-  private async json<T>(argv: readonly string[]): Promise<readonly T[]> {
-    const { code, stdout, stderr } = await this.run(argv);
-    if (code !== 0) throw new Error(`${argv.join(' ')}: ${stderr.trim()}`);
-    return stdout.trim() === '' ? [] : (JSON.parse(stdout) as T[]).filter((entry) => entry !== null);
+  private json<T>(argv: readonly string[]): Promise<readonly T[]> {
+    return runForJson(this.run, argv);
   }
+}
+
+/**
+ * The subnet of the pods' bridge is the whole cluster CIDR, so pods send ARP requests even for pods of other hosts. Proxy ARP makes this host respond to them
+ * and forward the packets (RFC 1027); `proxy_delay` 0 avoids Linux' delay before such responses.
+ * @returns whether the bridge exists
+ */
+export async function proxyArpForRemotePods(
+  interfaces: readonly Interface[],
+  options: OverlayHostOptions,
+): Promise<boolean> {
+  const { cluster, clusterCidr, logger, files = hostFiles } = options;
+  let hasBridge = false;
+  for (const { ifname, addr_info: addresses } of interfaces) {
+    if (ifname === overlayDeviceName(cluster) || !addresses.some(({ local = '' }) => isInCidr(local, clusterCidr)))
+      continue;
+    hasBridge = true;
+    for (const [name, value] of [
+      [`conf/${ifname}/proxy_arp`, '1'],
+      [`neigh/${ifname}/proxy_delay`, '0'],
+    ] as const) {
+      const path = `/proc/sys/net/ipv4/${name}`;
+      if ((await files.read(path)) === value) continue;
+      await files.write(path, value);
+      logger.info({ path, value }, 'changed a kernel setting');
+    }
+  }
+  return hasBridge;
 }

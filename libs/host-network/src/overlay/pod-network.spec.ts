@@ -22,11 +22,26 @@ function files(mtu: string | undefined): HostFiles {
 test.each([
   ['vxlan', '9001', 8951],
   ['vxlan', '1500', 1450],
+  ['wireguard', '1500', 1420],
   ['host-gw', '1500', 1500],
   ['vxlan', undefined, undefined],
 ] as const)('with backend %s and host MTU %s, pods get MTU %s', async (backend, underlay, mtu) => {
   const options = await podNetworkOptions({ proxyMasquerades: true, backend, localIp, files: files(underlay) });
   expect(options).toEqual({ isMasqueraded: false, ...(mtu === undefined ? {} : { mtu }) });
+});
+
+test('keeps the MTU of a bridge that has pods', async () => {
+  const gateway = '10.244.0.1';
+  const withBridge: HostFiles = {
+    ...files(undefined),
+    interfaces: async () => [
+      { name: 'eth0', address: localIp },
+      { name: 'br0', address: gateway },
+    ],
+    read: async (path) => (path.includes('br0') ? '1450' : '1500'),
+  };
+  const facts = { proxyMasquerades: true, backend: 'wireguard', localIp, gateway, files: withBridge } as const;
+  expect((await podNetworkOptions(facts)).mtu).toBe(1450);
 });
 
 test('sets no MTU if no interface has the address, or only loopback', async () => {

@@ -10,6 +10,8 @@ export interface PodNetworkInput {
   readonly backend?: OverlayBackend;
   /** The address on which other hosts reach this one. */
   readonly localIp: string;
+  /** The address of the pods' bridge. */
+  readonly gateway?: string;
   readonly files?: HostFiles;
 }
 
@@ -18,13 +20,14 @@ export async function podNetworkOptions({
   proxyMasquerades,
   backend,
   localIp,
+  gateway = '',
   files = hostFiles,
 }: PodNetworkInput): Promise<Pick<PodNetworkConfig, 'isMasqueraded' | 'mtu'>> {
   const underlayMtu = backend === undefined ? undefined : await mtuOf(localIp, files);
-  return {
-    isMasqueraded: !proxyMasquerades,
-    ...(backend === undefined || underlayMtu === undefined ? {} : { mtu: overlayMtu(backend, underlayMtu) }),
-  };
+  const isMasqueraded = !proxyMasquerades;
+  if (backend === undefined || underlayMtu === undefined) return { isMasqueraded };
+  // A bridge drops frames silently between ports with different MTUs, so it keeps its MTU while it has pods. An empty one is not listed.
+  return { isMasqueraded, mtu: (await mtuOf(gateway, files)) ?? overlayMtu(backend, underlayMtu) };
 }
 
 async function mtuOf(address: string, files: HostFiles): Promise<number | undefined> {

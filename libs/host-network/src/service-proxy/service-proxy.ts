@@ -15,6 +15,7 @@ import {
   ServiceTable,
   serviceNameLabel,
   udpFrontends,
+  type TunnelGuard,
 } from '#network';
 import { type Logger, type Registry, type RunningComponent } from '#telemetry';
 import { UnreachablePeers } from '../host/unreachable-peers';
@@ -42,6 +43,8 @@ export interface ServiceProxyConfig {
   readonly forwardsClusterIps?: boolean;
   /** A TCP port that is open between all machines. If given, Services avoid machines that are silent at it while the control plane is down. */
   readonly peerPort?: number;
+  /** Present with the overlay `wireguard`. */
+  readonly tunnel?: TunnelGuard | undefined;
 }
 
 export interface ServiceProxyDependencies {
@@ -473,6 +476,7 @@ class NodeServiceProxy implements ServiceProxy {
       ...(gateway === undefined ? {} : { gateway }),
       masqueradeMark: 0x4000,
       masqueradesPods: !this.filtersBridges,
+      tunnel: this.config.tunnel,
     };
   }
 

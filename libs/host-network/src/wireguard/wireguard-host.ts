@@ -1,0 +1,61 @@
+import { overlayDeviceName, overlayMtu, type WireGuardPlan } from '#network';
+import { ignoreMissing } from '#process/host';
+import { createRunCommand } from '../host/command';
+import { hostFiles } from '../host/host-files';
+import { ensureSysctl } from '../host/sysctl';
+import { type OverlayHostOptions, proxyArpForRemotePods, removeOverlay } from '../overlay/overlay-host';
+import { ensureKey } from './key-file';
+import { TunnelDevice } from './tunnel-device';
+import { TunnelRoutes } from './tunnel-routes';
+
+export interface WireGuardHostOptions extends OverlayHostOptions {
+  /** The file of the private key. It exists before anything else changes, so it shows that there is something to remove. */
+  readonly keyFile: string;
+  /** The interface with `localIp`. */
+  readonly uplink: string;
+}
+
+export interface TunnelState {
+  readonly publicKey: string;
+  /** The time of each peer's last handshake in milliseconds since the epoch, by public key. */
+  readonly handshakes: ReadonlyMap<string, number>;
+  /** False until the runtime has created the pods' bridge. The caller must then apply the plan again. */
+  readonly hasBridge: boolean;
+}
+
+/** Applies the differences between this host and the plan. If the device cannot be set up, other nodes are unreachable for pods. */
+export async function applyWireGuard(plan: WireGuardPlan, options: WireGuardHostOptions): Promise<TunnelState> {
+  const { cluster, keyFile, uplink, logger, run = createRunCommand(), files = hostFiles } = options;
+  const device = new TunnelDevice(overlayDeviceName(cluster), run);
+  const routes = new TunnelRoutes(options, run);
+  const setSysctl = async (name: string, value: string): Promise<void> => {
+    if (!(await ensureSysctl({ files, logger }, name, value))) throw new Error(`cannot set the sysctl ${name}`);
+  };
+  const publicKey = await ensureKey(keyFile, logger);
+  const interfaces = await device.listInterfaces();
+  const link = device.findIn(interfaces);
+  // The reverse path filter must see the same marks as the routing rules.
+  await setSysctl('net/ipv4/conf/all/src_valid_mark', '1');
+  if (!link?.flags.includes('UP')) await routes.apply(plan.destinations, uplink, false);
+  if (link === undefined) {
+    await removeOverlay(options);
+    await device.create();
+    logger.info({ device: device.name }, 'created the WireGuard device');
+  }
+  const underlayMtu = interfaces.find(({ ifname }) => ifname === uplink)?.mtu;
+  if (underlayMtu === undefined) throw new Error(`the interface ${uplink} is gone`);
+  await device.configureLink(link, plan.addresses, overlayMtu('wireguard', underlayMtu));
+  // The address of a node arrives both here and on the uplink. WireGuard itself checks which sources a peer may use.
+  await setSysctl(`net/ipv4/conf/${device.name}/rp_filter`, '2');
+  await routes.apply(plan.destinations, uplink, true);
+  const hasBridge = await proxyArpForRemotePods(interfaces, options);
+  return { publicKey, hasBridge, handshakes: await device.configurePeers({ keyFile, publicKey }, plan.peers) };
+}
+
+/** Removes the cluster's WireGuard device and its routes from this host. Does nothing if there are none. */
+export async function removeWireGuard(options: Omit<OverlayHostOptions, 'localIp'>): Promise<void> {
+  const { cluster, run = createRunCommand() } = options;
+  // Without `ip` there is no overlay.
+  await new TunnelDevice(overlayDeviceName(cluster), run).remove().catch(ignoreMissing);
+  await new TunnelRoutes(options, run).remove().catch(ignoreMissing);
+}

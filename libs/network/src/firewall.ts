@@ -1,0 +1,47 @@
+/** The caller validates all values, which become part of a script. */
+export interface FirewallOptions {
+  readonly publicPorts: readonly {
+    readonly purpose: string;
+    readonly protocol: string;
+    /** Ports, and ranges such as `30000-32767`. */
+    readonly ports: readonly (number | string)[];
+  }[];
+  /** Addresses and networks that may reach all ports. */
+  readonly trusted: readonly string[];
+  readonly clusterCidrs: readonly string[];
+}
+
+/** A script for `nft -f` that suits every machine of a cluster. It replaces its own table in one transaction, and keeps all others. */
+export function renderFirewall({ publicPorts, trusted, clusterCidrs }: FirewallOptions): string {
+  const family = (address: string): string => (address.includes(':') ? 'ip6' : 'ip');
+  const lines = (rules: readonly string[]): string => [...new Set(rules)].join('\n    ');
+  const portRules = publicPorts.map(
+    ({ purpose, protocol, ports }) =>
+      `${protocol} dport { ${[...new Set(ports)].join(', ')} } accept comment "${purpose}"`,
+  );
+  return `# Load these rules on each server and worker with nft -f. Check the SSH ports first.
+# Before a machine joins, load the output of nestor server firewall --trust <its address> on all machines.
+add table inet nestor-firewall
+delete table inet nestor-firewall
+table inet nestor-firewall {
+  # This chain runs before address translation, so it also covers node ports, host ports and load balancers.
+  chain inbound {
+    type filter hook prerouting priority -140; policy drop;
+    ct state established,related accept
+    iif lo accept
+    # Pods, unless the address is forged.
+    ${lines(clusterCidrs.map((cidr) => `${family(cidr)} saddr ${cidr} fib saddr . iif oif exists accept`))}
+    # The machines of the cluster, and --trust.
+    ${lines(trusted.map((address) => `${family(address)} saddr ${address} accept`))}
+    # Containers and image builds on Docker's default network.
+    iifname "docker0" accept
+    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-advert, mld-listener-query } accept
+    # Nothing else is forwarded.
+    fib daddr type unicast drop
+    meta l4proto { icmp, ipv6-icmp } accept
+    udp sport . udp dport { 67 . 68, 547 . 546 } accept comment "DHCP"
+    # Public ports.
+    ${lines(portRules)}
+  }
+}`;
+}

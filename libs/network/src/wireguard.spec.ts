@@ -1,0 +1,44 @@
+import { type Node } from '#api';
+import { computeWireGuard, wireGuard } from './wireguard';
+
+const keyOf = (n: number): string => Buffer.alloc(32, n).toString('base64');
+
+/** A node with a higher number is younger. */
+function node(n: number, { name = `n${n}`, key = keyOf(n), ip = `10.0.0.${n}`, range = n, labels = {} } = {}): Node {
+  return {
+    metadata: {
+      name,
+      labels,
+      creationTimestamp: `202${n}-01-01T00:00:00Z`,
+      annotations: { [wireGuard.keyAnnotation]: key },
+    },
+    spec: { podCIDRs: [`10.244.${range}.0/24`] },
+    status: { addresses: [{ type: 'InternalIP', address: ip }], conditions: [{ type: 'Ready', status: 'True' }] },
+  };
+}
+const plan = (...others: Node[]) =>
+  computeWireGuard([node(1), ...others], {
+    cluster: 'c',
+    clusterCidr: '10.244.0.0/16',
+    nodeName: 'n1',
+    localIp: '10.0.0.1',
+  });
+
+it.each([
+  ['no key', { key: '' }],
+  ['a malformed key', { key: `${keyOf(2)}\nremove` }],
+  ['our key', { key: keyOf(1) }],
+  ['the label of a fenced node', { labels: { 'volumes.nestor.dev/fenced': 'true' } }],
+])('keeps the routes, but has no peer, for a node with %s', (_, fields) => {
+  expect(plan(node(2, fields))).toMatchObject({ peers: [], destinations: ['10.0.0.2/32', '10.244.2.0/24'] });
+});
+
+it.each([{ key: keyOf(2) }, { range: 2 }])('ignores a younger node that claims %j', (fields) => {
+  expect(plan(node(3, { name: 'a', ...fields }), node(2)).peers).toEqual(plan(node(2)).peers);
+});
+
+it.each(['10.0.0.3', '10.244.3.7'])("does not give a node another node's address %s", (ip) => {
+  const { peers, problems } = plan(node(2, { ip }), node(3));
+  expect(peers[0]?.allowedIps).toEqual(['10.244.2.0/24']);
+  expect(problems[0]).toContain(`${ip} of n2 is not unique`);
+});

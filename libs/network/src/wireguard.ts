@@ -1,0 +1,97 @@
+import { type Node } from '#api';
+import { type DeepReadonly, findCondition, groupBy } from '#machinery';
+import { replicated } from '#volumes/replicated';
+import { isInCidr } from './address-block';
+import { canonicalIp } from './ip';
+import { formatIpv4Block } from './ipv4';
+import { endpointOf, membersOf, type OverlayOptions } from './overlay';
+
+export const wireGuard = {
+  port: 51_820,
+  /** The annotation of a Node with its public key. */
+  keyAnnotation: 'network.nestor.dev/wireguard-public-key',
+  /** The condition in which a Node reports the problems of its tunnels. */
+  condition: 'WireGuardReady',
+} as const;
+
+export interface WireGuardOptions extends Omit<OverlayOptions, 'backend' | 'localNodes'> {
+  readonly nodeName: string;
+}
+
+export interface WireGuardPeer {
+  readonly node: string;
+  readonly isReady: boolean;
+  readonly publicKey: string;
+  readonly endpoint: string;
+  /** The podCIDRs and the addresses of the node, sorted. */
+  readonly allowedIps: readonly string[];
+}
+
+/** The desired tunnels of one host. All addresses have a prefix length. */
+export interface WireGuardPlan {
+  /** This host's addresses in the tunnel. Empty until its node has a podCIDR. */
+  readonly addresses: readonly string[];
+  /** What pods may reach only through the tunnel. This includes nodes that are not peers, whose packets are dropped. */
+  readonly destinations: readonly string[];
+  readonly peers: readonly WireGuardPeer[];
+  readonly problems: readonly string[];
+}
+
+/** 32 bytes in canonical base64, so that equal keys have equal texts. */
+export function isWireGuardKey(text: string): boolean {
+  return /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(text);
+}
+
+/**
+ * Computes the plan of one host from all Node objects. Each node writes its own object, so it may claim what belongs to another one.
+ * The older node keeps a podCIDR or a key. Nodes can change their addresses, so an address that two nodes claim leads to neither.
+ */
+export function computeWireGuard(nodes: readonly DeepReadonly<Node>[], options: WireGuardOptions): WireGuardPlan {
+  const { cluster, clusterCidr, ipv6ClusterCidr = '', nodeName, localIp } = options;
+  const addressesOf = ({ status }: DeepReadonly<Node>): string[] =>
+    (status?.addresses ?? [])
+      .flatMap(({ type, address }) => (type === 'InternalIP' ? (canonicalIp(address) ?? []) : []))
+      .filter((ip) => !isInCidr(ip, clusterCidr) && !isInCidr(ip, ipv6ClusterCidr))
+      .map(withPrefix);
+  const claims = groupBy(nodes.flatMap(addressesOf), (address) => address);
+  const destinations = new Set(nodes.filter(({ metadata }) => metadata?.name !== nodeName).flatMap(addressesOf));
+  const byName = new Map(nodes.map((node) => [node.metadata?.name, node]));
+  const keyOwners = new Map<string, string>();
+  const [addresses, peers, problems]: [string[], WireGuardPeer[], string[]] = [[], [], []];
+
+  for (const member of membersOf(
+    nodes,
+    options,
+    ({ metadata }) => `${metadata?.creationTimestamp} ${metadata?.name}`,
+  )) {
+    const { name, ip, blocks, ipv6 } = member;
+    const node = byName.get(name)!;
+    const publicKey = node.metadata?.annotations?.[wireGuard.keyAnnotation] ?? '';
+    const keyOwner = keyOwners.get(publicKey);
+    keyOwners.set(publicKey, keyOwner ?? name);
+    if (name === nodeName) {
+      const { address, ipv6Address } = endpointOf(cluster, [member]);
+      addresses.push(...[address, ipv6Address ?? []].flat().map(withPrefix));
+      continue;
+    }
+    const podCidrs = [blocks.map(formatIpv4Block), ipv6?.podCidr ?? []].flat();
+    for (const podCidr of podCidrs) destinations.add(podCidr);
+    const isReady = findCondition(node.status, 'Ready')?.status === 'True';
+    const ownAddresses = addressesOf(node).filter((address) => claims.get(address)?.length === 1);
+    if (!ownAddresses.includes(withPrefix(ip)))
+      problems.push(`the address ${ip} of ${name} is not unique; delete the outdated node`);
+    if (!isWireGuardKey(publicKey)) {
+      if (isReady) problems.push(`${name} has no WireGuard key; start it with --overlay wireguard`);
+    } else if (keyOwner !== undefined) {
+      problems.push(`${name} has the WireGuard key of ${keyOwner}`);
+    } else if (ip !== localIp && !node.metadata?.labels?.[replicated.fencedLabel]) {
+      const allowedIps = [...podCidrs, ...ownAddresses].sort();
+      peers.push({ node: name, isReady, publicKey, endpoint: `${ip}:${wireGuard.port}`, allowedIps });
+    }
+  }
+  return { addresses, destinations: [...destinations].sort(), peers, problems };
+}
+
+function withPrefix(ip: string): string {
+  return `${ip}/${ip.includes(':') ? 128 : 32}`;
+}
