@@ -99,6 +99,7 @@ export class AdmissionPlugins extends AdmissionChain {
         pod: find(resources.pods),
         claim: find(resources.persistentVolumeClaims),
         node: (name) => node('', name),
+        nodes: () => [...objectsOf(table.require(resources.nodes), '')],
         volume: (name) => volume('', name),
         csiDriver: (name) => csiDriver('', name),
       }),

@@ -1,19 +1,30 @@
 import { type Node } from '#api';
 import { type DeepReadonly, goQuote, jsonEquals } from '#machinery';
+import { wireGuard } from '#network';
 import { type AdmissionRequest, refusal } from '../../admission';
 import { forbiddenLabels } from './labels';
+
+export interface NodeLookup {
+  nodes(): readonly DeepReadonly<Node>[];
+}
 
 /**
  * A node agent may only write its own Node object. It may not change taints, owners or reserved labels, with which it
  * could attract pods or have itself deleted.
  */
-export function checkNode(node: string, request: AdmissionRequest): void {
+export function checkNode(node: string, request: AdmissionRequest, lookup: NodeLookup): void {
   const quoted = goQuote(node);
   if (request.name !== node) {
     throw refusal(request, `node ${quoted} is not allowed to modify node ${goQuote(request.name)}`);
   }
   const object: Node | undefined = request.object;
   const old: DeepReadonly<Node> | undefined = request.old;
+  // WireGuard identifies a peer by its public key, so a copy of the key would displace its owner.
+  const key = publicKeyOf(object);
+  if (key !== undefined && key !== publicKeyOf(old)) {
+    if (lookup.nodes().some((other) => other.metadata?.name !== node && publicKeyOf(other) === key))
+      throw refusal(request, `node ${quoted} is not allowed to use the WireGuard key of another node`);
+  }
   if (request.operation === 'CREATE') {
     if (object?.spec?.configSource !== undefined) {
       throw refusal(request, `node ${quoted} is not allowed to create pods with a non-nil configSource`);
@@ -37,4 +48,8 @@ export function checkNode(node: string, request: AdmissionRequest): void {
     const labels = forbiddenLabels(object?.metadata?.labels, old?.metadata?.labels);
     if (labels.length > 0) throw refusal(request, `is not allowed to modify labels: ${labels.join(', ')}`);
   }
+}
+
+function publicKeyOf(node: DeepReadonly<Node> | undefined): string | undefined {
+  return node?.metadata?.annotations?.[wireGuard.keyAnnotation];
 }

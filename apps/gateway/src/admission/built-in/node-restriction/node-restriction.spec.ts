@@ -26,9 +26,12 @@ const known: Record<string, Pod> = {
   theirs: pod('b', { volumes: [tokenVolume()] }, { name: 'theirs' }),
 };
 
+const keyOfB = { 'network.nestor.dev/wireguard-public-key': 'key' };
+
 const plugin = nodeRestriction({
   pod: (_namespace, name) => known[name],
   node: (name) => (name === 'a' ? { metadata: { name, uid: 'node-uid' } } : undefined),
+  nodes: () => [{ metadata: { name: 'b', annotations: keyOfB } }],
   claim: () => ({ spec: { volumeName: 'volume' } }),
   volume: () => ({ spec: { csi: { driver: 'driver', volumeHandle: 'h' } } }),
   csiDriver: () => ({ spec: { tokenRequests: [{ audience: 'storage' }] } }),
@@ -426,6 +429,13 @@ describe('nodeRestriction on objects named after a node', () => {
       'certificatesigningrequests.certificates.k8s.io "r" is forbidden: can only create a node CSR with CN=system:node:a',
     );
   });
+});
+
+it("rejects a node that copies another node's WireGuard key", () => {
+  const object = { metadata: { annotations: keyOfB } };
+  const given = { ...nodes, operation: 'UPDATE', name: 'a', object } as const;
+  expect(refusalOf({ ...given, old: {} })).toContain('not allowed to use the WireGuard key of another node');
+  expect(refusalOf({ ...given, old: object })).toBeUndefined();
 });
 
 it('ignores other users and rejects nodes without a name', () => {

@@ -3,14 +3,14 @@ import { parseRequest } from '#kinds';
 import { type DeepReadonly, goQuote } from '#machinery';
 import { nodeNameOf } from '../../../auth/authz/node/node-name';
 import { type AdmissionPlugin, type AdmissionRequest, refusal } from '../../admission';
-import { checkNode } from './node-object';
+import { checkNode, type NodeLookup } from './node-object';
 import { checkPod, checkPodEviction, checkPodStatus, type Lookup } from './pods';
 import { checkClaimStatus } from './claim-status';
 import { checkToken, type TokenLookup } from './tokens';
 
 type Check = (node: string, request: AdmissionRequest) => void;
 
-export interface NodeRestrictionDependencies extends Lookup, TokenLookup {}
+export interface NodeRestrictionDependencies extends Lookup, NodeLookup, TokenLookup {}
 
 /**
  * Restricts node agents to their own node and its pods. The Node authorizer only sees names; this plugin also checks
@@ -19,7 +19,7 @@ export interface NodeRestrictionDependencies extends Lookup, TokenLookup {}
 export function nodeRestriction(lookup: NodeRestrictionDependencies): AdmissionPlugin {
   const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
     ['/pods', (node, request) => checkPodRequest(node, request, lookup)],
-    ['/nodes', checkNode],
+    ['/nodes', (node, request) => checkNode(node, request, lookup)],
     ['/persistentvolumeclaims', checkClaimStatus],
     ['/serviceaccounts', (node, request) => checkToken(node, request, lookup)],
     ['coordination.k8s.io/leases', checkLease],
