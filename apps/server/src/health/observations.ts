@@ -18,6 +18,7 @@ import {
   type DeepReadonly,
   ignoring,
 } from '#machinery';
+import { wireGuard } from '#network';
 import { type MemberStatus } from '#store';
 import { type ReplicatedVolume, type VolumePool, volumePools } from '#volumes/replicated';
 import { type ClusterVolume, listClusterVolumes, listReplicatedVolumes } from '../backup/cluster-volumes';
@@ -39,6 +40,8 @@ export interface NodeReport extends ServerAddress {
   readonly message: string;
   /** The pressure conditions that are true, such as `DiskPressure`. */
   readonly pressure: readonly string[];
+  /** Why the node's WireGuard tunnels do not all work. */
+  readonly tunnelProblem?: string;
   /** Nestor's version on a worker. Absent for servers, and for workers that do not report it. */
   readonly version?: string;
   /** A recovery has dropped this server, and it has not rejoined. */
@@ -129,6 +132,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
   const { recoveries = [] } = readServerIdentity(directory);
   const nodes = nodeList.items.map(({ metadata, status }): NodeReport => {
     const ready = findCondition(status, 'Ready');
+    const tunnels = findCondition(status, wireGuard.condition);
     const name = metadata?.name ?? '';
     const isAwaited =
       metadata?.annotations?.[restoredServerAnnotation] !== undefined &&
@@ -143,6 +147,7 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
       address: status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
       ready: ready?.status === 'True',
       message: isAwaited ? advice : (ready?.message ?? 'it has not reported its status'),
+      ...(tunnels?.status === 'False' && { tunnelProblem: tunnels.message }),
       pressure: (status?.conditions ?? [])
         .filter((condition) => condition.type.endsWith('Pressure') && condition.status === 'True')
         .map(({ type }) => type),

@@ -194,7 +194,7 @@ class ProblemFinder {
   }
 
   private checkObjects({ nodes, unavailableApis, volumes }: ApiObjects): void {
-    for (const { name, ready, message, pressure, version, isFormerServer } of nodes) {
+    for (const { name, ready, message, pressure, version, isFormerServer, tunnelProblem } of nodes) {
       const why = `run nestor why node/${name}`;
       if (isFormerServer) {
         const step = `run nestor server repair there; if it is lost for good, run kubectl delete node ${name}`;
@@ -203,6 +203,8 @@ class ProblemFinder {
       } else if (!ready) {
         this.unchecked.push(`nodes/${name}/`);
         this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, why);
+      } else if (tunnelProblem !== undefined) {
+        this.add(`nodes/${name}/WireGuard`, `WireGuard on ${name}: ${tunnelProblem}`, 'run wg show there');
       }
       for (const type of pressure)
         this.add(`nodes/${name}/${type}`, `the node ${name} has ${type}, and evicts pods`, pressureSteps[type] ?? why);
