@@ -25,6 +25,7 @@ export { rotate } from './src/keys/rotation';
 export { ServerCluster } from './src/keys/server-cluster';
 export { killComponents } from './src/machine/kill-components';
 export { LocalServer, readLocalServer, updateIdentity } from './src/machine/local-server';
+export { checkOverlay, findOverlayPort } from './src/machine/overlay-checks';
 export { findAddressProblem } from './src/machine/own-address';
 export { withServerPorts } from './src/machine/port-checks';
 export {

@@ -29,9 +29,11 @@ export class ClusterConfig {
     return Object.fromEntries(this.valuesOf(component).map((value) => [value.key.name, this.parsed.get(value)]));
   }
 
-  /** The same as environment variables, for a child process. */
+  /** The same as environment variables, for a child process. The key `overlay` becomes the node agent's `OVERLAY`. */
   environmentOf(component: string): Readonly<Record<string, string>> {
-    return Object.fromEntries(this.valuesOf(component).map(({ key, text }) => [key.name, text]));
+    const variables = Object.fromEntries(this.valuesOf(component).map(({ key, text }) => [key.name, text]));
+    const { overlay } = this.options;
+    return component === 'node-agent' && overlay !== undefined ? { ...variables, OVERLAY: overlay } : variables;
   }
 
   /** A copy with other values, by path. */

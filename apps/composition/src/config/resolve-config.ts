@@ -42,6 +42,7 @@ const serverFlags: Readonly<Record<string, string>> = {
   acmeEmail: '--acme-email',
   clusterCidr: '--cluster-cidr',
   serviceCidr: '--service-cidr',
+  overlay: '--overlay',
   replicatedVolumes: '--replicated-volumes',
   tlsSan: '--tls-san',
   virtualAddress: '--virtual-address',

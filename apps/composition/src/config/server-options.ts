@@ -73,6 +73,12 @@ export const serverOptions = {
     default: '400ms',
     help: 'nestor server: time between attempts to acquire or renew the Lease of the virtual address',
   },
+  overlay: {
+    kind: 'choice',
+    choices: ['vxlan', 'wireguard', 'host-gw', 'none'],
+    optional: true,
+    help: "nestor server: transport between the pods of different machines, in place of the node agent's OVERLAY; wireguard encrypts",
+  },
   replicatedVolumes: {
     kind: 'string',
     optional: true,

@@ -20,6 +20,14 @@ export function addNodeCommands(node: Command): void {
     .addOption(
       new Option('--runtime <runtime>', 'default: RUNTIME, or docker').choices(['auto', 'native', 'docker', 'fake']),
     )
+    .addOption(
+      new Option('--overlay <overlay>', "the servers' overlay; overrides --set OVERLAY").choices([
+        'vxlan',
+        'wireguard',
+        'host-gw',
+        'none',
+      ]),
+    )
     .option('--set <setting>', 'a setting of the node agent, as NAME=value; can be repeated', collect, [])
     .option('--node-label <label>', 'a label of the new node, as key=value; can be repeated', collect, [])
     .option('--node-taint <taint>', 'a taint of the new node, as key=value:effect; can be repeated', collect, [])

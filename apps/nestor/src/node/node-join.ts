@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ObjectClient } from '#client';
 import { asAdministrator, dataDirectory, nestorProgram, runtimeCandidates, type RuntimeOption } from '#cluster';
+import { findWireGuardObstacle } from '#host-network/wireguard';
 import { delay, errorMessage, hasReason, nodeNameOf, systemClock, unlessAborted } from '#machinery';
 import { kubeconfig, readPrivateFile, writeFileAtomically } from '#pki';
 import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#process';
@@ -35,6 +36,7 @@ export interface JoinOptions {
   readonly nodeName?: string;
   readonly nodeIp?: string;
   readonly runtime?: RuntimeOption;
+  readonly overlay?: string;
   /** `NAME=value`. */
   readonly set: readonly string[];
   readonly nodeLabel: readonly string[];
@@ -216,6 +218,7 @@ async function installWorker(
     token: undefined,
     caHash: undefined,
     runtime: undefined,
+    overlay: undefined,
     systemd: false,
   };
   await writeFileAtomically(optionsFile(dataDir), JSON.stringify(saved));
@@ -231,8 +234,14 @@ async function installWorker(
   console.log(`Node ${nodeName} has joined the cluster, and is ready. The systemd unit nestor-worker runs it.`);
 }
 
-/** The variables for `--set` and `--runtime`. @throws UserError */
-async function agentSettings({ set, runtime, dataDir }: JoinOptions): Promise<Record<string, string>> {
+/** The variables for `--set`, `--overlay` and `--runtime`. @throws UserError */
+async function agentSettings({
+  set,
+  overlay,
+  runtime,
+  dataDir,
+  identityOnly,
+}: JoinOptions): Promise<Record<string, string>> {
   const variables: Record<string, string> = {};
   for (const text of set) {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];
@@ -244,6 +253,11 @@ async function agentSettings({ set, runtime, dataDir }: JoinOptions): Promise<Re
     readSettings(nodeAgent.settings, variables);
   } catch (error) {
     throw new UserError(`--set: ${errorMessage(error)}`, { cause: error });
+  }
+  if (overlay !== undefined) variables['OVERLAY'] = overlay;
+  if (variables['OVERLAY'] === 'wireguard' && (runtime ?? variables['RUNTIME']) !== 'fake' && !identityOnly) {
+    const obstacle = await findWireGuardObstacle();
+    if (obstacle !== undefined) throw new UserError(obstacle);
   }
   if (runtime === undefined || (runtime === 'auto' && process.env['RUNTIME'])) return variables;
   // A node keeps the runtime that has its pods.

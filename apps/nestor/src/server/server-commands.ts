@@ -39,6 +39,7 @@ export function addServerCommands(root: Command): void {
       'additional names and addresses in the certificate of the API',
       (text: string, earlier?: string) => [earlier ?? [], text].flat().join(','),
     )
+    .option('--overlay <overlay>', 'transport between pods: vxlan (default), wireguard (encrypted), host-gw or none')
     .option('--virtual-address <ip>', 'an unused address for the API and the ingress, which moves to a healthy server')
     .option('--ingress', 'serve Ingresses on the ports 80 and 443 of each server')
     .option('--acme-email <address>', "order missing TLS certificates by ACME, and accept the CA's terms of service")
@@ -59,6 +60,10 @@ export function addServerCommands(root: Command): void {
   command('token', 'print a new command that joins a machine as a server')
     .option('--ttl <duration>', 'lifetime of the token: 30m, 24h (default), 7d', durationMs)
     .action(lazyCommand(async () => (await import('./server-token.js')).printJoinCommand));
+  command('firewall', 'print nftables rules that leave only SSH, the API, the ingress and WireGuard public')
+    .option('--trust <address...>', 'addresses or networks that may reach all ports, such as a machine that will join')
+    .option('--open <port...>', 'more public ports: 30080, 5353/udp, 30000-32767/tcp')
+    .action(lazyCommand(async () => (await import('./server-firewall.js')).printFirewall));
   command('leave', "evict this server's pods, take it out of the cluster, and delete its data")
     .addOption(
       new Option('--timeout <duration>', 'time for the evictions').argParser(durationMs).default(300_000, '5m'),

@@ -91,6 +91,8 @@ async function changeSettings(assignments: readonly Assignment[], { dataDir, tim
   console.log(`All servers have the new settings: ${paths.join(', ')}.`);
   if (paths.some((path) => /^(clusterDomain|dualStack|components\.node-agent\..*)$/.test(path)))
     console.log('Workers keep their settings; nestor node join --set changes them.');
+  if (paths.includes('overlay'))
+    console.log('The pods of each worker are cut off until you run its nestor node join again with the new --overlay.');
 }
 
 /** @returns settings that have only the given values. @throws UserError */

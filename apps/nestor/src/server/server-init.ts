@@ -13,7 +13,7 @@ import { makePrivateDirectory, writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { UserError, withInterruption } from '#terminal';
 import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../composition';
-import { checkNewVirtualAddress, checkServerSettings, withServerPorts, checkPool } from '../../../server';
+import { checkNewVirtualAddress, checkServerSettings, withServerPorts, checkOverlay, checkPool } from '../../../server';
 import { DEFAULT_TOKEN_TTL_MS, joinCommand } from './server-token';
 import { Adoption } from './setup/adoption';
 import { launchServer, resumeServer, type Setup } from './setup/launch';
@@ -73,6 +73,7 @@ async function planServer(directory: ServerDirectory, options: InitOptions): Pro
     storeState: 'new',
   };
   const cluster = (await readIdentity(directory)) ?? newCluster(config);
+  await checkOverlay(config, self);
   await checkPool(directory, config.options.replicatedVolumes);
   await checkNewVirtualAddress(config, self);
   await withServerPorts(config, () => Promise.resolve());

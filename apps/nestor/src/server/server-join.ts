@@ -19,11 +19,13 @@ import { ClusterConfig, ConfigFile } from '../../../composition';
 import {
   askServer,
   checkVirtualAddress,
+  findOverlayPort,
   JoinClient,
   type JoinToken,
   NoResponseError,
   parseJoinToken,
   withServerPorts,
+  checkOverlay,
   checkPool,
 } from '../../../server';
 import { LEAVE_MS, quorumNote } from './server-leave';
@@ -80,10 +82,11 @@ async function planServer(
   const runtime = await checkedRuntime(config.options.runtime);
   const self: ServerIdentity = { name, address, runtime, storeState: 'existing', recoveries: invitation.recoveries };
   checkNetworks(checkedPlan(invitation.cluster, config.options), 'remove that network from this machine');
+  await checkOverlay(config, self);
   await checkPool(directory, config.options.replicatedVolumes);
   checkVirtualAddress(config, self);
-  const hasVxlan = runtime !== 'fake' && (config.environmentOf('node-agent')['OVERLAY'] ?? 'vxlan') === 'vxlan';
-  await withServerPorts(config, () => client.checkPorts(self, invitation.servers, config.options.port, hasVxlan));
+  const overlayPort = runtime === 'fake' ? undefined : findOverlayPort(config);
+  await withServerPorts(config, () => client.checkPorts(self, invitation.servers, config.options.port, overlayPort));
   signal.throwIfAborted();
 
   console.log(`Joining as the server ${name} at ${address}, in ${directory.root}`);

@@ -31,6 +31,7 @@ import {
   type StagedBackup,
   withLocation,
   withServerPorts,
+  checkOverlay,
   checkPool,
 } from '../../../server';
 import { backupAt } from './server-backup';
@@ -139,6 +140,7 @@ async function planServer(
   // With a new ID, the retention of this cluster never deletes the backups of the original, which may still exist.
   const cluster = { ...staged.ranges, name: randomBytes(4).toString('hex') };
   checkNetworks(checkedPlan(cluster, config.options), 'remove that network from this machine');
+  await checkOverlay(config, self);
   await checkPool(directory, config.options.replicatedVolumes);
   await withServerPorts(config, () => Promise.resolve());
   console.log(

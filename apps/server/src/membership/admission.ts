@@ -11,6 +11,7 @@ import { UserError } from '#terminal';
 import { readSavedConfig } from '../../../composition';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
+import { findOverlayPort } from '../machine/overlay-checks';
 import { clusterPorts, unreachablePorts } from '../machine/port-checks';
 import { ServerStore } from '../machine/server-store';
 import { askServer } from '../machine/supervisor-client';
@@ -20,7 +21,6 @@ import {
   type Admission,
   type Applicant,
   type Invitation,
-  overlayPort,
   type ProbeResult,
   restoredServerAnnotation,
 } from './protocol';
@@ -61,7 +61,7 @@ export class Admissions {
     const [unreachable, closed] = await Promise.all([
       unreachablePorts(address, ports),
       unreachablePorts(self.address, ports),
-      sendDatagrams(address, self.address),
+      sendDatagrams(address, findOverlayPort(config), self.address),
     ]);
     return { unreachable, open: ports.filter((port) => !(port in closed)) };
   }
@@ -162,9 +162,10 @@ async function readKeys(authority: string): Promise<Record<string, string>> {
 }
 
 /** Several, because one may be lost. The applicant notices if none arrives, whatever the reason. */
-async function sendDatagrams(host: string, text: string): Promise<void> {
+async function sendDatagrams(host: string, port: number | undefined, text: string): Promise<void> {
+  if (port === undefined) return;
   const socket = createSocket('udp4');
   for (let count = 0; count < DATAGRAMS; count++)
-    await new Promise((resolve) => socket.send(text, overlayPort, host, resolve));
+    await new Promise((resolve) => socket.send(text, port, host, resolve));
   socket.close();
 }

@@ -7,7 +7,7 @@ import { UserError } from '#terminal';
 import { clusterPorts, unreachablePorts } from '../machine/port-checks';
 import { askWithTls, NoResponseError } from '../machine/supervisor-client';
 import { type JoinToken } from './join-token';
-import { type Admission, type Hello, type Invitation, overlayPort, type ProbeResult } from './protocol';
+import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
 
 /** Leases last some seconds, and certificates and tokens have absolute times. */
 const MAX_CLOCK_DIFFERENCE_MS = 5_000;
@@ -68,7 +68,7 @@ export class JoinClient {
       }
     }
     throw new UserError(
-      `${failures.join('\n')}\nCheck that the server runs, and that no firewall blocks port ${serverPorts.supervisor}/tcp.`,
+      `${failures.join('\n')}\nCheck that the server runs, and that no firewall blocks port ${serverPorts.supervisor}/tcp. The rules of nestor server firewall need --trust with this machine's address.`,
     );
   }
 
@@ -96,7 +96,7 @@ export class JoinClient {
     self: ServerAddress,
     servers: readonly ServerAddress[],
     apiPort: number,
-    hasVxlan: boolean,
+    overlayPort: number | undefined,
   ): Promise<void> {
     const purposes = clusterPorts(apiPort);
     const blocked: string[] = [];
@@ -107,9 +107,9 @@ export class JoinClient {
     const senders = new Set<string>();
     const udp = createSocket('udp4').on('message', (text) => senders.add(text.toString()));
     try {
-      if (hasVxlan) {
+      if (overlayPort !== undefined) {
         await once(udp.bind(overlayPort), 'listening').catch(() => {
-          throw new UserError(`port ${overlayPort}/udp, for the traffic of pods, is in use by another VXLAN network`);
+          throw new UserError(`port ${overlayPort}/udp, for the traffic of pods, is in use by another tunnel`);
         });
       }
       for (const { address } of servers) {
@@ -121,8 +121,8 @@ export class JoinClient {
           ([port, reason]) => open.includes(Number(port)) || reason !== 'ECONNREFUSED',
         );
         note(self.address, address, Object.fromEntries(unexpected));
-        if (hasVxlan && !senders.has(address)) await delay(systemClock, DATAGRAM_MS);
-        if (hasVxlan && !senders.has(address))
+        if (overlayPort !== undefined && !senders.has(address)) await delay(systemClock, DATAGRAM_MS);
+        if (overlayPort !== undefined && !senders.has(address))
           blocked.push(`${overlayPort}/udp (the traffic of pods) from ${address} to ${self.address}: nothing arrives`);
       }
     } finally {

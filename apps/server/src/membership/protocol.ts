@@ -4,9 +4,6 @@ import { type SavedConfig } from '#snapshot';
 // The messages of a join. The machine sends `hello`, `check`, `probe` to each server, and `admit`; only `admit` changes the cluster.
 // After a failure it sends `withdraw`.
 
-/** The port of VXLAN. */
-export const overlayPort = 8472;
-
 /** The response to `hello`, which needs no token. */
 export interface Hello {
   readonly version: string;

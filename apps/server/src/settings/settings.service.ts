@@ -12,6 +12,7 @@ import { volumePools } from '#volumes/replicated';
 import { checkConfig, ClusterConfig, keys, readConfigFile, readNamedFiles, type Values } from '../../../composition';
 import { locationOptionsOf, withLocation } from '../backup/open-location';
 import { LocalServer, readLocalServer, type StatusSection } from '../machine/local-server';
+import { checkOverlay } from '../machine/overlay-checks';
 import { checkVirtualAddress } from '../virtual-address/address-checks';
 import { checkPool, hasPool, removePool } from '../volumes/pool/pool-files';
 import { checkServerSettings } from './check-settings';
@@ -75,6 +76,7 @@ export class SettingsService {
       const config = new ClusterConfig(withTexts(readConfigFile(directory).values, await copyFiles(change, drafts)));
       await checkConfig(config, directory);
       await checkServerSettings(config, 'the new settings');
+      await checkOverlay(config, self);
       if ('replicatedVolumes' in change.texts) await checkPool(directory, config.options.replicatedVolumes);
       if ('virtualAddress' in change.texts) checkVirtualAddress(config, self);
       if (Object.keys(change.texts).some((path) => path.startsWith('backup')))

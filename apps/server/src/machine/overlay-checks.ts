@@ -1,0 +1,21 @@
+import { type ServerIdentity } from '#cluster';
+import { findWireGuardObstacle } from '#host-network/wireguard';
+import { VXLAN_PORT, wireGuard } from '#network';
+import { UserError } from '#terminal';
+import { type ClusterConfig } from '../../../composition';
+
+/** The UDP port of the cluster's overlay. Undefined if the overlay has no tunnels. */
+export function findOverlayPort(config: ClusterConfig): number | undefined {
+  const { OVERLAY = 'vxlan' } = config.environmentOf('node-agent');
+  return { vxlan: VXLAN_PORT, wireguard: wireGuard.port }[OVERLAY];
+}
+
+/** Changes nothing. @throws UserError if this server cannot run the cluster's overlay */
+export async function checkOverlay(config: ClusterConfig, { runtime }: ServerIdentity): Promise<void> {
+  const { OVERLAY } = config.environmentOf('node-agent');
+  const path = 'components.node-agent.OVERLAY';
+  const other = config.values.get(path)?.text ?? OVERLAY;
+  if (other !== OVERLAY) throw new UserError(`overlay is ${OVERLAY}, but ${path} is ${other}; set only one of them`);
+  const obstacle = OVERLAY === 'wireguard' && runtime !== 'fake' ? await findWireGuardObstacle() : undefined;
+  if (obstacle !== undefined) throw new UserError(obstacle);
+}
