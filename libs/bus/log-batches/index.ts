@@ -3,6 +3,7 @@ export {
   type LogBatch,
   type LogRequest,
   type LogSource,
+  componentLogSubject,
   logQueue,
   logReadySubject,
   logSubject,

@@ -15,7 +15,7 @@ import { receiveBatch } from './receive-batch';
 import { WriteQueue } from './write-queue';
 
 const announcementMs = 10_000;
-const nodePrefix = 'system:node:';
+const nodePrefix = /^system:node:/;
 
 /** Receives the logs of the node agents, and responds when they are stored. */
 @Controller()
@@ -58,7 +58,8 @@ export class IngestController implements OnApplicationBootstrap, OnApplicationSh
     @Payload() { batches }: Partial<LogRequest>,
     @Ctx() context: BaseRpcContext<[subject: string]>,
   ): Promise<LogAnswer> {
-    const node = unbase32(context.getArgs()[0].split('.').at(-1) ?? '').slice(nodePrefix.length);
+    // The lines of the ingress have its user in place of a node's name.
+    const node = unbase32(context.getArgs()[0].split('.').at(-1) ?? '').replace(nodePrefix, '');
     if (!Array.isArray(batches)) throw new Error('the request has no batches');
     const received = await Promise.all(
       batches.map(async (one: unknown) => {

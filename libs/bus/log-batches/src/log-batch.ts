@@ -47,6 +47,11 @@ export function logSubject(node?: string): string {
   return `nestor.logs.${node === undefined ? '*' : base32(`system:node:${node}`)}`;
 }
 
+/** The subject of a sender that is not a node, such as the ingress. @param user its identity on the bus */
+export function componentLogSubject(user: string): string {
+  return `nestor.logs.${base32(user)}`;
+}
+
 /** Replicas of the service share the requests. */
 export const logQueue = 'logs';
 

@@ -1,10 +1,11 @@
 import { type DeclaredRole } from '#api';
 import { base32, eventSubject, idleSubject, inboxPrefix, requestSubjects } from '#bus';
-import { logQueue, logReadySubject, logSubject } from '#bus/log-batches';
+import { componentLogSubject, logQueue, logReadySubject, logSubject } from '#bus/log-batches';
 import { processMetricsSubject, processReportSubject, usageSubject } from '#bus/usage';
 import { type UserInfo } from '#kinds';
 import { ApiError, type Clock, badRequest, genericServerResponse } from '#machinery';
 import { type BusPermissions, issueBusToken } from '#pki';
+import { users as componentUsers } from '#process';
 import { authenticated } from '../../auth/authn/authenticator';
 import { type Attributes, type Authorizer } from '../../auth/authz/attributes';
 import { busCredentialsPath } from '../../auth/authz/union-authorizer';
@@ -105,6 +106,10 @@ function permissionsOf(user: UserInfo, actsAs: readonly string[], options: BusCr
   } else {
     publish.push(processReportSubject(user.name));
     streams.push(processMetricsSubject);
+  }
+  if (actsAs.includes(componentUsers.ingress)) {
+    publish.push(componentLogSubject(user.name));
+    streams.push(logReadySubject);
   }
   const readLogs = { verb: 'get', group: '', resource: 'nodes', subresource: 'log' };
   const receivesLogs = users.some((who) => isAllowed(options.authorizer, who, readLogs));
