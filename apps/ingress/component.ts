@@ -52,7 +52,12 @@ export const component = electedComponent({
   settings,
   async create(values, dependencies) {
     const { createIngress, ingressConfig } = await import('./index.js');
-    const ingress = await createIngress(ingressConfig(values), dependencies.as(users.ingress, 'ingress'));
-    return { ...ingress, stopMs: values.DRAIN_TIMEOUT };
+    const ingress = await createIngress(
+      ingressConfig(values),
+      dependencies.as(users.ingress, 'ingress'),
+      dependencies.bus,
+    );
+    return { ...ingress, stopMs: values.INGRESS_SHUTDOWN_DELAY + values.DRAIN_TIMEOUT };
   },
+  check: async (values) => void (await import('./src/edge-settings.js')).edgeOptions(values),
 });

@@ -1,5 +1,8 @@
+import { type Bus } from '#bus';
 import { type ControllerDependencies, startController } from '#controller';
+import { delay } from '#machinery';
 import { type RunningComponent } from '#telemetry';
+import { AccessLog } from './src/access-log/access-log';
 import { type IngressConfig, type IngressPorts } from './src/config';
 import { IngressModule } from './src/ingress.module';
 
@@ -14,10 +17,24 @@ export interface RunningIngress extends RunningComponent {
 export async function createIngress(
   config: IngressConfig,
   dependencies: ControllerDependencies,
+  bus: Bus,
 ): Promise<RunningIngress> {
   let ports: IngressPorts = config;
-  const own = { ...config, onListening: (opened: IngressPorts) => void (ports = opened) };
   const root = config.acme === undefined ? IngressModule : (await import('./src/acme/acme.module.js')).AcmeModule;
-  const running = await startController({ name: 'ingress', module: root, config: own, dependencies });
-  return { ...running, ports };
+  let isStopping = false;
+  const log = config.hasAccessLog ? new AccessLog(bus, dependencies) : undefined;
+  const edge = { ...config.edge, onAccess: log?.add, isReady: () => !isStopping };
+  const own = { ...config, edge, onListening: (opened: IngressPorts) => void (ports = opened) };
+  const running = await startController({ name: 'ingress', module: root, config: own, dependencies }).catch(
+    async (error: unknown) => {
+      await log?.stop();
+      throw error;
+    },
+  );
+  const stop = async (): Promise<void> => {
+    isStopping = true;
+    if (config.shutdownDelayMs) await delay(dependencies.clock, config.shutdownDelayMs);
+    await running.stop().finally(() => log?.stop());
+  };
+  return { ...running, ports, stop };
 }

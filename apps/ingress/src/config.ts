@@ -1,5 +1,7 @@
 import { DomainLimits } from '#acme';
 import { hostAddresses, type Settings } from '#process';
+import { edgeOptions } from './edge-settings';
+import { type EdgeOptions } from './proxy/edge/edge-options';
 import { type settings } from './settings';
 
 export interface IngressPorts {
@@ -42,6 +44,10 @@ export interface IngressConfig {
   /** Whether to check the pods of backends while the control plane is down. Default false. */
   readonly avoidsLostPods?: boolean;
   readonly dataPlane: DataPlaneChoice;
+  readonly edge?: EdgeOptions;
+  readonly hasAccessLog?: boolean;
+  /** How long it goes on serving, with a failing health endpoint, before it stops. */
+  readonly shutdownDelayMs?: number;
   /** How long current requests have to finish when it stops. */
   readonly drainMs: number;
 }
@@ -61,6 +67,9 @@ export function ingressConfig(values: Settings<typeof settings>): IngressConfig 
     reachesPods: values.REACHES_PODS,
     avoidsLostPods: values.AVOIDS_LOST_PODS,
     dataPlane: values.INGRESS_DATA_PLANE,
+    edge: edgeOptions(values),
+    hasAccessLog: values.INGRESS_ACCESS_LOG,
+    shutdownDelayMs: values.INGRESS_SHUTDOWN_DELAY,
     drainMs: values.DRAIN_TIMEOUT,
   };
 }

@@ -62,6 +62,39 @@ export const settings = {
     isWiring: true,
     help: 'check that a host leads to the cluster before ordering its certificate',
   },
+  INGRESS_TRUSTED_PROXIES: {
+    kind: 'list',
+    optional: true,
+    absent: 'none',
+    help: 'addresses and networks of the load balancers that may report the address of a client',
+  },
+  INGRESS_USE_PROXY_PROTOCOL: {
+    kind: 'bool',
+    default: 'false',
+    help: 'accept versions 1 and 2 of the PROXY protocol from `INGRESS_TRUSTED_PROXIES`',
+  },
+  INGRESS_USE_FORWARDED_HEADERS: {
+    kind: 'bool',
+    default: 'false',
+    help: 'believe X-Forwarded-For, X-Forwarded-Proto, X-Forwarded-Port and X-Forwarded-Host from `INGRESS_TRUSTED_PROXIES`',
+  },
+  INGRESS_ACCESS_LOG: { kind: 'bool', default: 'false', help: 'send a line for each request to the log service' },
+  INGRESS_HSTS: {
+    kind: 'choice',
+    choices: ['acme', 'always', 'never'],
+    default: 'acme',
+    help: 'which responses over HTTPS get Strict-Transport-Security; `acme`: hosts whose certificate Nestor has ordered',
+  },
+  INGRESS_HSTS_VALUE: {
+    kind: 'string',
+    default: 'max-age=31536000',
+    help: 'value of Strict-Transport-Security; `; includeSubDomains` and `; preload` may follow',
+  },
+  INGRESS_SHUTDOWN_DELAY: {
+    kind: 'duration',
+    default: '0s',
+    help: 'how long the health endpoint fails before the ports are closed, so that load balancers can react',
+  },
   AVOIDS_LOST_PODS: {
     kind: 'bool',
     default: 'false',

@@ -10,6 +10,8 @@ interface ElectedDeclaration<T extends SettingsTable, Running> extends Declarati
   readonly actsAs: readonly [string, ...string[]];
   /** What the informers of a separate process keep of some resources. In `nestor up` they share the objects of the gateway. */
   readonly projections?: () => readonly Projection[];
+  /** See `Component.check`. */
+  check?(settings: Settings<T>): Promise<void>;
   create(settings: Settings<T>, dependencies: ComponentDependencies): Promise<Running>;
 }
 

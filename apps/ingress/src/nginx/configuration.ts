@@ -1,6 +1,8 @@
 import { constants } from 'node:crypto';
 import { isIPv6 } from 'node:net';
+import { type EdgeOptions, healthPath } from '../proxy/edge/edge-options';
 import { handoverFields } from '../proxy/handover-socket';
+import { accessFormat, edgeDirectives } from './edge-directives';
 import { type Location } from './locations';
 import { type Plan, type VirtualServer } from './plan';
 
@@ -14,6 +16,7 @@ export interface ConfigurationOptions {
   readonly ports: ReadonlyMap<number, number>;
   /** Whether nginx serves HTTP/1.1 and HTTP/2 on the same port without TLS. */
   readonly hasHttp2Directive: boolean;
+  readonly edge?: EdgeOptions;
 }
 
 /** Files and sockets, relative to the working directory of nginx. */
@@ -39,7 +42,7 @@ const regularRequest = String.raw`~*^(?:GET|HEAD|[A-Z]+\d+)\|\|(?:keep-alive|clo
 const aspects =
   '$request_method$content_length|$http_transfer_encoding$http_upgrade|$http_connection|$host|$http_host|$ssl_server_name';
 
-/** Header fields of requests to backends. The last two are only for the built-in proxy, and empty otherwise. */
+/** Header fields of requests to backends. The last three are only for the built-in proxy, and empty otherwise. */
 const requestFields: Readonly<Record<string, string>> = {
   Host: '$authority',
   Connection: '$connection_option',
@@ -47,11 +50,11 @@ const requestFields: Readonly<Record<string, string>> = {
   'X-Real-IP': '$client',
   'X-Original-Forwarded-For': '$http_x_forwarded_for',
   'X-Forwarded-For': '$client',
-  'X-Forwarded-Host': '$http_host',
-  'X-Forwarded-Port': '$server_port',
-  'X-Forwarded-Proto': '$scheme',
-  'X-Forwarded-Scheme': '$scheme',
-  'X-Scheme': '$scheme',
+  'X-Forwarded-Host': '$client_host',
+  'X-Forwarded-Port': '$client_port',
+  'X-Forwarded-Proto': '$client_scheme',
+  'X-Forwarded-Scheme': '$client_scheme',
+  'X-Scheme': '$client_scheme',
   'X-Request-ID': '$request_name',
   Forwarded: '',
   'HTTP2-Settings': '',
@@ -59,6 +62,7 @@ const requestFields: Readonly<Record<string, string>> = {
   'Proxy-Authorization': '',
   'Proxy-Connection': '',
   Trailer: '',
+  [handoverFields.peer]: '$client_peer',
   [handoverFields.serverName]: '$client_server_name',
   [handoverFields.connection]: '$client_connection',
 };
@@ -80,7 +84,8 @@ interface Numbers {
 
 /** The configuration of nginx. All text from objects of the API has been checked by `planFor`. */
 export function configurationFor(plan: Plan, options: ConfigurationOptions): string {
-  const { generation, workers } = options;
+  const { generation, workers, edge = {} } = options;
+  const details = edge.onAccess === undefined ? '' : ` ${accessFormat}`;
   const numbers: Numbers = {
     owners: new Map(plan.owners.map((name, index) => [name, index])),
     backends: new Map(plan.backends.map((name, index) => [name, index])),
@@ -94,11 +99,13 @@ error_log stderr error;
 events { worker_connections 8192; }
 http {
 ${temporary.join('\n')}
-${plan.owners.map((_, index) => `log_format owner-${index} '${generation} ${index} $status';`).join('\n')}
+${plan.owners.map((_, index) => `log_format owner-${index} '${generation} ${index} $status${details}';`).join('\n')}
 access_log off;
 server_tokens off;
 server_names_hash_bucket_size 512;
+variables_hash_bucket_size 128;
 default_type text/plain;
+${edgeDirectives(edge)}
 map $remote_addr $client { default $remote_addr; "~*^::ffff:(?<mapped>[\\d.]+)$" $mapped; }
 map $http_x_request_id $request_name { default $http_x_request_id; "" $request_id; }
 map "${aspects}" $is_irregular { default 1; "${regularRequest}" ""; }
@@ -159,7 +166,10 @@ function upstream(servers: readonly string[] | undefined, index: number): string
 
 function virtualServer(server: VirtualServer, numbers: Numbers, options: ConfigurationOptions): string {
   const { port, names, isTls, certificate, locations } = server;
-  const { host, ports, hasHttp2Directive } = options;
+  const { host, ports, hasHttp2Directive, edge = {} } = options;
+  const hasHsts = edge.hsts !== undefined && (edge.hsts.isForAllHosts || server.isFromAcme === true);
+  // A client that has reached the load balancer without TLS may need a redirect.
+  const maySeePlainClients = isTls && edge.forwardedHeadersFrom !== undefined;
   const address = `${isIPv6(host) ? `[${host}]` : host}:${ports.get(port)}`;
   const protocols = `${isTls ? ' ssl' : ''}${isTls && !hasHttp2Directive ? ' http2' : ''}`;
   const identity = certificate === undefined ? 'ssl_reject_handshake on;' : certificateOf(certificate);
@@ -169,7 +179,9 @@ server_name ${names.join(' ') || '""'};
 ${hasHttp2Directive ? 'http2 on;' : ''}
 ${isTls ? identity : ''}
 if ($is_irregular) { return 418; }
-${locations.map((location) => locationBlock(location, numbers)).join('\n')}
+if ($uri = ${healthPath}) { return 418; }
+${maySeePlainClients ? 'if ($client_scheme = http) { return 418; }' : ''}
+${locations.map((location) => locationBlock(location, numbers, hasHsts)).join('\n')}
 location @handover { if (-f ${files.leaving}) { return 419; } ${handover(port)} }
 location @leaving { keepalive_timeout 0; ${handover(port)} }
 }`;
@@ -179,14 +191,17 @@ function certificateOf(index: number): string {
   return `ssl_certificate ${files.certificate(index)}; ssl_certificate_key ${files.certificate(index)};`;
 }
 
-function locationBlock({ type, path, route }: Location, { owners, backends }: Numbers): string {
+function locationBlock({ type, path, route }: Location, { owners, backends }: Numbers, hasHsts: boolean): string {
   const start = `location ${type === 'exact' ? '= ' : ''}"${path}"`;
   if (route === undefined) return `${start} { return 418; }`;
   const { limits } = route;
   const index = backends.get(route.backend);
+  // A location with an `add_header` of its own inherits no other.
+  const hsts = 'add_header Server $missing_server; add_header Strict-Transport-Security $hsts always;';
   return `${start} {
 access_log /dev/stdout owner-${owners.get(route.owner)} buffer=4k flush=1s;
 if (!-f ${files.live}/${index}) { return 418; }
+${hasHsts ? hsts : ''}
 client_max_body_size ${limits.bodyBytes};
 proxy_connect_timeout ${limits.connectMs}ms;
 proxy_send_timeout ${limits.sendMs}ms;
@@ -199,6 +214,7 @@ proxy_pass http://backend-${index};
 /** Passes a request on to the built-in proxy, with the protocol of the client, since HTTP/1.1 has no trailers for gRPC. */
 function handover(port: number): string {
   return `
+set $client_peer $peer;
 set $client_server_name $ssl_server_name;
 set $client_connection $http_connection;
 proxy_send_timeout ${handoverTime};

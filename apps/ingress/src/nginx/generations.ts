@@ -25,7 +25,7 @@ export interface GenerationsOptions {
   readonly settleMs: number;
   /** How long clients have to leave a generation, before it closes its idle connections. */
   readonly leaveMs: number;
-  readonly onRequest: (owner: string, status: number) => void;
+  readonly onRequest: (owner: string, status: number, line: string) => void;
   /** nginx has ended, or cannot be started. */
   readonly onFailure: (error: Error) => void;
 }
@@ -53,9 +53,9 @@ export class Generations {
       user,
       sockets,
       logger,
-      onRequest: (generation, route, status) => {
+      onRequest: (generation, route, status, line) => {
         const owner = this.running.get(generation)?.plan.owners[route];
-        if (owner !== undefined) options.onRequest(owner, status);
+        if (owner !== undefined) options.onRequest(owner, status, line);
       },
       onEnded: (number) => this.onEnded(number),
       onExit: () => {

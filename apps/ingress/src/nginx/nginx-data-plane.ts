@@ -9,6 +9,7 @@ import { type PortServer } from '../proxy/port-server';
 import { type ProxyDependencies } from '../proxy/proxy';
 import { type FailedPorts, type RoutingTable } from '../table/routing-table';
 import { files } from './configuration';
+import { readAccessLine } from './edge-directives';
 import { Generations } from './generations';
 import { canServe, planFor } from './plan';
 import { type NginxProgram } from './program';
@@ -187,16 +188,21 @@ export class NginxDataPlane {
   ): Generations {
     const { program, settleMs = 10_000, leaveMs = 2_000 } = this.options;
     const ports = new Map([...servers].map(([port, server]) => [port, server.port]));
+    const { host, edge } = this.config;
     return new Generations(this.plan([...servers.keys()]), {
       directory,
       user,
       sockets,
-      configuration: { host: this.config.host, ports, hasHttp2Directive: program.hasHttp2Directive },
+      configuration: { host, edge, ports, hasHttp2Directive: program.hasHttp2Directive },
       clock: this.dependencies.clock,
       logger: this.dependencies.logger,
       settleMs,
       leaveMs,
-      onRequest: (owner, status) => this.builtin.countRequest(owner, status),
+      onRequest: (owner, status, line) => {
+        this.builtin.countRequest(owner, status);
+        const entry = edge?.onAccess && readAccessLine(line, owner, status);
+        if (entry !== undefined) edge?.onAccess?.(entry);
+      },
       onFailure,
     });
   }

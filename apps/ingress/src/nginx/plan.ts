@@ -1,5 +1,6 @@
 import { appendTo } from '#machinery';
 import { mostSpecific } from '../proxy/certificates';
+import { acmeHosts } from '../proxy/edge/hsts';
 import { type Certificate, type Listener, type RoutingTable, type VirtualHost } from '../table/routing-table';
 import { type Location, locationsOf, serversOf } from './locations';
 
@@ -26,6 +27,8 @@ export interface VirtualServer {
   readonly isTls: boolean;
   /** Index of the certificate. Without one, TLS handshakes fail. */
   readonly certificate: number | undefined;
+  /** Whether the certificate is from ACME. It only matters for direct routes. */
+  readonly isFromAcme?: boolean;
   readonly locations: readonly Location[];
 }
 
@@ -87,6 +90,7 @@ function serversFor(listener: Listener, certificates: ReadonlyMap<string, number
   const servers: VirtualServer[] = [];
   /** Names whose requests are handed over, by certificate. */
   const others = new Map<number | undefined, string[]>();
+  const fromAcme = acmeHosts(listener);
   let left = maximumLocations;
   for (const name of new Set(['*', ...known.keys(), ...named])) {
     const certificate = mostSpecific(certificates, name);
@@ -97,7 +101,8 @@ function serversFor(listener: Listener, certificates: ReadonlyMap<string, number
     if (isDirect) left -= found.length;
     if (isDirect || name === '*') {
       const locations = isDirect ? found : undecided;
-      servers.push({ port, names: name === '*' ? [] : [name], isTls, certificate, locations });
+      const isFromAcme = mostSpecific(fromAcme, name);
+      servers.push({ port, names: name === '*' ? [] : [name], isTls, certificate, isFromAcme, locations });
       continue;
     }
     appendTo(others, certificate, name);

@@ -16,7 +16,7 @@ export interface SocketHolderOptions {
   readonly sockets: readonly number[];
   readonly logger: Logger;
   /** @param route number in the configuration */
-  readonly onRequest: (generation: number, route: number, status: number) => void;
+  readonly onRequest: (generation: number, route: number, status: number, line: string) => void;
   /** Called when all processes of an nginx have exited. @param generation its number */
   readonly onEnded: (generation: number) => void;
   /** Called when the shell has exited, after all nginx processes that it started. */
@@ -44,9 +44,9 @@ export class SocketHolder {
     stdin?.on('error', (error) => logger.debug({ err: error }, 'the shell that starts nginx has gone'));
     if (stdout !== null) {
       createInterface(stdout).on('line', (line) => {
-        const [generation = 0, route, status] = line.split(' ').map(Number);
+        const [generation = 0, route, status] = line.split(' ', 3).map(Number);
         if (route === undefined) onEnded(generation);
-        else onRequest(generation, route, status ?? 0);
+        else onRequest(generation, route, status ?? 0, line);
       });
     }
     if (stderr !== null) {

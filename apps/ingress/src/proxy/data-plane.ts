@@ -7,6 +7,7 @@ import {
   type RoutingTable,
 } from '../table/routing-table';
 import { Datagrams } from './datagrams/datagrams';
+import { type EdgeOptions } from './edge/edge-options';
 import { PortServer } from './port-server';
 import { Proxy, type ProxyDependencies } from './proxy';
 
@@ -19,6 +20,7 @@ export interface DataPlaneConfig {
   readonly fallbackCertificate?: { readonly certificatePem: string; readonly keyPem: string };
   /** How long `stop` waits for current requests. */
   readonly drainMs: number;
+  readonly edge?: EdgeOptions;
 }
 
 /**
@@ -40,7 +42,7 @@ export class DataPlane {
     private readonly dependencies: ProxyDependencies,
   ) {
     this.clock = dependencies.clock;
-    this.proxy = new Proxy({ httpsPort: () => this.portOf(443) ?? 443 }, dependencies);
+    this.proxy = new Proxy({ ...config.edge, httpsPort: () => this.portOf(443) ?? 443 }, dependencies);
     this.datagrams = new Datagrams(config.host, this.proxy, dependencies.logger);
     const { fallbackCertificate: pair } = config;
     if (pair !== undefined) this.fallback = { ...pair, hosts: ['*'] };
@@ -100,6 +102,7 @@ export class DataPlane {
       host: this.config.host,
       port: this.config.ports?.get(port) ?? port,
       proxy: this.proxy,
+      proxyProtocolFrom: this.config.edge?.proxyProtocolFrom,
       fallback: this.fallback,
       onError: (error) => this.dependencies.logger.error({ err: error, port }, 'cannot serve a connection'),
     });

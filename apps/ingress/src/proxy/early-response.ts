@@ -1,5 +1,5 @@
 import { type LocalResponse } from './local-response';
-import { fieldOf } from './exchange';
+import { fieldOf, schemeOf } from './exchange';
 import { certificateRefusal } from './policies/client-certificates';
 import { corsFields, preflightFields } from './policies/cors';
 import { redirectUrl } from './policies/redirects';
@@ -14,11 +14,11 @@ export function earlyResponse(routed: RoutedRequest, httpsPort: number): LocalRe
   const { isDenied, redirectsToHttps, keepsTrailingSlash, redirect, applicationRoot, cors } = routed.route;
   const { authority, target, origin, fields, method, isAuthRequest } = routed.request;
   if (isDenied === true) return { status: 503, message: 'the rule for this path is incomplete' };
-  const needsRedirect = redirectsToHttps === true && !origin.isTls;
+  const needsRedirect = redirectsToHttps === true && schemeOf(origin) === 'http';
   const refusal = needsRedirect ? undefined : certificateRefusal(routed);
   if (refusal !== undefined) return refusal;
   if (applicationRoot !== undefined && routed.path === '/') {
-    const location = `${origin.isTls ? 'https' : 'http'}://${authority}${routed.expand(applicationRoot)}`;
+    const location = `${schemeOf(origin)}://${authority}${routed.expand(applicationRoot)}`;
     return { status: 302, fields: ['location', location] };
   }
   if (cors !== undefined && method === 'OPTIONS' && isAuthRequest !== true) {

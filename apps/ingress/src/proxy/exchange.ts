@@ -52,6 +52,14 @@ export interface Origin {
   /** The name that the client has asked for in the handshake, in lower case. */
   readonly serverName?: string;
   readonly verification?: ClientVerification;
+  /** What the client has asked a trusted proxy for. `isTls` still describes the connection from that proxy. */
+  readonly forwardedScheme?: 'http' | 'https';
+  readonly forwardedHost?: string;
+}
+
+/** The scheme that the client has used. */
+export function schemeOf({ forwardedScheme, isTls }: Origin): 'http' | 'https' {
+  return forwardedScheme ?? (isTls ? 'https' : 'http');
 }
 
 export interface Request {

@@ -1,4 +1,4 @@
-import { type Request } from './exchange';
+import { type Request, schemeOf } from './exchange';
 
 /** What this proxy says itself. Values from clients could pretend another origin. */
 const replaced: ReadonlySet<string> = new Set([
@@ -29,11 +29,11 @@ export function forwardedFields({ fields, authority, origin }: Request, requestI
     else if (!replaced.has(name) && !name.includes('_')) forwarded.push(name, value);
     if (name === 'x-request-id') hasId = true;
   }
-  const scheme = origin.isTls ? 'https' : 'http';
+  const scheme = schemeOf(origin);
   if (!hasId) forwarded.push('x-request-id', requestId);
   forwarded.push('x-real-ip', origin.clientAddress);
   forwarded.push('x-forwarded-for', origin.clientAddress);
-  forwarded.push('x-forwarded-host', authority);
+  forwarded.push('x-forwarded-host', origin.forwardedHost || authority);
   forwarded.push('x-forwarded-port', String(origin.port));
   forwarded.push('x-forwarded-proto', scheme);
   forwarded.push('x-forwarded-scheme', scheme);

@@ -37,6 +37,9 @@ export interface ForwardingOptions {
 
 /** Sends one request to a backend, and its response to the client. An exception on either side ends only this request. */
 export class Forwarding implements ExchangeListener, UpstreamListener {
+  /** The endpoint of the last attempt. */
+  endpoint: Endpoint | undefined;
+  responseBytes = 0;
   private upstream: UpstreamExchange | undefined;
   private attempts = 0;
   private hasSentBody = false;
@@ -51,6 +54,7 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
     const { transport, backend, position, request } = this.options;
     const endpoint = backend.endpoints[(position + this.attempts) % backend.endpoints.length] as Endpoint;
     this.attempts++;
+    this.endpoint = endpoint;
     this.contain(() => {
       this.upstream = transport.send(endpoint, request, this);
       if (this.upstream.isReady) this.onReady();
@@ -84,6 +88,7 @@ export class Forwarding implements ExchangeListener, UpstreamListener {
   }
 
   onData(data: Buffer): void {
+    this.responseBytes += data.length;
     this.contain(() => {
       if (!this.options.exchange.write(data)) this.upstream?.pause();
     });

@@ -1,13 +1,18 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
+import { withoutMapping } from '../table/networks';
 import { type Deadlines } from './deadlines';
 import { type Exchange, type Fields, type Origin, type Request } from './exchange';
 import { ClientConnection, type ConnectionOwner } from './http1/client-connection';
 import { connectionOptions } from './http1/fields';
 import { Http2Clients } from './http2/client-session';
 
-/** Header fields for what a web server in front cannot pass on otherwise: the name in the TLS handshake, and the client's field `Connection`. */
-export const handoverFields = { serverName: 'nestor-server-name', connection: 'nestor-connection' } as const;
+/** Header fields for what a web server in front cannot pass on otherwise: the address of its peer, the name in the TLS handshake, and the client's field `Connection`. */
+export const handoverFields = {
+  peer: 'nestor-peer',
+  serverName: 'nestor-server-name',
+  connection: 'nestor-connection',
+} as const;
 
 export interface HandoverOptions {
   readonly deadlines: Deadlines;
@@ -65,16 +70,16 @@ export class HandoverSocket implements ConnectionOwner {
 
 /** The request as the client sent it to the web server in front. */
 export function originalRequest(request: Request, connection: Origin): Request {
-  const { serverName, connection: optionsField } = handoverFields;
+  const { peer, serverName, connection: optionsField } = handoverFields;
   const fields: string[] = [];
   let origin = connection;
   let options: readonly string[] = [];
   eachField(request.fields, (name, value) => {
-    if (name === 'x-real-ip') origin = { ...origin, clientAddress: value };
+    if (name === peer) origin = { ...origin, clientAddress: withoutMapping(value) };
     else if (name === serverName) origin = { ...origin, serverName: value.toLowerCase() };
     else if (name === optionsField) options = connectionOptions(value);
     else if (name === 'x-original-forwarded-for') fields.push('x-forwarded-for', value);
-    else if (name !== 'x-forwarded-for') fields.push(name, value);
+    else if (name !== 'x-forwarded-for' && name !== 'x-real-ip') fields.push(name, value);
   });
   const kept = fields.filter((_, index) => !options.includes(fields[index - (index % 2)] as string));
   // Clients with HTTP/1.0 may name no host.

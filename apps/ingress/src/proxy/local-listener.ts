@@ -57,6 +57,10 @@ export class LocalListener {
     this.apply(listener);
   }
 
+  get isForAnyProtocol(): boolean {
+    return this.listener.connections !== undefined;
+  }
+
   apply(listener: Listener): void {
     const { certificates, clientAuthentication = [], hosts } = listener;
     const { fallback } = this.owner;

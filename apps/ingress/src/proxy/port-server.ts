@@ -2,7 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { type TLSSocket } from 'node:tls';
 import { type Clock, delay } from '#machinery';
+import { withoutMapping } from '../table/networks';
 import { type Certificate, type Listener } from '../table/routing-table';
+import { ProxiedConnections } from './edge/proxied-connections';
 import { type ClientVerification, type Exchange, type Origin, type Tunnel } from './exchange';
 import { HandoverSocket } from './handover-socket';
 import { ClientConnection, type ConnectionOwner } from './http1/client-connection';
@@ -22,6 +24,7 @@ export interface PortServerOptions {
   /** 0: any free port. */
   readonly port: number;
   readonly proxy: Proxy;
+  readonly proxyProtocolFrom?: readonly string[];
   /** The certificate for clients that send no server name (SNI), or one without a certificate. */
   readonly fallback: Certificate | undefined;
   readonly onError: (error: unknown) => void;
@@ -34,6 +37,7 @@ export class PortServer implements ConnectionOwner {
   private readonly connections = new Set<ClientConnection>();
   private readonly sockets = new Set<Socket>();
   private readonly http2: Http2Clients;
+  private readonly proxied: ProxiedConnections | undefined;
   /** By address; the one for all other addresses has the key `''`. */
   private listeners: ReadonlyMap<string, LocalListener> = new Map();
   private boundPort = 0;
@@ -42,7 +46,8 @@ export class PortServer implements ConnectionOwner {
     listeners: readonly Listener[],
     private readonly options: PortServerOptions,
   ) {
-    const { proxy } = options;
+    const { proxy, proxyProtocolFrom } = options;
+    this.proxied = proxyProtocolFrom && new ProxiedConnections(proxyProtocolFrom, proxy.deadlines);
     this.http2 = new Http2Clients({ deadlines: proxy.deadlines, handle: (exchange) => this.handle(exchange) });
     this.server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.accept(socket));
     this.server.maxConnections = maximumClients;
@@ -166,6 +171,7 @@ export class PortServer implements ConnectionOwner {
       port: this.boundPort,
       isTls: listener.isTls,
       verification,
+      ...this.proxied?.findClient(socket),
       ...(typeof serverName === 'string' ? { serverName: serverName.toLowerCase() } : {}),
     };
     if ((socket as TLSSocket).alpnProtocol === 'h2') return this.http2.serve(socket, origin);
@@ -188,11 +194,8 @@ export class PortServer implements ConnectionOwner {
     if (listener === undefined) return void socket.destroy();
     this.sockets.add(socket);
     socket.once('close', () => this.sockets.delete(socket));
-    listener.accept(socket);
+    // In an unknown protocol the server may speak first, so nothing can wait for an optional header.
+    if (this.proxied === undefined || listener.isForAnyProtocol) listener.accept(socket);
+    else this.proxied.accept(socket, () => listener.accept(socket));
   }
-}
-
-/** Sockets of IPv6 show IPv4 addresses as `::ffff:10.0.0.1`. */
-function withoutMapping(address: string): string {
-  return address.startsWith('::ffff:') ? address.slice(7) : address;
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Clock } from '#machinery';
 import { Counter, type Logger, type Registry } from '#telemetry';
+import { networkMatcher } from '../table/networks';
 import {
   challengePath,
   type Changes,
@@ -15,7 +16,11 @@ import {
 import { type LocalResponse, misdirected, sendLocalResponse } from './local-response';
 import { Deadlines } from './deadlines';
 import { earlyResponse } from './early-response';
-import { type Exchange, type Fields, type Origin, type Tunnel } from './exchange';
+import { accessEntry } from './edge/access-entry';
+import { type EdgeOptions, healthPath } from './edge/edge-options';
+import { forwardedOrigin } from './edge/forwarded-origin';
+import { Hsts } from './edge/hsts';
+import { type Exchange, type Fields, type Origin, type Request, type Tunnel } from './exchange';
 import { clientClosed, Forwarding } from './forwarding';
 import { HostNames } from './host-names';
 import { HttpError } from './http-error';
@@ -39,6 +44,8 @@ import { endpointKey, type UpstreamFailure, type UpstreamTransports } from './up
 
 /** How long both sides of a connection that does not carry HTTP may be silent. The default of ingress-nginx for TCP. */
 const streamIdleMs = 600_000;
+const ready: LocalResponse = { status: 200, message: 'ok', fields: ['cache-control', 'no-store'] };
+const notReady: LocalResponse = { status: 503, message: 'the ingress is starting or stopping' };
 
 export interface ProxyDependencies {
   readonly clock: Clock;
@@ -48,7 +55,7 @@ export interface ProxyDependencies {
   readonly answerChallenge?: (host: string, path: string, route: Route | undefined) => LocalResponse | undefined;
 }
 
-export interface ProxyOptions {
+export interface ProxyOptions extends EdgeOptions {
   /** Where clients reach the ingress with TLS, for redirects. */
   readonly httpsPort: () => number;
 }
@@ -83,6 +90,8 @@ export class Proxy {
   private lastId = 0;
   private readonly access = new AccessControl((routed, auth) => this.askAuthService(routed, auth));
   private readonly limiter: RateLimiter;
+  private readonly hsts: Hsts;
+  private readonly isTrustedProxy: ((address: string) => boolean) | undefined;
 
   constructor(
     private readonly options: ProxyOptions,
@@ -92,6 +101,8 @@ export class Proxy {
       dependencies.logger.error({ err }, 'cannot end a connection'),
     );
     this.limiter = new RateLimiter(dependencies.clock);
+    this.hsts = new Hsts(options.hsts);
+    this.isTrustedProxy = options.forwardedHeadersFrom && networkMatcher(options.forwardedHeadersFrom);
     this.transports = {
       http: new UpstreamPool(this.deadlines, false),
       https: new UpstreamPool(this.deadlines, true),
@@ -117,6 +128,7 @@ export class Proxy {
     );
     const streams = new Map(listeners.map((one) => [listenerKey(one), new StreamRoutes(one)]));
     this.current = { routers, owners, streams, backends };
+    this.hsts.apply(listeners);
     for (const name of this.positions.keys()) if (!(name in backends)) this.positions.delete(name);
     const used = new Set(Object.values(backends).flatMap(({ endpoints }) => endpoints.map(endpointKey)));
     for (const transport of Object.values(this.transports)) transport.retain((key) => used.has(key));
@@ -126,10 +138,12 @@ export class Proxy {
   handle(exchange: Exchange): void {
     let routed: RoutedRequest | undefined;
     try {
+      if (this.isTrustedProxy !== undefined && exchange.request.isAuthRequest !== true)
+        exchange.request = { ...exchange.request, origin: forwardedOrigin(exchange.request, this.isTrustedProxy) };
       const found = this.route(exchange);
       if (found instanceof RoutedRequest) return this.admit((routed = found));
-      sendLocalResponse(exchange, found);
-      this.countRequest('', found.status);
+      sendLocalResponse(exchange, { ...found, fields: this.hsts.add(exchange.request, found.fields) });
+      if (found !== ready && found !== notReady) this.record(exchange.request, found.status);
     } catch (error) {
       this.abort(exchange, routed, error);
     }
@@ -180,16 +194,26 @@ export class Proxy {
       if (!(error instanceof HttpError)) throw error;
       return error;
     }
+    // A status of 200 would admit the request that is being authenticated.
+    const isFromClient = request.isAuthRequest !== true;
+    if (path === healthPath && isFromClient) return this.health();
     const host = hostOf(request.authority);
     if (this.isMisdirected(request.origin, host)) return misdirected;
     const compiled = this.current.routers.get(request.origin.listener)?.find(host, path, request);
-    const answer = path.startsWith(challengePath) && this.dependencies.answerChallenge?.(host, path, compiled?.route);
+    const answer = isFromClient && path.startsWith(challengePath) && this.dependencies.answerChallenge?.(host, path, compiled?.route);
     if (answer) return answer;
+    // Load balancers that were set up for ingress-nginx ask for this path.
+    if (compiled === undefined && path === '/healthz' && isFromClient) return this.health();
     if (compiled === undefined) return { status: 404, message: 'no rule for this host and path' };
     return new RoutedRequest(exchange, compiled, path, this.nextId());
   }
 
+  private health(): LocalResponse {
+    return this.options.isReady?.() === false ? notReady : ready;
+  }
+
   private admit(routed: RoutedRequest): void {
+    if (this.options.onAccess !== undefined) routed.startedAt = this.dependencies.clock.monotonic();
     const refusal = earlyResponse(routed, this.options.httpsPort()) ?? this.limiter.admit(routed);
     if (refusal !== undefined) return this.respond(routed, refusal);
     const verdict = this.access.check(routed);
@@ -269,7 +293,7 @@ export class Proxy {
     const changes: readonly Changes[] = chosen === undefined ? [route] : [route, chosen];
     const forwarded = forwardedRequest(routed, changes, copiedFields);
     const mirrors = changes.flatMap((one) => one.mirrors ?? []);
-    new Forwarding({
+    routed.forwarding = new Forwarding({
       exchange,
       request: forwarded,
       transport: this.transports[backend.protocol],
@@ -279,15 +303,16 @@ export class Proxy {
           ? []
           : this.mirrors.send(forwarded, mirrors, this.current.backends, count),
       position: chooseEndpoint(routed, { name, endpoints: backend.endpoints, next }, this.dependencies.clock),
-      responseFields: (received, status) => responseFields(routed, changes, received, status),
+      responseFields: (received, status) => this.hsts.add(request, responseFields(routed, changes, received, status)),
       onFailure: (failure) => this.respondWithFailure(routed, failure),
       onUpgrade: (client, upstream) => {
-        this.countRequest(route.owner, 101);
+        this.record(request, 101, routed);
         this.connectTunnels(client, upstream, limits.readMs, () => routed.release());
       },
       onError: (error) => this.abort(exchange, routed, error),
       onDone: (status) => this.finish(routed, status),
-    }).start();
+    });
+    routed.forwarding.start();
   }
 
   private nextPosition(backend: string, endpoints: number): number {
@@ -313,14 +338,20 @@ export class Proxy {
   private respond(routed: RoutedRequest, response: LocalResponse): void {
     sendLocalResponse(routed.exchange, {
       ...response,
-      fields: withRouteFields(routed, response.fields ?? [], response.status),
+      fields: this.hsts.add(routed.request, withRouteFields(routed, response.fields ?? [], response.status)),
     });
     this.finish(routed, response.status);
   }
 
   private finish(routed: RoutedRequest, status: number): void {
     routed.release();
-    this.countRequest(routed.route.owner, status);
+    this.record(routed.request, status, routed);
+  }
+
+  private record(request: Request, status: number, routed?: RoutedRequest): void {
+    this.countRequest(routed?.route.owner ?? '', status);
+    if (request.isAuthRequest !== true)
+      this.options.onAccess?.(accessEntry(request, status, this.dependencies.clock, routed));
   }
 
   private abort(exchange: Exchange, routed: RoutedRequest | undefined, error: unknown): void {

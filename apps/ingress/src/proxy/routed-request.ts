@@ -1,7 +1,8 @@
 import { type Route } from '../table/routing-table';
 import { replaceVariables, type RequestVariable, type RouteVariables } from '../table/variables';
 import { type CompiledRoute } from './compiled-route';
-import { cookiesOf, type Exchange, fieldOf, type Request } from './exchange';
+import { cookiesOf, type Exchange, fieldOf, type Request, schemeOf } from './exchange';
+import { type Forwarding } from './forwarding';
 import { hostOf, percentEncode } from './request-path';
 
 type Lookup = (routed: RoutedRequest) => string;
@@ -9,7 +10,7 @@ type Lookup = (routed: RoutedRequest) => string;
 const query: Lookup = ({ request: { target } }) => (target.includes('?') ? target.slice(target.indexOf('?') + 1) : '');
 const authority: Lookup = ({ request }) => request.authority;
 const host: Lookup = ({ request }) => hostOf(request.authority);
-const scheme: Lookup = ({ request }) => (request.origin.isTls ? 'https' : 'http');
+const scheme: Lookup = ({ request }) => schemeOf(request.origin);
 const address: Lookup = ({ request }) => request.origin.clientAddress;
 const port: Lookup = ({ request }) => String(request.origin.port);
 const id: Lookup = ({ request, generatedId }) => fieldOf(request.fields, 'x-request-id') ?? generatedId;
@@ -49,6 +50,9 @@ export class RoutedRequest {
   affinityCookie: string | undefined;
   /** Called once, when the request is over. */
   onRelease: (() => void) | undefined;
+  /** By the monotonic clock. It is only set for the access log. */
+  startedAt = 0;
+  forwarding: Forwarding | undefined;
 
   /** @param path as of `matchedPath` */
   constructor(

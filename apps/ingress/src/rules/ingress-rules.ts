@@ -146,8 +146,8 @@ class Compiler {
       const others = free
         .flatMap((host) => this.hosts.otherNamesOf(host))
         .filter((name) => isCovered(name, (one) => pair.names.includes(one)) && this.claimHost(ingress, name));
-      const { certificatePem, keyPem } = pair;
-      if (free.length > 0) this.certificates.push({ hosts: [...free, ...others], certificatePem, keyPem });
+      const { certificatePem, keyPem, isFromAcme } = pair;
+      if (free.length > 0) this.certificates.push({ hosts: [...free, ...others], certificatePem, keyPem, isFromAcme });
     }
   }
 

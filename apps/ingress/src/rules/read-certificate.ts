@@ -2,6 +2,7 @@ import { createHash, createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { type Secret } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { hasAcmeLabel } from '#acme';
 import { type ClientCa } from '../table/routing-table';
 
 export interface TlsPair {
@@ -9,6 +10,7 @@ export interface TlsPair {
   readonly keyPem: string;
   /** The names that the certificate is for. */
   readonly names: readonly string[];
+  readonly isFromAcme?: true;
 }
 
 /** Reads a Secret of the type `kubernetes.io/tls`. Throws an error that says what is wrong with it. */
@@ -59,7 +61,8 @@ function parse(secret: DeepReadonly<Secret>): TlsPair {
   const names = [...(certificate.subjectAltName ?? '').matchAll(/DNS:([^,\s"]+)/g)].map(([, name = '']) =>
     name.toLowerCase(),
   );
-  return { certificatePem, keyPem, names };
+  const isFromAcme = hasAcmeLabel(secret);
+  return { certificatePem, keyPem, names, ...(isFromAcme && { isFromAcme }) };
 }
 
 function attempt<T>(problem: string, read: () => T): T {

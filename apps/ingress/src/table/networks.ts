@@ -1,4 +1,4 @@
-import { BlockList, isIP } from 'node:net';
+import { BlockList, isIP, SocketAddress } from 'node:net';
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
@@ -15,3 +15,23 @@ export function networkMatcher(networks: readonly string[]): (address: string) =
 
 /** Whether an address is loopback or link-local. Servers there trust the machine's processes, but not the authors of Ingresses. */
 export const isLocalAddress = networkMatcher(['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '::/127', 'fe80::/10']);
+
+/** Whether the text is an address or a CIDR. */
+export function isNetwork(network: string): boolean {
+  const [address = '', bits, ...rest] = network.split('/');
+  const family = address.includes('%') ? 0 : isIP(address);
+  const isPrefix = bits === undefined || (/^\d{1,3}$/.test(bits) && Number(bits) <= (family === 6 ? 128 : 32));
+  return family > 0 && isPrefix && rest.length === 0;
+}
+
+/** Sockets of IPv6 show IPv4 addresses as `::ffff:10.0.0.1`. */
+export function withoutMapping(address: string): string {
+  return address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address;
+}
+
+/** One spelling for each address, so that rate limits count a client once. Undefined if the text is not an address. */
+export function canonicalAddress(address: string): string | undefined {
+  const family = address.includes('%') ? 0 : isIP(address);
+  if (family === 6) return withoutMapping(new SocketAddress({ address, family: 'ipv6' }).address);
+  return family === 4 ? address : undefined;
+}

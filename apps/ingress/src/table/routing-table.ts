@@ -74,6 +74,8 @@ export interface Certificate {
   readonly hosts: readonly string[];
   readonly certificatePem: string;
   readonly keyPem: string;
+  /** Whether Nestor has ordered it and renews it. */
+  readonly isFromAcme?: true;
 }
 
 /** The routes of one host name. A request uses the most specific host that matches, and no other. */

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type Clock, getOrCreate } from '#machinery';
 import { asBytes } from '../../table/field-values';
 import { type CookieAffinity, type Endpoint, type WeightedBackend } from '../../table/routing-table';
-import { cookieOf } from '../exchange';
+import { cookieOf, schemeOf } from '../exchange';
 import { percentEncode } from '../request-path';
 import { type RoutedRequest } from '../routed-request';
 import { endpointAuthority } from '../upstream';
@@ -55,7 +55,7 @@ function attributesOf({ route, request }: RoutedRequest, affinity: CookieAffinit
     maxAgeSeconds === undefined ? [] : `Max-Age=${maxAgeSeconds}`,
     domain === undefined ? [] : `Domain=${domain}`,
     `Path=${path ?? routePath}`,
-    isSecure || request.origin.isTls ? 'Secure' : [],
+    isSecure || schemeOf(request.origin) === 'https' ? 'Secure' : [],
     'HttpOnly',
     sameSite === undefined ? [] : `SameSite=${sameSite}`,
   ]

@@ -32,13 +32,14 @@ export class AuthExchange implements Exchange {
     const { origin } = routed.request;
     const fields = withCertificateFields(forwardedFields(routed.request, routed.generatedId), routed);
     const isTls = scheme === undefined ? origin.isTls : scheme === 'https';
+    const forwardedScheme = scheme === undefined ? origin.forwardedScheme : undefined;
     this.request = {
       method,
       target: asTarget(routed.expand(target)),
       authority: routed.expand(host),
       fields: requestFields === undefined ? fields : changeFields(fields, requestFields, routed),
       bodyLength: 0,
-      origin: { ...origin, isTls, listener: listenerKey({ port: isTls ? 443 : 80 }) },
+      origin: { ...origin, isTls, forwardedScheme, listener: listenerKey({ port: isTls ? 443 : 80 }) },
       isAuthRequest: true,
     };
   }

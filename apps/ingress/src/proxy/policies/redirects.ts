@@ -1,5 +1,5 @@
 import { type LocationRewrite, type Redirect } from '../../table/routing-table';
-import { type Fields } from '../exchange';
+import { type Fields, schemeOf } from '../exchange';
 import { authorityOn, hostOf } from '../request-path';
 import { type RoutedRequest } from '../routed-request';
 import { rewrittenTarget, rewrittenUrl } from './rewrites';
@@ -14,7 +14,7 @@ export function redirectUrl(redirect: Redirect, routed: RoutedRequest, httpsPort
   if (redirect.url !== undefined) return routed.expand(redirect.url);
   if (redirect.isAbsolute === true && redirect.path !== undefined) return rewrittenUrl(redirect.path, routed);
   const { authority, origin, target } = routed.request;
-  const scheme = redirect.scheme ?? (origin.isTls ? 'https' : 'http');
+  const scheme = redirect.scheme ?? schemeOf(origin);
   const implied = redirect.scheme === 'https' ? httpsPort : redirect.scheme === 'http' ? 80 : origin.port;
   const host = authorityOn(redirect.host ?? hostOf(authority), redirect.port ?? implied, defaultPorts[scheme]);
   return `${scheme}://${host}${redirect.path === undefined ? target : rewrittenTarget(redirect.path, routed)}`;

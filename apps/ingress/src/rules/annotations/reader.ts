@@ -1,6 +1,6 @@
-import { isIP } from 'node:net';
 import { type Ingress } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { isNetwork } from '../../table/networks';
 import { expressionError } from '../../table/expression';
 import { asBytes } from '../../table/field-values';
 import { unknownVariable } from '../../table/variables';
@@ -153,11 +153,4 @@ export class AnnotationReader {
 export function localName(reference: string, namespace: string): string | undefined {
   const name = reference.startsWith(`${namespace}/`) ? reference.slice(namespace.length + 1) : reference;
   return name.includes('/') ? undefined : name;
-}
-
-function isNetwork(network: string): boolean {
-  const [address = '', bits, ...rest] = network.split('/');
-  const family = address.includes('%') ? 0 : isIP(address);
-  const isPrefix = bits === undefined || (/^\d{1,3}$/.test(bits) && Number(bits) <= (family === 6 ? 128 : 32));
-  return family > 0 && isPrefix && rest.length === 0;
 }

@@ -1,0 +1,26 @@
+import { type Settings, SettingsError } from '#process';
+import { type EdgeOptions } from './proxy/edge/edge-options';
+import { type settings } from './settings';
+import { isNetwork } from './table/networks';
+
+/** The texts in the result are safe in nginx's configuration. @throws SettingsError */
+export function edgeOptions(values: Settings<typeof settings>): EdgeOptions {
+  const { INGRESS_TRUSTED_PROXIES: trusted, INGRESS_HSTS: hsts, INGRESS_HSTS_VALUE: value } = values;
+  const switches = ['INGRESS_USE_PROXY_PROTOCOL', 'INGRESS_USE_FORWARDED_HEADERS'] as const;
+  const used = switches.find((name) => values[name]);
+  const problems = (trusted ?? [])
+    .filter((network) => !isNetwork(network))
+    .map((text) => `INGRESS_TRUSTED_PROXIES has ${JSON.stringify(text)}, which is neither an IP address nor a CIDR.`);
+  if (trusted === undefined && used !== undefined)
+    problems.push(`${used} needs INGRESS_TRUSTED_PROXIES, the addresses of the load balancer.`);
+  if (trusted !== undefined && used === undefined)
+    problems.push(`INGRESS_TRUSTED_PROXIES has no effect without ${switches.join(' or ')}.`);
+  if (!/^max-age=\d{1,10}(; ?(includeSubDomains|preload)){0,2}$/i.test(value))
+    problems.push('INGRESS_HSTS_VALUE must have the form max-age=<seconds>[; includeSubDomains][; preload].');
+  if (problems.length > 0) throw new SettingsError(problems);
+  return {
+    proxyProtocolFrom: values.INGRESS_USE_PROXY_PROTOCOL ? trusted : undefined,
+    forwardedHeadersFrom: values.INGRESS_USE_FORWARDED_HEADERS ? trusted : undefined,
+    hsts: hsts === 'never' ? undefined : { value, isForAllHosts: hsts === 'always' },
+  };
+}
