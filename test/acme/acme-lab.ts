@@ -9,6 +9,7 @@ import { connect } from 'node:tls';
 import { acmeCertificates, type AcmeStatus, DomainLimits } from '#acme';
 import { type Ingress } from '#api';
 import { type Clock, systemClock, type Timer } from '#machinery';
+import { createInProcessBus } from '#bus';
 import { hostAddresses } from '#process';
 import { apiError, FakeCluster } from '#testing';
 import { createIngress, type RunningIngress } from '../../apps/ingress';
@@ -114,6 +115,7 @@ export class AcmeLab {
     this.running = await createIngress(
       { ...ports, acme, dataPlane, usesExternalNames: false, reachesPods: true, drainMs: 0 },
       { ...this.cluster.dependencies(), clock: this.clock },
+      createInProcessBus({ clock: this.clock, random: Math.random }),
     );
   }
 

@@ -10,6 +10,7 @@ const checks = {
   redis: () => execFileSync('which', ['redis-server', 'redis-cli'], { stdio: 'pipe' }),
   nginx: () => execFileSync('which', ['nginx'], { stdio: 'pipe' }),
   pebble: () => execFileSync('which', ['pebble'], { stdio: 'pipe' }),
+  haproxy: () => execFileSync('haproxy', ['-v'], { stdio: 'pipe' }),
   busybox: () => execFileSync('which', ['busybox'], { stdio: 'pipe' }),
   debootstrap: () => execFileSync('which', ['debootstrap'], { stdio: 'pipe' }),
   runc: () => execFileSync('runc', ['--version'], { stdio: 'pipe' }),

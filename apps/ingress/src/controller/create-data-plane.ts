@@ -15,6 +15,8 @@ export async function createDataPlane(
   if (choice === 'builtin') return new DataPlane(config, dependencies);
   const { logger } = dependencies;
   try {
+    if (config.edge?.proxyProtocolFrom !== undefined)
+      throw new Error('nginx would demand the PROXY protocol from all clients, also from pods');
     const { findNginx } = await import('../nginx/program.js');
     const program = await findNginx();
     if (choice === 'auto' && !program.hasHttp2Directive) {

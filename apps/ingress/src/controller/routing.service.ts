@@ -182,7 +182,9 @@ export class RoutingService implements OnApplicationBootstrap, OnApplicationShut
       [httpsPort, https],
     ]);
     const fallbackCertificate = await createCa('ingress.nestor.local', dependencies.clock.now());
-    this.plane = await createDataPlane(dataPlane, { host, ports, drainMs, fallbackCertificate }, dependencies);
+    // Until the first complete table has been applied, all hosts would get 404.
+    const edge = { ...config.edge, isReady: () => this.reported !== undefined && config.edge?.isReady?.() !== false };
+    this.plane = await createDataPlane(dataPlane, { host, ports, drainMs, fallbackCertificate, edge }, dependencies);
     const nothing = ingressRules([], this.objects, limits).table;
     const [failed] = (await this.plane.apply(nothing)).values();
     if (failed !== undefined) {
