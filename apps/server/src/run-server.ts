@@ -15,6 +15,7 @@ import { damageFile } from '#store';
 import { createLogger } from '#telemetry';
 import { ChildExit, UserError, withInterruption } from '#terminal';
 import { createHttpsApplication, listen } from './api/https-application';
+import { checkEncryptionKey } from './keys/encryption-key';
 import { type EndReason, Lifetime } from './machine/lifetime';
 import { type LocalServer, readLocalServer } from './machine/local-server';
 import { findAddressProblem } from './machine/own-address';
@@ -94,6 +95,7 @@ async function prepareStart(local: LocalServer): Promise<void> {
   const { directory, self } = local;
   const problem = await findAddressProblem(self);
   if (problem !== undefined) throw new UserError(problem);
+  await checkEncryptionKey(local);
   await installStagedStore(directory);
   // Without the folder, other modules would take this for the first start.
   if (self.hasStore) await mkdir(directory.store, { recursive: true, mode: 0o700 });

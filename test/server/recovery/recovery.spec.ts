@@ -14,7 +14,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server recover and repair', 
     lab = await ServersLab.create(2);
     await lab.formCluster('--runtime fake');
     await expect(lab.sh('host1', 'nestor server recover --yes')).rejects.toThrow('a majority of the servers responds');
-    await lab.sh('host2', 'kubectl create configmap before');
+    await lab.sh('host2', 'kubectl create secret generic before');
     await lab.crash('host2');
     await lab.boot('host2');
     const identity = readFileSync(lab.path('host1', 'server/server.json'), 'utf8');
@@ -23,7 +23,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server recover and repair', 
 
     const recovery = lab.start('host1', 'exec nestor server recover --yes --foreground');
     await recovery.printed(/kept the old store/);
-    await eventually(() => lab.sh('host1', 'kubectl create configmap after'), START_MS);
+    await eventually(() => lab.sh('host1', 'kubectl create secret generic after'), START_MS);
     const former = lab.start('host2', 'exec nestor server run');
     await former.printed(/has stood down.*nestor server repair/);
     expect(await lab.sh('host2', 'ss -Hltn sport != 9345')).toBe('');
@@ -33,7 +33,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server recover and repair', 
     await expect(lab.sh('host2', 'nestor server run')).rejects.toThrow('nestor server repair --address');
     await lab.sh('host2', 'nestor server repair --address 10.0.0.22');
     await recovery.printed(/host1 is ready/);
-    await lab.sh('host2', 'kubectl get configmap before after');
+    await lab.sh('host2', 'kubectl get secret before after');
     await lab.waitUntilHealthy('host1');
   });
 });

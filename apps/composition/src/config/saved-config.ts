@@ -125,10 +125,17 @@ function parse(text: string, path: string): ConfigFile {
   }
 }
 
-/** A function that decrypts the values of a saved store, with the keys that were saved beside it. */
-export async function createDecryptor({ files }: SavedConfig): Promise<(key: string, value: Uint8Array) => Uint8Array> {
-  const configuration = files['components.gateway.ENCRYPTION_PROVIDER_CONFIG'];
+/**
+ * A function that decrypts the values of a saved store, with the keys that were saved beside it.
+ * @param generated the EncryptionConfiguration of a server, which applies unless the settings name another
+ */
+export async function createDecryptor(
+  { files }: SavedConfig,
+  generated: string | undefined,
+): Promise<(key: string, value: Uint8Array) => Uint8Array> {
+  const own = files['components.gateway.ENCRYPTION_PROVIDER_CONFIG'];
+  const configuration = own === undefined ? generated : Buffer.from(own, 'base64').toString();
   if (configuration === undefined) return (_, value) => value;
   const { decryptWith } = await import('../../../gateway/src/storage/encryption/index.js');
-  return decryptWith(Buffer.from(configuration, 'base64').toString());
+  return decryptWith(configuration);
 }

@@ -13,7 +13,13 @@ import { makePrivateDirectory, writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { UserError, withInterruption } from '#terminal';
 import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../composition';
-import { checkNewVirtualAddress, checkServerSettings, withServerPorts, checkOverlay, checkPool } from '../../../server';
+import {
+  checkNewVirtualAddress,
+  checkServerSettings,
+  createEncryptionKey,
+  withServerPorts,
+  checkPool, checkOverlay,
+} from '../../../server';
 import { DEFAULT_TOKEN_TTL_MS, joinCommand } from './server-token';
 import { Adoption } from './setup/adoption';
 import { launchServer, resumeServer, type Setup } from './setup/launch';
@@ -85,6 +91,8 @@ async function planServer(directory: ServerDirectory, options: InitOptions): Pro
     await resolved.save();
     await makePrivateDirectory(directory.server);
     await adoption?.copyKeys();
+    if (adoption === undefined && !config.values.has('components.gateway.ENCRYPTION_PROVIDER_CONFIG'))
+      await createEncryptionKey(directory);
     await writeFileAtomically(directory.serverFile, `${JSON.stringify(self)}\n`);
   };
   const finish = async (): Promise<void> => {

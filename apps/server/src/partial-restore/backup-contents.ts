@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
+import { json, text } from 'node:stream/consumers';
 import { decodeJson, type KubernetesObject, systemClock } from '#machinery';
 import { type BackupManifest, type Manifest, readArchive, storeEntry, treeOf } from '#snapshot';
 import { openStore, restoreSnapshot } from '#store';
@@ -45,12 +45,14 @@ export async function readContents(read: BackupReader, scratch: string, namespac
   const file = join(scratch, storeEntry);
   const sizes = new Map<string, number>();
   const reports = new Map<string, ServerReport>();
+  let encryption: string | undefined;
   const { backup, config, createdAt } = await read((archive) =>
     readArchive(archive, async ({ header: { path, size }, content }) => {
       const tree = treeOf(path);
       const [, node = '', name] = path.split('/');
       if (tree !== undefined) sizes.set(tree, (sizes.get(tree) ?? 0) + Math.max(size, BLOCK_BYTES));
       else if (path === storeEntry) await writeFile(file, content);
+      else if (path === 'pki/encryption.yaml') encryption = await text(content);
       else if (name === reportFile) reports.set(node, (await json(content)) as ServerReport);
     }),
   );
@@ -59,7 +61,7 @@ export async function readContents(read: BackupReader, scratch: string, namespac
     return { name, node, tree, bytes: sizes.get(tree), isPartial: reports.get(node)?.partial?.includes(name) === true };
   });
 
-  const decrypt = await createDecryptor(config);
+  const decrypt = await createDecryptor(config, encryption);
   const directory = join(scratch, 'store');
   await restoreSnapshot({ file, directory, revisionBump: 0 });
   const store = await openStore({ directory, clock: systemClock });

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   healthPorts,
@@ -117,6 +118,7 @@ function wiringOf(
       NATS_URL: `tls://${address}:${serverPorts.nats}`,
       SERVERS_FILE: directory.serversFile,
       UPLOADS_DIR: directory.uploads,
+      ...(existsSync(directory.encryptionFile) && { ENCRYPTION_PROVIDER_CONFIG: directory.encryptionFile }),
     },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },

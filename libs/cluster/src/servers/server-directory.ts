@@ -20,6 +20,8 @@ export interface ServerDirectory extends DataDirectory {
   readonly serverPki: string;
   /** The keys that all servers share. A joining server gets a copy of the whole folder. */
   readonly authority: string;
+  /** The EncryptionConfiguration that `init` has generated. Older clusters have none, nor do clusters that began with their own. */
+  readonly encryptionFile: string;
   /** A log file for each process. */
   readonly logs: string;
   /** Exists once a command has started the log service. */
@@ -74,6 +76,7 @@ export function serverDirectory(path: string): ServerDirectory {
     serversFile: join(server, 'servers.json'),
     serverPki: join(server, 'pki'),
     authority: join(server, 'pki', 'authority'),
+    encryptionFile: join(server, 'pki', 'authority', 'encryption.yaml'),
     logs: join(server, 'logs'),
     logsMarker: join(server, 'collects-logs'),
     uploads: join(server, 'uploads'),
