@@ -153,8 +153,14 @@ export interface GatewayConfig {
   readonly eventTtlMs?: number;
   readonly serviceAccounts: {
     readonly issuer: string;
+    /** Tokens of these issuers are accepted too. */
+    readonly otherIssuers?: readonly string[];
+    /** `jwks_uri` of the discovery document. Default: at this gateway. */
+    readonly jwksUri?: string;
     /** Signs tokens. */
     readonly keyPem: string;
+    /** Whether TokenRequest signs with RS256 instead. See `ServiceAccountKeys`. */
+    readonly usesRsa?: boolean;
     readonly audiences: readonly string[];
   };
   /** Features that are on although upstream has them off by default. */

@@ -86,7 +86,7 @@ export function gatewayConfig(
   const proxyClient = keyPair('PROXY_CLIENT_CERT_FILE', 'PROXY_CLIENT_KEY_FILE');
   const { REQUESTHEADER_CLIENT_CA_FILE: proxyCa } = settings;
   const agentCa = settings.KUBELET_CA_FILE ?? settings.CLIENT_CA_FILE;
-  const { SERVICE_ACCOUNT_ISSUER: issuer } = settings;
+  const { SERVICE_ACCOUNT_ISSUER: issuer, SERVICE_ACCOUNT_OTHER_ISSUERS: otherIssuers = [] } = settings;
   const accountSeed = settings.NATS_ACCOUNT_SEED_FILE?.trim();
   const address = settings.ADVERTISE_ADDRESS ?? (host === ANY ? (hostAddresses()[0] ?? '127.0.0.1') : host);
   const { SERVERS_FILE: file, UPLOADS_DIR: directory } = settings;
@@ -108,7 +108,14 @@ export function gatewayConfig(
     serviceCidrs: settings.SERVICE_CIDR,
     nodePortRange: settings.NODE_PORT_RANGE,
     eventTtlMs: settings.EVENT_TTL,
-    serviceAccounts: { issuer, keyPem: settings.SERVICE_ACCOUNT_KEY_FILE, audiences: [issuer] },
+    serviceAccounts: {
+      issuer,
+      otherIssuers,
+      jwksUri: settings.SERVICE_ACCOUNT_JWKS_URI,
+      keyPem: settings.SERVICE_ACCOUNT_KEY_FILE,
+      usesRsa: settings.SERVICE_ACCOUNT_ALGORITHM === 'RS256',
+      audiences: [...new Set([issuer, ...otherIssuers])],
+    },
     ...featuresOf(settings),
     groupsOf,
     roles: declaredRoles(components),

@@ -32,6 +32,24 @@ export const settings = {
     default: 'https://kubernetes.default.svc.cluster.local',
     help: 'issuer and default audience of service account tokens',
   },
+  SERVICE_ACCOUNT_OTHER_ISSUERS: {
+    kind: 'list',
+    optional: true,
+    absent: 'none',
+    help: 'issuers and audiences that are accepted too, so that tokens stay valid when SERVICE_ACCOUNT_ISSUER changes',
+  },
+  SERVICE_ACCOUNT_JWKS_URI: {
+    kind: 'url',
+    optional: true,
+    absent: "the gateway's /openid/v1/jwks",
+    help: 'public URL of the keys of service account tokens, for the discovery document',
+  },
+  SERVICE_ACCOUNT_ALGORITHM: {
+    kind: 'choice',
+    choices: ['ES256', 'RS256'],
+    default: 'ES256',
+    help: 'signature of new service account tokens; tokens with the other one stay valid',
+  },
   ...oidcUserSettings,
   MAX_REQUESTS_INFLIGHT: {
     kind: 'integer',

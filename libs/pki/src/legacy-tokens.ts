@@ -1,6 +1,14 @@
 import crypto from 'node:crypto';
 import { jwtVerify, SignJWT } from 'jose';
-import { type ObjectIdentity, signatureKeys, signingAlgorithm, TokenError, toTokenError, keyId } from './tokens';
+import {
+  algorithmOf,
+  type ObjectIdentity,
+  signatureKeys,
+  signingAlgorithms,
+  TokenError,
+  toTokenError,
+  keyId,
+} from './tokens';
 
 /** `iss` of tokens in Secrets, whatever the cluster's issuer is. */
 const ISSUER = 'kubernetes/serviceaccount';
@@ -25,7 +33,7 @@ export async function issueLegacyToken(
     [`${PREFIX}/service-account.name`]: serviceAccount.name,
     [`${PREFIX}/service-account.uid`]: serviceAccount.uid,
   })
-    .setProtectedHeader({ alg: signingAlgorithm, kid: keyId(crypto.createPublicKey(key)) })
+    .setProtectedHeader({ alg: algorithmOf(key), kid: keyId(crypto.createPublicKey(key)) })
     .setIssuer(ISSUER)
     .setSubject(`system:serviceaccount:${namespace}:${serviceAccount.name}`)
     .sign(key);
@@ -39,7 +47,7 @@ export async function issueLegacyToken(
 export function createLegacyTokenReader(keyPems: readonly string[]): (token: string) => Promise<LegacyTokenClaims> {
   const keyOf = signatureKeys(keyPems);
   return async (token) => {
-    const { payload } = await jwtVerify(token, keyOf, { algorithms: [signingAlgorithm], issuer: ISSUER }).catch(
+    const { payload } = await jwtVerify(token, keyOf, { algorithms: signingAlgorithms, issuer: ISSUER }).catch(
       (error: unknown) => {
         throw toTokenError(error);
       },

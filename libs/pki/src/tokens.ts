@@ -1,8 +1,21 @@
 import crypto from 'node:crypto';
-import { type JWK, type JWTPayload, SignJWT, errors, exportJWK, jwtVerify } from 'jose';
+import {
+  type JWK,
+  type JWTPayload,
+  SignJWT,
+  decodeJwt,
+  decodeProtectedHeader,
+  errors,
+  exportJWK,
+  jwtVerify,
+} from 'jose';
 import { type Clock, errorMessage, systemClock } from '#machinery';
 
-export const signingAlgorithm = 'ES256';
+export const signingAlgorithms = ['ES256', 'RS256'];
+
+export function algorithmOf({ asymmetricKeyType }: crypto.KeyObject): string {
+  return asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256';
+}
 
 /** A new EC P-256 private key, PKCS #8 PEM. */
 export function createSigningKey(): string {
@@ -96,7 +109,7 @@ export function createTokenIssuer({
       const now = Math.floor(clock.now() / 1000);
       const expiresAt = now + expirationSeconds;
       const token = await new SignJWT({ 'kubernetes.io': bound })
-        .setProtectedHeader({ alg: signingAlgorithm, kid })
+        .setProtectedHeader({ alg: algorithmOf(key), kid })
         .setAudience([...audiences])
         .setIssuer(issuer)
         .setIssuedAt(now)
@@ -118,20 +131,31 @@ const expired = 'service account token has expired';
 export function createTokenVerifier({
   issuer,
   keyPems,
+  findRsaKey,
   clock = systemClock,
 }: {
-  readonly issuer: string;
+  /** The accepted values of `iss`. */
+  readonly issuer: string | readonly string[];
   /** Public or private keys, PEM. */
   readonly keyPems: readonly string[];
+  /** Is asked for one more key by RS256 tokens of these issuers, until it has one. If it rejects, `verify` rejects with its error. */
+  readonly findRsaKey?: () => Promise<string | undefined>;
   readonly clock?: Clock;
 }): TokenVerifier {
-  const keyOf = signatureKeys(keyPems);
+  const issuers = [issuer].flat();
+  let keyOf = signatureKeys(keyPems);
+  let hasRsaKey = false;
   return {
     async verify(token, audiences) {
+      const rsaKey = !hasRsaKey && isRsaTokenOf(issuers, token) ? await findRsaKey?.() : undefined;
+      if (rsaKey !== undefined) {
+        keyOf = signatureKeys([...keyPems, rsaKey]);
+        hasRsaKey = true;
+      }
       let payload: JWTPayload;
       try {
         const currentDate = new Date(clock.now());
-        const options = { algorithms: [signingAlgorithm], issuer, currentDate, clockTolerance: skewSeconds };
+        const options = { algorithms: signingAlgorithms, issuer: issuers, currentDate, clockTolerance: skewSeconds };
         ({ payload } = await jwtVerify(token, keyOf, options));
       } catch (error) {
         throw toTokenError(error);
@@ -148,6 +172,15 @@ export function createTokenVerifier({
       return claims;
     },
   };
+}
+
+function isRsaTokenOf(issuers: readonly string[], token: string): boolean {
+  try {
+    return decodeProtectedHeader(token).alg === 'RS256' && issuers.includes(decodeJwt(token).iss ?? '');
+  } catch {
+    // `jwtVerify` reports what is wrong with the token.
+    return false;
+  }
 }
 
 /** Finds the key of a token by its `kid`. @throws TokenError for an unknown key */
@@ -207,19 +240,23 @@ export async function jsonWebKeySet(keyPems: readonly string[]): Promise<{ reado
   const keys = await Promise.all(
     keyPems.map(async (pem) => {
       const key = crypto.createPublicKey(pem);
-      return { use: 'sig', kid: keyId(key), alg: signingAlgorithm, ...(await exportJWK(key)) };
+      return { use: 'sig', kid: keyId(key), alg: algorithmOf(key), ...(await exportJWK(key)) };
     }),
   );
   return { keys };
 }
 
 /** The document at `/.well-known/openid-configuration`. */
-export function openIdConfiguration(issuer: string, jwksUri: string): Readonly<Record<string, string | string[]>> {
+export function openIdConfiguration(
+  issuer: string,
+  jwksUri: string,
+  keyPems: readonly string[],
+): Readonly<Record<string, string | string[]>> {
   return {
     issuer,
     jwks_uri: jwksUri,
     response_types_supported: ['id_token'],
     subject_types_supported: ['public'],
-    id_token_signing_alg_values_supported: [signingAlgorithm],
+    id_token_signing_alg_values_supported: [...new Set(keyPems.map((pem) => algorithmOf(crypto.createPublicKey(pem))))],
   };
 }

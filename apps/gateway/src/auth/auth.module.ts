@@ -2,6 +2,7 @@ import { Module } from '@nestjs/common';
 import { Authenticator } from './authn/authenticator';
 import { BootstrapTokenAuthenticator } from './authn/bootstrap-tokens';
 import { SecretTokenAuthenticator } from './authn/secret-tokens';
+import { ServiceAccountKeys } from './authn/service-account-keys';
 import { ServiceAccountTokenAuthenticator } from './authn/service-account-tokens';
 import { StaticTokenAuthenticator } from './authn/static-tokens';
 import { AUTHORIZER } from './authz/attributes';
@@ -17,6 +18,7 @@ import { UnionAuthorizer } from './authz/union-authorizer';
     Authenticator,
     BootstrapTokenAuthenticator,
     SecretTokenAuthenticator,
+    ServiceAccountKeys,
     ServiceAccountTokenAuthenticator,
     StaticTokenAuthenticator,
     GraphFeed,
@@ -25,6 +27,6 @@ import { UnionAuthorizer } from './authz/union-authorizer';
     RbacAuthorizer,
     { provide: AUTHORIZER, useClass: UnionAuthorizer },
   ],
-  exports: [Authenticator, ServiceAccountTokenAuthenticator, AUTHORIZER, RbacAuthorizer],
+  exports: [Authenticator, ServiceAccountKeys, ServiceAccountTokenAuthenticator, AUTHORIZER, RbacAuthorizer],
 })
 export class AuthModule {}

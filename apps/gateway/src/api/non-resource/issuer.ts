@@ -11,7 +11,8 @@ const keySetPath = '/openid/v1/jwks';
 
 interface IssuerOptions {
   readonly issuer: string;
-  readonly keyPems: readonly string[];
+  readonly jwksUri?: string;
+  readonly readKeys: () => Promise<readonly string[]>;
   /** The gateway's serving certificate. */
   readonly certificatePem: string;
 }
@@ -20,7 +21,7 @@ interface IssuerOptions {
  * Serves the OpenID Connect discovery document and the keys with which others verify service account tokens (KEP-1393).
  */
 export function issuerRoute(
-  { issuer, keyPems, certificatePem }: IssuerOptions,
+  { issuer, jwksUri, readKeys, certificatePem }: IssuerOptions,
   serverAddress: () => string,
 ): PathRoute {
   const respond = (document: unknown, contentType: string) => {
@@ -35,10 +36,14 @@ export function issuerRoute(
     const place = path.replace(/\/$/, '');
     if (place !== configurationPath && place !== keySetPath) return undefined;
     if (method !== 'GET') throw genericServerResponse(405);
+    const keyPems = await readKeys();
     if (place === keySetPath) return respond(await jsonWebKeySet(keyPems), 'application/jwk-set+json');
     requireJson(request.header('accept'));
     const address = verifiableAddress(serverAddress(), certificatePem);
-    return respond(openIdConfiguration(issuer, `https://${address}${keySetPath}`), 'application/json');
+    return respond(
+      openIdConfiguration(issuer, jwksUri ?? `https://${address}${keySetPath}`, keyPems),
+      'application/json',
+    );
   };
 }
 

@@ -1,6 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Clock } from '#machinery';
 import { type KeyValueStore } from '#store';
+import { ServiceAccountKeys } from '../../auth/authn/service-account-keys';
 import { AUTHORIZER, type Authorizer } from '../../auth/authz/attributes';
 import { type GatewayConfig } from '../../config';
 import { GatewayStatus } from '../../core/gateway-status';
@@ -32,6 +33,7 @@ export class PathHandler {
     status: GatewayStatus,
     metrics: GatewayMetrics,
     changes: ChangeLog,
+    tokenKeys: ServiceAccountKeys,
     @Inject(AUTHORIZER) authorizer: Authorizer,
     @Inject(CONFIG) config: GatewayConfig,
     @Inject(STORE) store: KeyValueStore,
@@ -40,7 +42,8 @@ export class PathHandler {
     const { serviceAccounts, tls, shared, bus, groupsOf = () => [] } = config;
     const keys = {
       issuer: serviceAccounts.issuer,
-      keyPems: [config.serviceAccounts.keyPem],
+      jwksUri: serviceAccounts.jwksUri,
+      readKeys: () => tokenKeys.all(),
       certificatePem: tls.certificatePem,
     };
     const checks = healthChecks({

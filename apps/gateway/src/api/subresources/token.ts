@@ -13,6 +13,7 @@ import {
 } from '#machinery';
 import { type BoundClaims, createTokenIssuer, type TokenIssuer } from '#pki';
 import { AdmissionChain } from '../../admission/admission';
+import { ServiceAccountKeys } from '../../auth/authn/service-account-keys';
 import { type GatewayConfig } from '../../config';
 import { decodeBody } from '../../core/codec/decode-body';
 import { type ApiRequest } from '../../core/request/api-request';
@@ -41,7 +42,7 @@ const expected = {
 /** Handles `serviceaccounts/token`: issues a signed token, optionally bound to a pod, Secret or node (KEP-1205). */
 @Injectable()
 export class TokenHandler implements SubresourceHandler {
-  private readonly issuer: TokenIssuer;
+  private issuer: TokenIssuer | undefined;
 
   constructor(
     private readonly table: ResourceTable,
@@ -50,10 +51,8 @@ export class TokenHandler implements SubresourceHandler {
     private readonly admission: AdmissionChain,
     @Inject(CONFIG) private readonly config: GatewayConfig,
     @Inject(CLOCK) private readonly clock: Clock,
-  ) {
-    const { issuer, keyPem } = config.serviceAccounts;
-    this.issuer = createTokenIssuer({ issuer, keyPem, clock });
-  }
+    private readonly keys: ServiceAccountKeys,
+  ) {}
 
   async create(request: ApiRequest, info: RequestInfo): Promise<ApiResult> {
     const accounts = this.table.require(resources.serviceAccounts);
@@ -101,6 +100,8 @@ export class TokenHandler implements SubresourceHandler {
         (await this.reader.find(bindable.Node, '', node))?.object.metadata?.uid;
       bound = { ...bound, ...(await boundTo(gvk.kind, identity, target, findNode)) };
     }
+    const { issuer } = this.config.serviceAccounts;
+    this.issuer ??= createTokenIssuer({ issuer, keyPem: await this.keys.signingKey(), clock: this.clock });
     const issued = await this.issuer.issue({ bound, audiences: wanted, expirationSeconds });
     const object = {
       kind: 'TokenRequest',

@@ -67,7 +67,7 @@ class Cluster {
       {} as GatewayMetrics,
       new StaticTokenAuthenticator(config),
       new BootstrapTokenAuthenticator(table, clock),
-      new ServiceAccountTokenAuthenticator(table, config, clock),
+      new ServiceAccountTokenAuthenticator(table, config, clock, {} as never),
       new SecretTokenAuthenticator(table, config),
     );
   }

@@ -6,6 +6,7 @@ import { createTokenVerifier, type TokenClaims, TokenError, type TokenVerifier }
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLOCK, CONFIG } from '../../core/tokens';
+import { ServiceAccountKeys } from './service-account-keys';
 import { type AcceptedToken, type TokenAuthenticator } from './token-authenticator';
 
 /**
@@ -20,16 +21,22 @@ export class ServiceAccountTokenAuthenticator implements TokenAuthenticator {
     private readonly table: ResourceTable,
     @Inject(CONFIG) private readonly config: GatewayConfig,
     @Inject(CLOCK) private readonly clock: Clock,
+    keys: ServiceAccountKeys,
   ) {
-    const { issuer } = config.serviceAccounts;
-    this.verifier = createTokenVerifier({ issuer, keyPems: [config.serviceAccounts.keyPem], clock });
+    const { issuer, otherIssuers = [], keyPem } = config.serviceAccounts;
+    this.verifier = createTokenVerifier({
+      issuer: [issuer, ...otherIssuers],
+      keyPems: [keyPem],
+      findRsaKey: () => keys.findRsaKey(),
+      clock,
+    });
   }
 
   async authenticate(token: string): Promise<AcceptedToken | undefined> {
     const verified = await this.verify(token, this.config.serviceAccounts.audiences).catch((error: unknown) => {
       throw error instanceof TokenError ? unauthorized() : error;
     });
-    // The signing key stays the same while the gateway runs.
+    // No key is withdrawn while the gateway runs.
     return verified && { user: verified.user, isStillValid: () => this.isInForce(verified.claims) };
   }
 
