@@ -20,6 +20,7 @@ export { packFlaws, workerSource } from './src/backup/worker-source';
 export { type NodeReport, observeCluster, type ServerReport } from './src/health/observations';
 export { adviseRestore, findProblems, formatProblem } from './src/health/problems';
 export { caNames, ensureDeploymentPki } from './src/keys/deployment-pki';
+export { type DashboardState } from './src/dashboard/dashboard.controller';
 export { createEncryptionKey } from './src/keys/encryption-key';
 export { type EarlierOptions, readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';

@@ -163,6 +163,8 @@ export interface GatewayConfig {
     readonly usesRsa?: boolean;
     readonly audiences: readonly string[];
   };
+  /** Under `nestor server`: SERVERS_FILE, and the URL of this server's supervisor. */
+  readonly supervisors?: { readonly file: string; readonly own: string };
   /** Features that are on although upstream has them off by default. */
   readonly featureGates?: ReadonlySet<FeatureGate>;
   /** Admission plugins that are on although upstream has them off by default. */

@@ -89,7 +89,7 @@ export function gatewayConfig(
   const { SERVICE_ACCOUNT_ISSUER: issuer, SERVICE_ACCOUNT_OTHER_ISSUERS: otherIssuers = [] } = settings;
   const accountSeed = settings.NATS_ACCOUNT_SEED_FILE?.trim();
   const address = settings.ADVERTISE_ADDRESS ?? (host === ANY ? (hostAddresses()[0] ?? '127.0.0.1') : host);
-  const { SERVERS_FILE: file, UPLOADS_DIR: directory } = settings;
+  const { SERVERS_FILE: file, SUPERVISOR_PORT: supervisorPort, UPLOADS_DIR: directory } = settings;
   if (directory !== undefined && (file === undefined || kubeletClient === undefined))
     throw new SettingsError(['UPLOADS_DIR needs SERVERS_FILE and KUBELET_CLIENT_CERT_FILE.']);
   const cluster = file === undefined ? undefined : { file, gateway: `https://${address}:${port}` };
@@ -116,6 +116,7 @@ export function gatewayConfig(
       usesRsa: settings.SERVICE_ACCOUNT_ALGORITHM === 'RS256',
       audiences: [...new Set([issuer, ...otherIssuers])],
     },
+    supervisors: file && supervisorPort ? { file, own: `https://${address}:${supervisorPort}` } : undefined,
     ...featuresOf(settings),
     groupsOf,
     roles: declaredRoles(components),

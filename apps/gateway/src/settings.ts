@@ -89,6 +89,12 @@ export const settings = {
       absent: 'no uploads',
       help: 'directory for the layers of uploaded images',
     },
+    SUPERVISOR_PORT: {
+      kind: 'integer',
+      optional: true,
+      absent: 'no tunnel to the dashboard',
+      help: 'port of the supervisors of the servers in SERVERS_FILE',
+    },
     STORE_CA_FILE: {
       kind: 'file',
       optional: true,

@@ -2,6 +2,7 @@ import { type DynamicModule, Module } from '@nestjs/common';
 import { type Logger } from '#telemetry';
 import { AlertsModule } from './alerts/alerts.module';
 import { BackupModule } from './backup/backup.module';
+import { DashboardModule } from './dashboard/dashboard.module';
 import { KeysModule } from './keys/keys.module';
 import { type LocalServer } from './machine/local-server';
 import { MachineModule } from './machine/machine.module';
@@ -18,6 +19,7 @@ import { VirtualAddressModule } from './virtual-address/virtual-address.module';
     KeysModule,
     MembershipModule,
     BackupModule,
+    DashboardModule,
     VirtualAddressModule,
     SettingsModule,
     AlertsModule,

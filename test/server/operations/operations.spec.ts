@@ -3,12 +3,16 @@ import { join } from 'node:path';
 import { version } from '#cluster';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
+import { signInFromLaptop } from '../laptop';
 import { ServersLab, START_MS } from '../servers-lab';
 import { Receivers, URL_SECRET } from './receivers';
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'ip', 'prometheus'], 'alerts, settings and a worker of one server', () => {
+const publicSettings = `ingress=true components.gateway.SERVICE_ACCOUNT_ALGORITHM=RS256 \
+  components.ingress.INGRESS_ACCESS_LOG=true components.ingress.INGRESS_USE_PROXY_PROTOCOL=true components.ingress.INGRESS_TRUSTED_PROXIES=10.0.0.12`;
+
+describeWith(['nats', 'root', 'ip', 'prometheus', 'postgres'], 'alerts, settings and a worker of one server', () => {
   let lab: ServersLab;
   let receivers: Receivers;
   const sh = (command: string): Promise<string> => lab.sh('host1', command);
@@ -51,7 +55,8 @@ END`);
   });
 
   it('changes the receiver to Alertmanager, where an alert fires and is resolved', async () => {
-    await sh(`nestor server config set alertUrlFile=${receivers.alertmanagerFile}`);
+    // The last test then needs no restart of its own.
+    await sh(`nestor server config set alertUrlFile=${receivers.alertmanagerFile} ${publicSettings}`);
     await eventually(async () => expect(await receivers.firing()).toContain('apis/v1.example.com'), START_MS);
     await sh('kubectl delete apiservice v1.example.com');
     await eventually(async () => expect(await receivers.firing()).not.toContain('apis/v1.example.com'), START_MS);
@@ -72,5 +77,21 @@ END`);
     expect(output.match(/.* is healthy.*/g)).toEqual([`host2 is healthy, and runs ${version}.`]);
     await lab.sh('host2', 'systemctl stop nestor-worker; nestor node reset');
     expect(await lab.sh('host2', 'ls /etc/systemd/system')).toBe('');
+  });
+
+  it('encrypts Secrets in the store', async () => {
+    await sh('kubectl create secret generic db --from-literal password=swordfish');
+    const found = await sh(`grep -rahoE 'k8s:enc:aesgcm|${btoa('swordfish')}' /var/lib/nestor/store/wal | sort -u`);
+    expect(found).toBe('k8s:enc:aesgcm\n');
+  });
+
+  it("opens the dashboard on a laptop with an RS256 token, and logs a load balancer's client", async () => {
+    const request = 'PROXY TCP4 192.0.2.7 10.0.0.12 4711 80\\r\\nGET /cart HTTP/1.0\\r\\n\\r\\n';
+    await lab.sh('host2', `printf '${request}' | curl -sS telnet://10.0.0.11:80`);
+    const kubeconfig = await sh('nestor user add ann --role cluster-admin');
+    expect(kubeconfig).toContain(btoa('{"alg":"RS256",'));
+    expect(await signInFromLaptop(lab, 'host2', kubeconfig)).toContain('nestor-users:ann');
+    const search = 'nestor logs -n kube-system -w ingress status:404 client:192.0.2.7';
+    await eventually(async () => expect(await sh(search)).toContain('"path":"/cart"'), START_MS);
   });
 });

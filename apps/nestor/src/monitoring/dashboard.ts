@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +14,8 @@ import {
   readCredentials,
 } from '#cluster';
 import { kubeconfig as kubeconfigText } from '#pki';
-import { UserError } from '#terminal';
+import { UserError, withInterruption } from '#terminal';
+import { startRemote, withTunnel } from './remote-dashboard';
 
 export interface DashboardOptions extends AdministratorOptions {
   /** Print the link instead of opening it. */
@@ -32,15 +34,24 @@ const browserOpeners: Readonly<Record<string, readonly [string, ...string[]]>> =
   win32: ['rundll32', 'url.dll,FileProtocolHandler'],
 };
 
-/** Opens the dashboard in the browser through a link that signs in once. Starts the dashboard of the local cluster if necessary. */
+/** Opens the dashboard in the browser through a link that signs in once. Starts the dashboard if necessary. */
 export async function openDashboard(options: DashboardOptions): Promise<void> {
   const directory = dataDirectory(options.dataDir);
-  if (options.isRemote && options.server === undefined)
-    throw new UserError(
-      `the context ${options.context} is not for a cluster on this machine; name its dashboard with --server`,
-    );
-  const server = options.server ?? (await startLocal(directory));
+  if (options.server !== undefined) return signIn(options.server, await readCredentials(options), options);
+  // Beside a running local cluster, --kubeconfig only chooses the user.
+  const isRemote = options.isRemote ?? (options.kubeconfig !== undefined && !(await ask(directory.socket, 'report')));
+  if (!isRemote) return signIn(await startLocal(directory), await readCredentials(options), options);
   const access = await readCredentials(options);
+  const { server, publicUrl } = await startRemote(access, START_MS);
+  if (publicUrl !== undefined) return signIn(publicUrl, access, options);
+  await withTunnel(access, server, async (url) => {
+    await signIn(url, access, options);
+    console.error(`Forwarding ${url} to the dashboard on ${server}. Press Ctrl+C to stop.`);
+    await withInterruption((signal) => once(signal, 'abort'));
+  });
+}
+
+async function signIn(server: string, access: ClusterAccess, options: DashboardOptions): Promise<void> {
   const link = new URL(`/login#code=${await requestCode(server, access)}`, server).href;
   if (options.url) return console.log(link);
   if (!(await openBrowser(link))) return console.log(`Open this link within five minutes; it works once:\n  ${link}`);

@@ -29,7 +29,10 @@ export class CallerGuard implements CanActivate {
   }
 }
 
-export function identifyCaller(request: FastifyRequest): { readonly isAdministrator: boolean; readonly node?: string } {
+export function identifyCaller(request: Pick<FastifyRequest, 'socket'>): {
+  readonly isAdministrator: boolean;
+  readonly node?: string;
+} {
   const socket = request.socket as TLSSocket;
   if (!socket.authorized || socket.destroyed) return { isAdministrator: false };
   const { CN, O } = socket.getPeerCertificate().subject;

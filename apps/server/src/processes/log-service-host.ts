@@ -1,7 +1,7 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { asAdministrator } from '#cluster';
+import { asAdministrator, type ServerAddress } from '#cluster';
 import { delay, ignoring, objectKey, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
@@ -50,6 +50,14 @@ export class LogServiceHost implements OnApplicationBootstrap {
     this.servers.onChange(cleanUp);
     // After a recovery or a restore, the supervisor starts with a shorter list.
     void this.servers.voting.then(cleanUp);
+  }
+
+  /** The server that has the Lease. Rejects while the API is down. */
+  async find(): Promise<ServerAddress | undefined> {
+    const lease = await asAdministrator({ dataDir: this.local.directory.root }, (client) =>
+      ignoring(client.get(resources.leases, leaseKey), 'NotFound'),
+    );
+    return this.servers.current().find(({ name }) => name === lease?.spec?.holderIdentity);
   }
 
   /** Takes the Lease for running the log service, and retries while the API is down. @throws LogsElsewhereError if another server has it */

@@ -118,6 +118,7 @@ function wiringOf(
       NATS_URL: `tls://${address}:${serverPorts.nats}`,
       SERVERS_FILE: directory.serversFile,
       UPLOADS_DIR: directory.uploads,
+      SUPERVISOR_PORT: String(serverPorts.supervisor),
       ...(existsSync(directory.encryptionFile) && { ENCRYPTION_PROVIDER_CONFIG: directory.encryptionFile }),
     },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },

@@ -12,6 +12,7 @@ import { type PathRoute } from '../../core/request/path-route';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CLOCK, CONFIG, STORE } from '../../core/tokens';
 import { Aggregator } from '../../extensions/aggregation/aggregator';
+import { DashboardProxy } from '../../extensions/proxy/dashboard-proxy';
 import { ChangeLog } from '../../storage/changes/change-log';
 import { changesRoute } from '../../storage/changes/changes-route';
 import { busCredentialsRoute } from './bus-credentials';
@@ -34,6 +35,7 @@ export class PathHandler {
     metrics: GatewayMetrics,
     changes: ChangeLog,
     tokenKeys: ServiceAccountKeys,
+    dashboard: DashboardProxy,
     @Inject(AUTHORIZER) authorizer: Authorizer,
     @Inject(CONFIG) config: GatewayConfig,
     @Inject(STORE) store: KeyValueStore,
@@ -60,6 +62,7 @@ export class PathHandler {
       issuerRoute(keys, () => status.address),
       metrics.route(shared && (() => shared.renderMetrics())),
       changesRoute(changes),
+      dashboard.route,
       ...(bus === undefined
         ? []
         : [busCredentialsRoute({ ...bus, groupsOf, authorizer, table, roles: config.roles, clock })]),

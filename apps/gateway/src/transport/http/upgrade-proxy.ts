@@ -13,6 +13,7 @@ import { infoOf } from '../../core/request/request-info';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { LOGGER } from '../../core/tokens';
 import { Aggregator } from '../../extensions/aggregation/aggregator';
+import { dashboardPath, DashboardProxy } from '../../extensions/proxy/dashboard-proxy';
 import { ProxyHandler } from '../../extensions/proxy/proxy-handler';
 import { isWebSocket, refusal, type Upgrade } from '../streams/negotiate';
 import { isStreamed, PodStreams } from '../streams/pod-streams';
@@ -31,6 +32,7 @@ export class UpgradeProxy {
     private readonly table: ResourceTable,
     private readonly pods: PodStreams,
     private readonly proxy: ProxyHandler,
+    private readonly dashboard: DashboardProxy,
     private readonly aggregator: Aggregator,
     private readonly admission: AdmissionChain,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -69,6 +71,7 @@ export class UpgradeProxy {
     const info = infoOf(request);
     const attributes = attributesOf(request.user, info, request.query);
     this.api.authorize(attributes, request.audit);
+    if (request.path === dashboardPath) return this.dashboard.upgrade(request, upgrade.client, upgrade.head);
     const remote = this.aggregator.upgrade(request, upgrade.client, upgrade.head);
     if (remote !== undefined) return remote;
     const resource = this.table.find(info.group, info.version, info.resource);

@@ -1,0 +1,57 @@
+import { Controller } from '@nestjs/common';
+import { delay, systemClock } from '#machinery';
+import { UserError } from '#terminal';
+import { CallerSignal, Operation } from '../api/operation';
+import { LocalServer } from '../machine/local-server';
+import { askServer, NoResponseError } from '../machine/supervisor-client';
+import { LogServiceHost } from '../processes/log-service-host';
+import { OptionalServices } from '../processes/optional-services';
+
+export interface DashboardState {
+  /** The address of the server that runs the dashboard. */
+  readonly server: string;
+  /** While this is false, the caller asks again. */
+  readonly isReady: boolean;
+  /** If it is set, the dashboard accepts browsers only at this URL. */
+  readonly publicUrl?: string;
+}
+
+/** Shorter than the timeout of `askServer`. */
+const WAIT_MS = 5_000;
+const POLL_MS = 100;
+
+/** Starts the dashboard for `nestor dashboard` on another machine, whose request a gateway has authorized. */
+@Controller('dashboard')
+export class DashboardController {
+  constructor(
+    private readonly local: LocalServer,
+    private readonly services: OptionalServices,
+    private readonly logsHost: LogServiceHost,
+  ) {}
+
+  /** Prefers the server of the log service, whose database has the history. While that server is down, this one stands in. */
+  @Operation('start')
+  async start(@CallerSignal() signal: AbortSignal): Promise<DashboardState> {
+    const { directory, self } = this.local;
+    const { address } = (await this.logsHost.find()) ?? self;
+    try {
+      if (address !== self.address) return await askServer(directory, address, 'dashboard/start-here', {}, { signal });
+    } catch (error) {
+      if (!(error instanceof NoResponseError) || signal.aborted) throw error;
+    }
+    return this.startHere(signal);
+  }
+
+  @Operation('start-here')
+  async startHere(@CallerSignal() signal: AbortSignal): Promise<DashboardState> {
+    const { self, config } = this.local;
+    const publicUrl = config.environmentOf('dashboard')['PUBLIC_URL'];
+    this.services.request('dashboard');
+    for (const deadline = systemClock.monotonic() + WAIT_MS; ; await delay(systemClock, POLL_MS, signal)) {
+      const { url, error } = this.services.report().dashboard ?? {};
+      if (error !== undefined) throw new UserError(`the dashboard does not start on ${self.name}: ${error}`);
+      const isReady = url !== undefined;
+      if (isReady || systemClock.monotonic() > deadline) return { server: self.address, isReady, publicUrl };
+    }
+  }
+}
