@@ -200,7 +200,10 @@ export class Proxy {
     const host = hostOf(request.authority);
     if (this.isMisdirected(request.origin, host)) return misdirected;
     const compiled = this.current.routers.get(request.origin.listener)?.find(host, path, request);
-    const answer = isFromClient && path.startsWith(challengePath) && this.dependencies.answerChallenge?.(host, path, compiled?.route);
+    const answer =
+      isFromClient &&
+      path.startsWith(challengePath) &&
+      this.dependencies.answerChallenge?.(host, path, compiled?.route);
     if (answer) return answer;
     // Load balancers that were set up for ingress-nginx ask for this path.
     if (compiled === undefined && path === '/healthz' && isFromClient) return this.health();

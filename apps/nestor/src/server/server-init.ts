@@ -18,7 +18,8 @@ import {
   checkServerSettings,
   createEncryptionKey,
   withServerPorts,
-  checkPool, checkOverlay,
+  checkPool,
+  checkOverlay,
 } from '../../../server';
 import { DEFAULT_TOKEN_TTL_MS, joinCommand } from './server-token';
 import { Adoption } from './setup/adoption';
