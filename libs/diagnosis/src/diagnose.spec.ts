@@ -344,6 +344,11 @@ it.each([
   expect(idsIn([pod({ state: { waiting } }, { image }), inShop('v1', 'Secret', 'regcred', { type })])).toEqual([id]);
 });
 
+it('does not blame a registry for an uploaded image', () => {
+  const waiting = { reason: 'ErrImagePull', message: 'cannot fetch the uploaded image: connecting timed out' };
+  expect(idsIn([pod({ state: { waiting } }, { image: 'shop' })])).toEqual(['image-upload-unavailable']);
+});
+
 it.each([
   [['ALL'], 'capability-dropped'],
   [[], 'file-permission-denied'],

@@ -223,7 +223,12 @@ export const chinese: Catalogue = {
     },
     'image-unauthorized': {
       summary: '无法拉取镜像“{image}”：它是私有镜像或不存在。',
-      nextStep: '请检查镜像名称和 imagePullSecrets 中的凭据。',
+      nextStep:
+        '请检查镜像名称和 imagePullSecrets 中的凭据。如果没有镜像仓库，请用 nestor image load 将其导入此命名空间。',
+    },
+    'image-upload-unavailable': {
+      summary: '无法从服务器获取已上传的镜像“{image}”。',
+      nextStep: '请在服务器上运行 nestor status。如果镜像已丢失，请重新上传并重启工作负载。',
     },
     'image-rate-limited': {
       summary: '无法拉取镜像“{image}”：镜像仓库限制了拉取频率。',

@@ -252,7 +252,12 @@ export const englishCauses = {
   },
   'image-unauthorized': {
     summary: 'Image "{image}" cannot be pulled: it is private or does not exist.',
-    nextStep: 'Check its name, and the credentials in imagePullSecrets.',
+    nextStep:
+      'Check its name, and the credentials in imagePullSecrets. Without a registry, bring it to this namespace with nestor image load.',
+  },
+  'image-upload-unavailable': {
+    summary: 'The uploaded image "{image}" cannot be fetched from the servers.',
+    nextStep: 'Run nestor status on a server. If the image is lost, upload it again, and restart the workload.',
   },
   'image-rate-limited': {
     summary: 'Image "{image}" cannot be pulled: the registry limits the rate of pulls.',
