@@ -60,7 +60,7 @@ export function overlayChanges(
   )) {
     ip.push(`neigh replace ${address} lladdr ${mac} dev ${name} nud permanent`);
   }
-  for (const route of missing(wanted.routes, has.routes, routeKey)) ip.push(`route replace ${routeText(route)}`);
+  for (const route of missing(wanted.routes, has.routes, routeKey)) ip.push(...routeLines(route));
 
   const fdbKey = (entry: OverlayPlan['forwarding'][number]): string => `${entry.mac} ${entry.ip}`;
   const bridge = [
@@ -102,6 +102,14 @@ function addressLines(is = '', wanted = '', where: string, flags = ''): string[]
     ...(is === '' ? [] : [`addr del ${is}${where}`]),
     ...(wanted === '' ? [] : [`addr add ${wanted}${where}${flags}`]),
   ];
+}
+
+function routeLines(route: OverlayRoute): string[] {
+  const line = `route replace ${routeText(route)}`;
+  if (route.device === undefined || !route.gateway.includes(':')) return [line];
+  // Despite `onlink`, Linux 6.1 refuses an IPv6 gateway whose best route leads to another device, here the pods' bridge.
+  const toGateway = `${route.gateway}/128 dev ${route.device}`;
+  return [`route replace ${toGateway}`, line, `route del ${toGateway}`];
 }
 
 function routeText({ destination, gateway, device }: OverlayRoute): string {
