@@ -67,6 +67,7 @@ export class NodeContainerNetwork {
     await this.plug(id, { ip, ipv6, portMappings });
     this.connected.set(id, { ip, ipv6, portMappings });
     if (portMappings.length > 0) await this.applyFilter();
+    this.network.hostPorts?.check(ip);
   }
 
   /** Idempotent. */

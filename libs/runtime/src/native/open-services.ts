@@ -74,12 +74,7 @@ export async function openServices(options: NativeRuntimeOptions, layout: Layout
       if (known.startsWith(prefix) && !records.containers.has(known.slice(prefix.length))) await images.release(known);
     }
     // Otherwise the first sandbox does it, so that a runtime that only prepares the machine leaves no table.
-    if (records.sandboxes.size > 0)
-      await sandboxes.applyFilter().catch((error: unknown) => {
-        // Without root, host ports are sockets of the relay, and another program may have taken one meanwhile.
-        if (options.rootless === undefined) throw error;
-        logger.warn({ err: error }, 'cannot open host ports');
-      });
+    if (records.sandboxes.size > 0) await sandboxes.applyFilter();
   } catch (error) {
     network.close();
     await Promise.all([images.close(), syscalls.close()]);

@@ -59,6 +59,7 @@ export class Sandboxes {
       const connected = config.hostNetwork ? started : await this.connect(started, pid);
       await records.putSandbox(connected);
       if (config.portMappings.length > 0 || !network.hasFilter) await this.applyFilter();
+      network.hostPorts?.check(config.ip);
       return connected;
     } catch (error) {
       // If this fails, the sandbox stays in the list, and the agent removes it later.

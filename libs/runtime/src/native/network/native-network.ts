@@ -41,7 +41,7 @@ export class NativeNetwork {
   /** The tables as nft listed them after `repair` had written them. Undefined after each other write. */
   private listing: string | undefined;
   /** Present if the node runs without root. Its network namespace is not the host's, so a relay opens the host ports. */
-  private readonly hostPorts: HostPorts | undefined;
+  readonly hostPorts: HostPorts | undefined;
 
   constructor(
     private readonly config: PodNetworkConfig,
@@ -50,7 +50,7 @@ export class NativeNetwork {
     private readonly logger: Logger,
     rootless?: RootlessNetwork,
   ) {
-    this.hostPorts = rootless === undefined ? undefined : new HostPorts(rootless.relay);
+    this.hostPorts = rootless === undefined ? undefined : new HostPorts(rootless.relay, logger);
     this.bridge = bridgeName(config);
     this.prefix = prefixOf(config.clusterCidr);
     this.table = `${this.bridge}-${createHash('sha256').update(node).digest('hex').slice(0, 8)}`;

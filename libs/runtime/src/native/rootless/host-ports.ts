@@ -1,6 +1,7 @@
-import { errorMessage } from '#machinery';
+import { errorMessage, jsonEquals } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type PortMapping, RuntimeError } from '../../container-runtime';
-import { type Relay, RelayedPorts, type WantedPort } from './relay';
+import { type MissingPort, type Relay, RelayedPorts, type WantedPort } from './relay';
 
 /** Connects the network namespace of a node without root to the host's network. */
 export interface RootlessNetwork {
@@ -12,23 +13,29 @@ export interface RootlessNetwork {
 /** The host ports of pods on a node without root. */
 export class HostPorts {
   private readonly ports: RelayedPorts;
-  private known: ReadonlySet<string> = new Set();
+  private missing: readonly MissingPort[] = [];
 
-  constructor(relay: Relay) {
+  constructor(
+    relay: Relay,
+    private readonly logger: Logger,
+  ) {
     this.ports = new RelayedPorts(relay);
   }
 
-  /** Opens new ports and closes those that are no longer wanted. Rejects with `RuntimeError` if a new port cannot be opened. */
+  /** Opens new ports and closes those that are no longer wanted. Each call tries the refused ones again. */
   async follow(mappings: readonly (PortMapping & { readonly podIp: string })[]): Promise<void> {
-    const wanted = mappings.flatMap(wantedPort);
-    const { known } = this;
-    this.known = new Set(wanted.map((port) => JSON.stringify(port)));
-    const missing = await this.ports.follow(wanted);
-    // Report a failure only to the pod that asks for the port, not again to pods that start later.
-    const refused = missing.find(({ port }) => !known.has(JSON.stringify(port)));
-    if (refused === undefined) return;
-    const message = errorMessage(refused.error);
-    throw new RuntimeError('create-failed', `cannot open host port: ${message}`);
+    const earlier = this.missing;
+    this.missing = await this.ports.follow(mappings.flatMap(wantedPort));
+    for (const { port, error } of this.missing)
+      if (!earlier.some((one) => jsonEquals(one.port, port)))
+        this.logger.warn(`cannot open host port: ${errorMessage(error)}`);
+  }
+
+  /** Pods start concurrently, so one `follow` may open the ports of several. @throws RuntimeError if a port of this pod is not open */
+  check(podIp: string | undefined): void {
+    const refused = this.missing.find(({ port }) => port.target.ip === podIp);
+    if (refused !== undefined)
+      throw new RuntimeError('create-failed', `cannot open host port: ${errorMessage(refused.error)}`);
   }
 
   close(): void {
