@@ -1,3 +1,5 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Page } from 'playwright-core';
 import { eventually } from '../tools/eventually';
@@ -167,6 +169,27 @@ describeWith(['postgres', 'chromium'], 'the pages of the dashboard', () => {
       .filter({ hasText: 'leads to Deployment web' })
       .getByRole('link', { name: 'front' })
       .waitFor();
+  });
+
+  it('shows a Compose project, and opens logs from rows', async () => {
+    const file = join(lab.cluster.home, 'compose.json');
+    const services = { db: { image: 'postgres' }, site: { image: 'nginx', ports: ['18080:80'], depends_on: ['db'] } };
+    writeFileSync(file, JSON.stringify({ name: 'blog', services }));
+    await lab.cluster.nestor('compose', '-f', file, 'up');
+    await follow('Compose projects');
+    const site = page.getByRole('row', { name: 'site Running 18080→80/tcp db' });
+    await site.getByRole('link', { name: 'Open a shell' }).waitFor();
+    await site.getByRole('link', { name: 'Show logs' }).click();
+    await page.getByRole('tab', { name: 'Logs', selected: true }).waitFor();
+    await follow('Pods');
+    await page
+      .getByRole('row', { name: /speaker/ })
+      .getByRole('link', { name: 'Show logs' })
+      .click();
+    await page.getByText('ERROR timeout').waitFor();
+    expect(await page.locator('.brand-cluster').textContent()).toMatch(/^nestor/);
+    await lab.cluster.kubectl('delete', 'namespace', 'blog');
+    rmSync(file);
   });
 
   it('shows the values and the history of a Helm release', async () => {

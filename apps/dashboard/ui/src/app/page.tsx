@@ -15,6 +15,7 @@ const messages = defineMessages({
 
 const ObjectPage = onDemand(async () => (await import('../object')).ObjectPage);
 const MapPage = onDemand(async () => (await import('../map/map-page')).MapPage);
+const ProjectsPage = onDemand(async () => (await import('../compose/projects-page')).ProjectsPage);
 const ReleasesPage = onDemand(async () => (await import('../helm/releases-page')).ReleasesPage);
 const ReleasePage = onDemand(async () => (await import('../helm/release-page')).ReleasePage);
 const PortForwardsPage = onDemand(async () => (await import('../port-forwards/port-forwards')).PortForwardsPage);
@@ -51,6 +52,8 @@ function RoutedPage() {
       return <HistoryPage />;
     case 'map':
       return <MapPage />;
+    case 'compose':
+      return <ProjectsPage />;
     case 'releases':
       return <ReleasesPage />;
     case 'release':

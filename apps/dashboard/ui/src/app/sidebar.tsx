@@ -15,6 +15,7 @@ const messages = defineMessages({
     logs: 'Logs',
     history: 'History',
     map: 'Map',
+    compose: 'Compose projects',
     releases: 'Helm releases',
     forwards: 'Forwarded ports',
     access: 'Access control',
@@ -32,6 +33,7 @@ const messages = defineMessages({
     logs: '日志',
     history: '历史',
     map: '关系图',
+    compose: 'Compose 项目',
     releases: 'Helm 发布',
     forwards: '端口转发',
     access: '访问控制',
@@ -98,6 +100,9 @@ export function Sidebar({ isOpen }: { isOpen: boolean }) {
       )}
       <NavLink to="/history" icon="history" isCurrent={route.page === 'history'}>
         {t.history}
+      </NavLink>
+      <NavLink to="/compose" icon="layers" isCurrent={route.page === 'compose'}>
+        {t.compose}
       </NavLink>
       <NavLink to="/helm" icon="box" isCurrent={route.page === 'releases' || route.page === 'release'}>
         {t.releases}

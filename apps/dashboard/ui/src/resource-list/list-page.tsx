@@ -19,6 +19,8 @@ const messages = defineMessages({
     loading: 'Loading',
     reconnecting: 'Reconnecting',
     wide: 'More columns',
+    noUsage:
+      'CPU and Memory are empty: pods are measured once they have run for a short while, and not on a node with the condition ResourceLimitsIgnored.',
     some: (shown: number, all: number) => `${shown.toLocaleString()} of ${all.toLocaleString()}`,
     truncated: 'The first 50,000 objects are shown. Choose a namespace to see the others.',
     unknown: (resource: string) => `The cluster has no resource “${resource}”`,
@@ -35,6 +37,7 @@ const messages = defineMessages({
     loading: '正在加载',
     reconnecting: '正在重新连接',
     wide: '更多列',
+    noUsage: 'CPU 和内存列为空：Pod 运行片刻后才有测量值；带有 ResourceLimitsIgnored 状况的节点不提供测量值。',
     some: (shown, all) => `${shown.toLocaleString()} / ${all.toLocaleString()}`,
     truncated: '仅显示前 50,000 个对象。请选择命名空间以查看其他对象。',
     unknown: (resource) => `集群中没有资源“${resource}”`,
@@ -81,7 +84,7 @@ function TypeList({ type }: { type: ResourceType }) {
   const fieldSelector = query.get('fieldSelector') ?? undefined;
   const feed = useFeed(feeds.table(type, { namespace, labelSelector, fieldSelector }));
   const { phase, error, isTruncated } = feed;
-  const { items, columns: definitions } = useUsageColumns(type, { namespace, labelSelector }, feed);
+  const { items, columns: definitions, isUsageEmpty } = useUsageColumns(type, { namespace, labelSelector }, feed);
 
   const sort = parseSort(query.get('sort') ?? defaultSort[nameOfType(type)] ?? null);
   const isWide = query.has('wide');
@@ -131,6 +134,7 @@ function TypeList({ type }: { type: ResourceType }) {
           </Button>
         )}
       </div>
+      {isUsageEmpty && <Notice kind="info">{t.noUsage}</Notice>}
       {isTruncated && <Notice kind="warning">{t.truncated}</Notice>}
       {error && isEmpty ? (
         <Refusal error={error} title={title} isNamespaced={hasNamespace} />

@@ -7,6 +7,7 @@ import { nameOfType } from '../cluster';
 import { useMediaQuery } from '../theme';
 import { useColumnTitle } from './column-titles';
 import { type ShownColumn, minimumWidthOf } from './columns';
+import { linkedTabsOf } from './row-links';
 import { type SortOrder } from './row-view';
 import { type Selection, emptySelection, selectAll, selectRange, toggleRow, uidOf } from './selection';
 import { Row } from './table-row';
@@ -94,10 +95,11 @@ export function ResourceTable(props: ResourceTableProps) {
   };
 
   const widths = columns.map((column) => `minmax(${minimumWidthOf(column)}ch, ${column.width}fr)`);
-  const template = [...(selection ? ['24px'] : []), ...widths].join(' ');
+  const linkedTabs = isNarrow ? undefined : linkedTabsOf(nameOfType(type));
+  const template = [...(selection ? ['24px'] : []), ...widths, ...(linkedTabs ? ['48px'] : [])].join(' ');
   const characters = columns.reduce((sum, column) => sum + minimumWidthOf(column), 0);
   // With the gaps between the columns.
-  const minWidth = isNarrow ? undefined : `calc(${characters}ch + ${(columns.length + 4) * 12}px)`;
+  const minWidth = isNarrow ? undefined : `calc(${characters}ch + ${(columns.length + (linkedTabs ? 9 : 4)) * 12}px)`;
   const isRendered = current >= start && current < end;
   return (
     <div
@@ -106,7 +108,7 @@ export function ResourceTable(props: ResourceTableProps) {
       role="grid"
       aria-label={label}
       aria-rowcount={rows.length + 1}
-      aria-colcount={columns.length + (selection ? 1 : 0)}
+      aria-colcount={columns.length + (selection ? 1 : 0) + (linkedTabs ? 1 : 0)}
       aria-multiselectable={selection !== undefined}
       aria-activedescendant={isRendered ? `${id}-${current}` : undefined}
       tabIndex={0}
@@ -126,7 +128,7 @@ export function ResourceTable(props: ResourceTableProps) {
               isSelected={selection?.uids.has(uidOf(row))}
               onPoint={setActive}
               onSelect={onSelectRow}
-              {...{ row, index, columns, template, isNarrow }}
+              {...{ row, index, columns, template, isNarrow, linkedTabs }}
               top={index * height}
             />
           );

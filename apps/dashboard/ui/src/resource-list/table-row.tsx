@@ -4,6 +4,7 @@ import { type TableRow } from '../kubernetes';
 import { Link, navigate } from '../router';
 import { Cell, shownText } from './cell';
 import { type ShownColumn, statusColumns } from './columns';
+import { type LinkedTab, TabLink } from './row-links';
 
 const messages = defineMessages({
   en: { select: (name: string) => `Select ${name}` },
@@ -18,6 +19,7 @@ interface RowProps {
   columns: readonly ShownColumn[];
   template: string;
   path: string;
+  linkedTabs: readonly LinkedTab[] | undefined;
   arrival: number;
   isActive: boolean;
   isNarrow: boolean;
@@ -40,7 +42,7 @@ function detailsOf(columns: readonly ShownColumn[], title: ShownColumn | undefin
 /** Renders again only if its own object changes. */
 export const Row = memo(function Row(props: RowProps) {
   const { id, row, index, top, columns, template, path, arrival, isActive, isNarrow, isSelected } = props;
-  const { onPoint, onSelect } = props;
+  const { linkedTabs, onPoint, onSelect } = props;
   const t = useMessages(messages);
   const open = (event: MouseEvent) => {
     onPoint(index);
@@ -107,6 +109,13 @@ export const Row = memo(function Row(props: RowProps) {
         </>
       ) : (
         columns.map(cellOf)
+      )}
+      {linkedTabs && (
+        <div role="gridcell" className="grid-links">
+          {linkedTabs.map((tab) => (
+            <TabLink key={tab} path={path} tab={tab} tabIndex={-1} />
+          ))}
+        </div>
       )}
     </div>
   );

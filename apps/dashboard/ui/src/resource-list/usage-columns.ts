@@ -69,7 +69,7 @@ export function useUsageColumns(
   type: ResourceType,
   { namespace, labelSelector }: Selection,
   { items, columns }: Table,
-): Table {
+): Table & { isUsageEmpty: boolean } {
   const { discovery, feeds } = useCluster();
   const metricsType = measured.has(nameOfType(type)) ? discovery.find('metrics.k8s.io', type.plural) : undefined;
   const feed = useFeed(metricsType && feeds.objects<Metrics>(metricsType, { namespace, labelSelector }));
@@ -77,6 +77,7 @@ export function useUsageColumns(
   const [cells] = useState(() => new UsageCells());
   const hasUsage = metrics !== undefined;
   return {
+    isUsageEmpty: metrics?.length === 0 && feed?.phase !== 'loading' && items.length > 0,
     items: useMemo(() => (metrics ? cells.append(items, metrics) : items), [cells, items, metrics]),
     columns: useMemo(() => (hasUsage ? [...columns, ...usageColumns] : columns), [columns, hasUsage]),
   };

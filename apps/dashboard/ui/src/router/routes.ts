@@ -28,6 +28,7 @@ const pages = {
   history: 'history',
   map: 'map',
   helm: 'releases',
+  compose: 'compose',
   'port-forwards': 'port-forwards',
   login: 'sign-in',
 } as const;

@@ -1,0 +1,99 @@
+import type * as api from '#api';
+import { findType, useNamespace } from '../cluster';
+import { Notice, Section, Spinner, Status } from '../components';
+import { defineMessages, useMessages } from '../i18n';
+import { useCluster, useFeeds } from '../kubernetes-react';
+import { TabLink } from '../resource-list';
+import { Link, objectPath } from '../router';
+import { usePageTitle } from '../router/page-title';
+import { RequestError } from '../tools/common/request-error';
+import { type ComposeService, groupProjects, projectLabel, type Workload } from './projects';
+
+const messages = defineMessages({
+  en: {
+    title: 'Compose projects',
+    loading: 'Loading',
+    none: 'No Compose projects',
+    service: 'Service',
+    status: 'Status',
+    ports: 'Published ports',
+    dependencies: 'Depends on',
+    actions: 'Actions',
+  },
+  zh: {
+    title: 'Compose 项目',
+    loading: '正在加载',
+    none: '没有 Compose 项目',
+    service: '服务',
+    status: '状态',
+    ports: '发布的端口',
+    dependencies: '依赖',
+    actions: '操作',
+  },
+});
+
+const workloadResources = ['deployments.apps', 'daemonsets.apps', 'jobs.batch'];
+
+/** The projects of `nestor compose`. */
+export function ProjectsPage() {
+  const t = useMessages(messages);
+  usePageTitle(t.title);
+  const { discovery, feeds } = useCluster();
+  const selection = { namespace: useNamespace(), labelSelector: projectLabel };
+  const types = ['pods', 'services', ...workloadResources].flatMap((resource) => findType(discovery, resource) ?? []);
+  const snapshots = useFeeds(types.map((type) => feeds.objects(type, selection)));
+  const error = snapshots.find((snapshot) => snapshot.error)?.error;
+  if (error) return <RequestError error={error} />;
+  if (snapshots.some(({ phase }) => phase === 'loading')) return <Spinner label={t.loading} isPage />;
+  const [pods = [], services = [], ...others] = snapshots.map(({ items }) => items);
+  const workloads = workloadResources.flatMap((resource, index) =>
+    (others[index] ?? []).map((object) => ({ resource, object }) as Workload),
+  );
+  const projects = groupProjects(workloads, pods as api.Pod[], services as api.Service[]);
+  return (
+    <div className="object-page">
+      <h1>{t.title}</h1>
+      {projects.size === 0 && <Notice kind="empty" title={t.none} />}
+      {[...projects.keys()].sort().map((title) => (
+        <Section key={title} title={title}>
+          <table className="plain-table">
+            <thead>
+              <tr>
+                {[t.service, t.status, t.ports, t.dependencies, t.actions].map((name) => (
+                  <th key={name}>{name}</th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {projects.get(title)?.map((service) => (
+                <ServiceRow key={objectPath(service.workload)} {...service} />
+              ))}
+            </tbody>
+          </table>
+        </Section>
+      ))}
+    </div>
+  );
+}
+
+function ServiceRow({ name, workload, state, runningPod, ports, dependencies }: ComposeService) {
+  const t = useMessages(messages);
+  return (
+    <tr>
+      <td>
+        <Link to={objectPath(workload)}>{name}</Link>
+      </td>
+      <td>
+        <Status>{state}</Status>
+      </td>
+      <td data-label={t.ports}>{ports.join(', ')}</td>
+      <td data-label={t.dependencies}>{dependencies.join(', ')}</td>
+      <td>
+        <TabLink path={objectPath(workload)} tab="logs" />
+        {runningPod && (
+          <TabLink path={objectPath({ ...workload, resource: 'pods', name: runningPod })} tab="terminal" />
+        )}
+      </td>
+    </tr>
+  );
+}
