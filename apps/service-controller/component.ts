@@ -24,6 +24,13 @@ export const component = electedComponent({
       default: 'nodes',
       help: 'addresses of Services of type LoadBalancer: those of the nodes, or none if another controller assigns them',
     },
+    LOAD_BALANCER_LOCALHOST_FROM: {
+      kind: 'integer',
+      optional: true,
+      isWiring: true,
+      absent: 'the addresses of the nodes',
+      help: 'lowest port that a node without root can open; load balancers are then on localhost',
+    },
     LOAD_BALANCER_POOL: {
       kind: 'list',
       optional: true,
@@ -43,6 +50,7 @@ export const component = electedComponent({
       clientAs: dependencies.clientAs,
       maxEndpointsPerSlice,
       assignsNodeAddresses: settings.LOAD_BALANCER_ADDRESSES === 'nodes',
+      lowestLocalhostPort: settings.LOAD_BALANCER_LOCALHOST_FROM,
       ...(pool === undefined ? {} : { addressPool: parsed(() => AddressPool.parse(pool)) }),
     };
     const own = dependencies.forController('service-controller');

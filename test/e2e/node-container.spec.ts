@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -77,6 +78,50 @@ describeWith(['docker', 'root', 'nft', 'ip', 'postgres'], 'a cluster of a member
       );
       other.close();
       await eventually(async () => expect(await get('http://127.0.0.1:30091')).toBe('stored'), 60_000);
+    });
+
+    it('starts a pod only once its host ports are open, which may be below 1024', async () => {
+      const other = createServer();
+      await once(other.listen(981), 'listening');
+      const script = `http.createServer((_, response) => response.end('low')).listen(80);
+        const udp = dgram.createSocket('udp4', (text, { port, address }) => udp.send(text, port, address)).bind(80)`;
+      const ports = ['TCP', 'UDP'].map((protocol) => ({ containerPort: 80, hostPort: 981, protocol }));
+      const spec = {
+        terminationGracePeriodSeconds: 0,
+        containers: [{ name: 'main', image: 'nestor.local/node', command: ['node', '-e', script], ports }],
+      };
+      await cluster.kubectlWith(
+        JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'low' }, spec }),
+        'create',
+        '-f',
+        '-',
+      );
+      await eventually(async () =>
+        expect(await cluster.kubectl('events', '--for', 'pod/low')).toMatch(/\(x\d+ .*EADDRINUSE/),
+      ).finally(() => other.close());
+      await eventually(async () => expect(await get('http://127.0.0.1:981')).toBe('low'), 60_000);
+      const client = createSocket('udp4');
+      client.send('echo', 981, '127.0.0.1');
+      expect(String((await once(client, 'message').finally(() => client.close()))[0])).toBe('echo');
+      await cluster.kubectl('delete', 'pod/low');
+      await eventually(() => once(other.listen(981), 'listening'));
+      other.close();
+    });
+
+    it('serves a load balancer on localhost, and gives pods a name for the machine', async () => {
+      await cluster.kubectl(
+        'expose',
+        'pod/store',
+        '--name=public',
+        '--type=LoadBalancer',
+        '--port=982',
+        '--target-port=8080',
+      );
+      await eventually(async () => expect(await get('http://127.0.0.1:982')).toBe('stored'));
+      expect(await cluster.kubectl('get', 'service/public')).toContain('localhost');
+      const machine = createServer((socket) => socket.end('machine')).listen(30_092);
+      const dial = `node -e "net.connect(30092, 'host.docker.internal').pipe(process.stdout)"`;
+      expect(await inPod(dial).finally(() => machine.close())).toBe('machine');
     });
 
     it("starts the dashboard on the machine's PostgreSQL", async () => {

@@ -73,6 +73,24 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     expect(listenAddresses(`uid:${user.uid} `)).toEqual(['127.0.0.1']);
   });
 
+  test('a load balancer is on localhost, unless its port needs root', async () => {
+    for (const port of [18_080, 81])
+      await cluster.kubectl(
+        'expose',
+        'deployment/hello',
+        `--name=lb-${port}`,
+        '--type=LoadBalancer',
+        `--port=${port}`,
+        '--target-port=8080',
+      );
+    await eventually(async () => expect(await (await fetch('http://127.0.0.1:18080')).text()).toContain('Hello'));
+    expect(await cluster.kubectl('get', 'services')).toMatch(/lb-18080 .* localhost .*\nlb-81 .*<pending>/);
+    await eventually(async () =>
+      expect(await cluster.kubectl('events', '--for', 'service/lb-81')).toContain('port 81 needs root'),
+    );
+    await cluster.kubectl('delete', 'service', 'lb-18080', 'lb-81');
+  });
+
   test('a cluster of simulated pods is on loopback, with its servers of logs and metrics', async () => {
     const other = new NestorCluster({ runtime: 'fake', home: join(user.home, 'simulated'), user, ingress: true });
     try {
@@ -92,7 +110,7 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     const { port } = outside.address() as { port: number };
     const found = await inPod(`console.log(JSON.stringify([
       await get('http://hello/'), await get('http://hello.default.svc.cluster.local/'), await get('http://${address}/'),
-      ${hostAddress === undefined ? "'from outside'" : `await get('http://${hostAddress}:${port}/')`},
+      ${hostAddress === undefined ? "'from outside'" : `await get('http://host.docker.internal:${port}/')`},
       await require('dns').promises.resolve4('outside.example'), await get('http://127.0.0.1:${port}/'),
     ]))`);
     const hello = expect.stringMatching(/^Hello from Nestor, this is hello-/) as string;

@@ -10,6 +10,8 @@ export interface DnsConfig {
   readonly zone?: string;
   /** TTL of the zone's records in seconds. Default 5, as in CoreDNS. */
   readonly ttl?: number;
+  /** The address of `host.docker.internal`. Default: that name is forwarded like others. */
+  readonly hostAddress?: string;
   /** Servers for all other names; default: the servers in `resolvConf`. */
   readonly upstreams?: readonly UpstreamAddress[];
   /** Default `/etc/resolv.conf`. */

@@ -22,6 +22,7 @@ export function dnsConfig(values: DnsSettings): DnsConfig {
   return {
     listen: values.LISTEN_ADDRESS.map(toEndpoint),
     zone: values.CLUSTER_DOMAIN,
+    hostAddress: values.DNS_HOST_ADDRESS,
     ttl: values.DNS_TTL,
     upstreams: values.DNS_UPSTREAMS?.map(toEndpoint),
   };

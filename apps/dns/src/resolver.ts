@@ -6,6 +6,7 @@ import { chain, type DnsResponse, type DnsRequest, type Handler } from './handle
 import { cache } from './handlers/cache';
 import { ednsVersion } from './handlers/edns-version';
 import { forward } from './handlers/forward';
+import { hostNames } from './handlers/host-names';
 import { internetOnly } from './handlers/internet-only';
 import { kubernetes } from './handlers/kubernetes';
 import { DnsMetrics } from './metrics';
@@ -38,6 +39,7 @@ export class Resolver {
       (named ?? (await fromHost())).filter((one) => !isSelf(one)).map((one) => createUpstream(one, clock));
 
     const forwarding: readonly Handler[] = [
+      ...(config.hostAddress === undefined ? [] : [hostNames(config.hostAddress, config.ttl ?? 5)]),
       cache({
         maxEntries: 4096,
         maxTtl: 30,

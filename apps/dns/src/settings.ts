@@ -11,6 +11,12 @@ export const settings = {
     help: 'cluster IP of the Service kube-system/kube-dns, which gets this server as an endpoint',
   },
   DNS_TTL: { kind: 'integer', default: '5', help: "TTL of the zone's records, in seconds" },
+  DNS_HOST_ADDRESS: {
+    kind: 'ip',
+    optional: true,
+    absent: 'in `nestor up`, an address of the machine',
+    help: 'address of host.docker.internal and host.containers.internal',
+  },
   DNS_UPSTREAMS: {
     kind: 'addresses',
     optional: true,

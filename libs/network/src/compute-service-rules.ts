@@ -129,6 +129,7 @@ function ruleOf(
     clusterIp,
     externalIps,
     ...(isExposed && isPort(nodePort) ? { nodePort } : {}),
+    ...(status?.loadBalancer?.ingress?.some(({ hostname }) => hostname === 'localhost') && { isOnLocalhost: true }),
     ...(sources.length > 0
       ? {
           firewall: {

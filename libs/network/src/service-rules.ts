@@ -35,6 +35,8 @@ export interface ServicePortRule {
   /** `spec.externalIPs` and the load balancer's addresses with `ipMode: VIP`. */
   readonly externalIps: readonly string[];
   readonly nodePort?: number;
+  /** The load balancer has the name `localhost`, so a node without root opens `port` on the user's machine. */
+  readonly isOnLocalhost?: true;
   /** `loadBalancerSourceRanges`: the sources that may use the load balancer's addresses. Absent: all. */
   readonly firewall?: { readonly addresses: readonly string[]; readonly sources: readonly string[] };
   /** With session affinity ClientIP: seconds for which a client keeps its endpoint. */

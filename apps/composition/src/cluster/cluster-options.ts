@@ -15,6 +15,8 @@ export interface ClusterOptions {
   readonly host?: string;
   /** Opens ports in the host's network. Set if this process runs in a user namespace or a container. */
   readonly relay?: Relay | undefined;
+  /** With `relay`: the address at which pods reach the user's machine. */
+  readonly machineAddress?: string | undefined;
   /** Set if this process runs in a container of the engine that runs the pods. */
   readonly container?: {
     /** The container that holds the network namespace. */

@@ -3,6 +3,7 @@ import { type Bus, createInProcessBus, createNatsBus } from '#bus';
 import { checkedPlan, type ClusterPki, type NetworkPlan, publisherThrough } from '#cluster';
 import { alwaysLeader, type BusInformerFactory, createInformerFactory } from '#controller';
 import { systemClock } from '#machinery';
+import { nthAddress } from '#network';
 import { kubeletClientRequest } from '#pki';
 import { ClientFactory, type ComponentContext, ComponentDependencies, hostAddresses, users } from '#process';
 import { containerPaths, ensureNodeAddress, ensureNodeNetwork, nodeAddress, type Relay } from '#runtime';
@@ -145,7 +146,7 @@ class Composition {
 
     progress('starting controllers');
     const { clients, informers, components } = this.connect(pki, bus);
-    // Nodes whose ports no other machine reaches have no addresses for load balancers.
+    // The addresses of such nodes are of no use to the clients of a load balancer.
     const isUnreachable = hasRealPods && (host.networkError !== undefined || relay !== undefined);
     await Promise.all([this.startControllers(components, isUnreachable), runtime.prepare()]);
 
@@ -154,7 +155,10 @@ class Composition {
       ? await launcher.start(
           dns,
           components,
-          launcher.settingsOf(dns, dnsSettings(plan, relay !== undefined && container === undefined)),
+          launcher.settingsOf(dns, {
+            ...dnsSettings(plan, relay !== undefined && container === undefined),
+            DNS_HOST_ADDRESS: relay === undefined ? nthAddress(plan.clusterCidr, 1) : this.options.machineAddress,
+          }),
         )
       : undefined;
     if (isUnreachable && relay === undefined)
@@ -173,7 +177,6 @@ class Composition {
     if (hasEngine)
       notes.push(...(await (await import('./engine-notes.js')).engineNotes(agentSettings, state.root, process.env)));
     const optional = new OptionalComponents(launcher, components, {
-      clusterName: identity.name,
       root: state.root,
       hasRealPods,
       hasEngine,
@@ -299,11 +302,16 @@ class Composition {
 
   private async startControllers(components: ComponentDependencies, isUnreachable: boolean): Promise<void> {
     const { launcher } = this;
-    const { config, without = [] } = this.options;
+    const { config, relay, container, without = [] } = this.options;
     if (isUnreachable && config.settingsOf('service-controller')['LOAD_BALANCER_POOL'] !== undefined) {
       this.notes.push('LOAD_BALANCER_POOL has no effect: other machines cannot reach Services of this one');
     }
-    const forced: Values = isUnreachable ? { LOAD_BALANCER_ADDRESSES: 'none', LOAD_BALANCER_POOL: undefined } : {};
+    // The ports of a node in a container may be opened by the engine.
+    const fallback =
+      relay === undefined
+        ? { LOAD_BALANCER_ADDRESSES: 'none' }
+        : { LOAD_BALANCER_LOCALHOST_FROM: container === undefined ? 1024 : 1 };
+    const forced: Values = isUnreachable ? { ...fallback, LOAD_BALANCER_POOL: undefined } : {};
     for (const component of electedComponents(config.options.federation ? 'federation' : 'cluster')) {
       if (without.includes(component.name)) continue;
       await launcher.start(component, components, launcher.settingsOf(component, {}, forced));

@@ -19,7 +19,6 @@ export interface IngressPorts {
 }
 
 interface Surroundings {
-  readonly clusterName: string;
   readonly hasRealPods: boolean;
   /** Whether Docker or Podman pulls the images. */
   readonly hasEngine: boolean;
@@ -61,11 +60,11 @@ export class OptionalComponents {
    * Starts the log service and the dashboard. Resolves with the URL of the dashboard.
    * @param defaultPort used if the settings have no address; 0: any free port
    */
-  async startDashboard(defaultPort: number): Promise<string> {
+  async startDashboard(clusterName: string, defaultPort: number): Promise<string> {
     await this.startLogs();
     const { launcher } = this;
     const settings = launcher.settingsOf(dashboard, {
-      CLUSTER_NAME: this.surroundings.clusterName,
+      CLUSTER_NAME: clusterName,
       LISTEN_ADDRESS: { host: loopback, port: defaultPort },
     });
     const { host, port: wanted } = settings.LISTEN_ADDRESS;

@@ -156,7 +156,10 @@ const ownDefaults: Readonly<Record<string, Partial<Setting>>> = {
   'components.node-agent.PREFER_LOCAL_IMAGES': { default: 'true' },
   'components.ingress.LISTEN_HOST': { default: undefined, absent: 'listenAddress' },
   'components.dashboard.LISTEN_ADDRESS': { default: undefined, absent: '127.0.0.1:8443, or a free port' },
-  'components.dashboard.CLUSTER_NAME': { default: undefined, absent: "the cluster's ID" },
+  'components.dashboard.CLUSTER_NAME': {
+    default: undefined,
+    absent: 'the name of its context; on servers, their first `tlsSan` or their address',
+  },
 };
 
 /** All keys by path, from the declarations of the components. */

@@ -21,7 +21,7 @@ import { createLogger } from '#telemetry';
 import { UserError } from '#terminal';
 import { ClusterConfig, keys, nodeNamesOf, type Value, withSources } from '../../../composition';
 import { type HostedCluster, type OptionalServices, startInProcess } from '../hosting/in-process';
-import { openOnEngine } from './engine-port';
+import { defaultGateway, networkIdOf, openOnEngine, publishOnEngine } from './engine-port';
 import {
   type ContainerServices,
   type MachineServices,
@@ -80,6 +80,7 @@ export class ContainerCluster {
     nodeName,
     volumeDirectory,
     nodeContainer,
+    machine,
   }: StartRequest): Promise<HostedCluster> {
     const { tunnel } = this;
     const onInternalError = (error: unknown): void =>
@@ -96,6 +97,7 @@ export class ContainerCluster {
     await mkdir(runDirectory, { mode: 0o700 });
     const config = new ClusterConfig(new Map(await Promise.all(values.map(receive))));
     const { NODE_NAME = nodeName } = config.settingsOf('node-agent') as { NODE_NAME?: string };
+    const sharesNetwork = machine.networkId !== undefined && machine.networkId === networkIdOf(process.ppid);
     const cluster = await startInProcess(
       directory,
       {
@@ -107,7 +109,8 @@ export class ContainerCluster {
         onInternalError,
       },
       {
-        relay: this.relay(),
+        relay: this.relay(sharesNetwork),
+        machineAddress: sharesNetwork ? defaultGateway() : machine.address,
         container: { id: nodeContainer, volumeDirectory },
         nodeNames: nodeNamesOf({ NODE_NAME, NODES: config.options.federation ? 0 : config.options.nodes }),
         imageLogins: { credentialsFor: (image) => tunnel.call('credentialsFor', image) },
@@ -129,13 +132,19 @@ export class ContainerCluster {
     return cluster;
   }
 
-  private relay(): Relay {
+  /** @param sharesNetwork the engine is on the network of the user's machine, and so can open the ports that the user may not */
+  private relay(sharesNetwork: boolean): Relay {
     let count = 0;
     return {
       open: async (protocol, at, target) => {
         const id = count++;
-        const port = await this.tunnel.call('openPort', { id, protocol, at, target });
-        return { port, close: () => this.notify(this.tunnel.call('closePort', id)) };
+        try {
+          const port = await this.tunnel.call('openPort', { id, protocol, at, target });
+          return { port, close: () => this.notify(this.tunnel.call('closePort', id)) };
+        } catch (error) {
+          if (!sharesNetwork || (error as NodeJS.ErrnoException).code !== 'EACCES') throw error;
+          return publishOnEngine(protocol, at, target);
+        }
       },
       openOnEngine,
     };

@@ -1,6 +1,6 @@
-import { createSocket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { type Duplex } from 'node:stream';
 import { type RelayedProtocol, type SocketPlace } from '#runtime';
 import { splice } from './tunnel';
@@ -8,6 +8,8 @@ import { splice } from './tunnel';
 export interface Destination extends SocketPlace {
   readonly protocol: RelayedProtocol;
 }
+
+export type PortServer = Server | Socket;
 
 export interface OpenPort {
   readonly port: number;
@@ -27,23 +29,32 @@ export async function openPort(
   { ip, port }: SocketPlace,
   dial: (port: number) => Duplex,
 ): Promise<OpenPort> {
+  // macOS gives ordinary users the ports below 1024 only on all addresses, so clients of other machines are refused here.
+  const isFiltered = process.platform === 'darwin' && ip === '127.0.0.1' && port > 0 && port < 1024;
+  const accepts = (address = ''): boolean => !isFiltered || address.startsWith('127.');
+  const host = isFiltered ? '0.0.0.0' : ip;
+  const server = protocol === 'tcp' ? createServer().listen(port, host) : createSocket('udp4').bind(port, host);
+  await once(server, 'listening').catch((error: unknown) => {
+    server.close();
+    throw error;
+  });
+  return forwardClients(server, dial, accepts);
+}
+
+/** Forwards each client of an open port to a stream of its own. */
+export function forwardClients(
+  server: PortServer,
+  dial: (port: number) => Duplex,
+  accepts: (address?: string) => boolean = () => true,
+): OpenPort {
   const channels = new Map<unknown, Duplex>();
   const add = (client: unknown): Duplex => {
     const channel = dial(opened).once('close', () => channels.delete(client));
     channels.set(client, channel);
     return channel;
   };
-  // macOS gives ordinary users the ports below 1024 only on all addresses, so clients of other machines are refused here.
-  const isFiltered = process.platform === 'darwin' && ip === '127.0.0.1' && port > 0 && port < 1024;
-  const accepts = (address = ''): boolean => !isFiltered || address.startsWith('127.');
-  const host = isFiltered ? '0.0.0.0' : ip;
-  const server = protocol === 'tcp' ? tcpServer(add, accepts) : udpServer(channels, add, accepts);
-  if ('listen' in server) server.listen(port, host);
-  else server.bind(port, host);
-  await once(server, 'listening').catch((error: unknown) => {
-    server.close();
-    throw error;
-  });
+  if ('listen' in server) serveTcp(server, add, accepts);
+  else serveUdp(server, channels, add, accepts);
   // From now on errors concern one client, such as a failed `accept`.
   server.on('error', () => undefined);
   const { port: opened } = server.address() as AddressInfo;
@@ -54,22 +65,22 @@ export async function openPort(
   return { port: opened, close };
 }
 
-function tcpServer(
-  add: (client: unknown) => Duplex,
-  accepts: (address?: string) => boolean,
-): ReturnType<typeof createServer> {
-  const server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true }, (socket) =>
-    accepts(socket.remoteAddress) ? splice(socket, add(socket)) : socket.destroy(),
-  );
-  return Object.assign(server, { maxConnections: MAX_CONNECTIONS });
+function serveTcp(server: Server, add: (client: unknown) => Duplex, accepts: (address?: string) => boolean): void {
+  server.maxConnections = MAX_CONNECTIONS;
+  server.on('connection', (socket) => {
+    socket.allowHalfOpen = true;
+    if (accepts(socket.remoteAddress)) splice(socket.setNoDelay().setKeepAlive(true), add(socket));
+    else socket.destroy();
+  });
 }
 
-function udpServer(
+function serveUdp(
+  socket: Socket,
   flows: ReadonlyMap<unknown, Duplex>,
   add: (client: unknown) => Duplex,
   accepts: (address: string) => boolean,
-): ReturnType<typeof createSocket> {
-  const socket = createSocket('udp4', (datagram, { address, port }) => {
+): void {
+  socket.on('message', (datagram, { address, port }) => {
     const client = `${address}:${port}`;
     let flow = flows.get(client);
     if (flow === undefined && flows.size < MAX_CONNECTIONS && accepts(address)) {
@@ -78,7 +89,6 @@ function udpServer(
     }
     if (flow !== undefined) sendDatagram(flow, datagram);
   });
-  return socket;
 }
 
 /** In the container: connects a stream of `openPort` to its destination. */

@@ -27,6 +27,8 @@ export interface StartRequest {
   readonly volumeDirectory: string;
   /** The container that holds the network namespace. */
   readonly nodeContainer: string;
+  /** The network namespace of the user's process, and an address of their machine unless the engine gives that a name. */
+  readonly machine: { readonly networkId: string | undefined; readonly address: string | undefined };
 }
 
 export interface Status {

@@ -3,6 +3,7 @@ import { readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { commandFor, type DataDirectory, ensureIdentity } from '#cluster';
 import { errorMessage, nodeNameOf, systemClock } from '#machinery';
+import { hostAddresses } from '#process';
 import { writeFileAtomically } from '#pki';
 import { containerPaths, type EngineAddress } from '#runtime';
 import { type Logger } from '#telemetry';
@@ -16,6 +17,7 @@ import { purgeContainers } from './on-volume';
 import { choosePlacement } from './placement';
 import { type SentValue } from './protocol';
 import { TunnelClosed } from './tunnel';
+import { networkIdOf } from './engine-port';
 
 /** After this time the container is killed. Its components have a shorter limit. */
 const STOP_MS = 25_000;
@@ -83,6 +85,10 @@ export async function startInContainer(
       nodeName,
       volumeDirectory: (await containers.volumeDirectory())!,
       nodeContainer: containers.node,
+      machine: {
+        networkId: networkIdOf(process.pid),
+        address: isDesktopEngine(engine) ? undefined : hostAddresses()[0],
+      },
     });
     machine.status = { problems, refusedWrites };
     const optional = new Proxy({} as OptionalServices, {
@@ -113,6 +119,11 @@ export async function startInContainer(
   } finally {
     signal.removeEventListener('abort', abort);
   }
+}
+
+/** Engines in a virtual machine resolve `host.docker.internal` themselves. */
+function isDesktopEngine({ host }: EngineAddress): boolean {
+  return process.platform !== 'linux' || process.env['WSL_DISTRO_NAME'] !== undefined || host.includes('desktop');
 }
 
 /** Prepares a directory for a cluster on an engine if that has to run in a container. @returns whether it has to */

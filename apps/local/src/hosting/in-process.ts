@@ -27,7 +27,10 @@ export interface HostingOptions extends Pick<ClusterOptions, 'config' | 'logger'
 }
 
 /** What differs in a user namespace or a container. */
-interface Surroundings extends Pick<ClusterOptions, 'relay' | 'container' | 'nodeNames' | 'imageLogins' | 'postgres'> {
+interface Surroundings extends Pick<
+  ClusterOptions,
+  'relay' | 'machineAddress' | 'container' | 'nodeNames' | 'imageLogins' | 'postgres'
+> {
   /** Called in addition to writing the directory's kubeconfig. */
   readonly announce?: ClusterState['announce'];
 }

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { type DataDirectory, isUnprivileged, namespaceOf, namespaceVariable, runtimeCandidates } from '#cluster';
 import { systemClock } from '#machinery';
-import { withHostMutex } from '#process';
+import { withHostMutex, hostAddresses } from '#process';
 import { NamespaceError, NodeNamespace } from '#runtime';
 import { ChildExit, UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
@@ -76,7 +76,10 @@ export async function commandInNamespace(
 ): Promise<{ command: readonly [string, ...string[]]; env: NodeJS.ProcessEnv }> {
   const place = namespaceOf(directory);
   const namespace = await withHostMutex(place, () => NodeNamespace.ensure(place, systemClock));
-  return { command: namespace.command(...argv), env: { ...process.env, [namespaceVariable]: place } };
+  return {
+    command: namespace.command(...argv),
+    env: { ...process.env, [namespaceVariable]: place, NESTOR_MACHINE_ADDRESS: hostAddresses()[0] },
+  };
 }
 
 /** Runs this program in the namespace. @returns its exit code */

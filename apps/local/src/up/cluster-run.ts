@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ClusterReport, type DataDirectory, ownNamespace, probeThrough } from '#cluster';
+import { type ClusterReport, type DataDirectory, ownNamespace, probeThrough, contextNameOf } from '#cluster';
 import { errorMessage, systemClock } from '#machinery';
 import { hostAddresses } from '#process';
 import { NamespaceRelay, type Relay } from '#runtime';
@@ -118,7 +118,10 @@ export class ClusterRun {
     if (cluster === undefined || (state.dashboard !== undefined && state.dashboard.error === undefined)) return;
     state.dashboard = {};
     try {
-      const url = await cluster.optional.startDashboard(await this.ports.choose('dashboard'));
+      const url = await cluster.optional.startDashboard(
+        contextNameOf(this.directory),
+        await this.ports.choose('dashboard'),
+      );
       await this.rememberPorts(cluster.server, url);
       state.dashboard = { url };
     } catch (error) {
@@ -268,7 +271,8 @@ export class ClusterRun {
   private async host(options: HostingOptions): Promise<HostedCluster> {
     const { directory, relay } = this;
     const { engine } = relay === undefined ? await choosePlacement(directory, options.config) : {};
-    if (engine === undefined) return startInProcess(directory, options, { relay });
+    if (engine === undefined)
+      return startInProcess(directory, options, { relay, machineAddress: process.env['NESTOR_MACHINE_ADDRESS'] });
     const { startInContainer } = await import('../container/start-in-container.js');
     return startInContainer(directory, engine, options);
   }

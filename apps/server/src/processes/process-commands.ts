@@ -140,6 +140,9 @@ function wiringOf(
       AVOIDS_LOST_PODS: String(self.runtime !== 'fake'),
       REACHES_PODS: String(self.runtime !== 'fake'),
     },
-    dashboard: { LISTEN_ADDRESS: '127.0.0.1:8443' },
+    dashboard: {
+      LISTEN_ADDRESS: '127.0.0.1:8443',
+      CLUSTER_NAME: config.options.tlsSan?.[0] ?? config.options.virtualAddress ?? address,
+    },
   };
 }

@@ -35,7 +35,7 @@ export function isOurs({ spec, metadata }: DeepReadonly<Service>): boolean {
  * belongs to the oldest Service that wants it.
  * @returns by `namespace/name`
  */
-export function assignNodeAddresses(cluster: Cluster): ReadonlyMap<string, Assignment> {
+export function assignNodeAddresses(cluster: Cluster, lowestLocalhostPort?: number): ReadonlyMap<string, Assignment> {
   const { nodes, apiServers, ingresses = [] } = cluster;
   const services = cluster.services.filter(isOurs).sort(byAge);
   // Called for each node that changes, and most clusters have no such Services.
@@ -56,8 +56,12 @@ export function assignNodeAddresses(cluster: Cluster): ReadonlyMap<string, Assig
     const key = keyOf(service);
     const ports = (service.spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
     const taken = ports.find((port) => owners.has(port));
-    if (taken !== undefined) {
-      assignments.set(key, { ingress: [], problem: `port ${taken} is used by ${owners.get(taken)}` });
+    const problem =
+      taken === undefined
+        ? localhostProblem(service, lowestLocalhostPort)
+        : `port ${taken} is used by ${owners.get(taken)}`;
+    if (problem !== undefined) {
+      assignments.set(key, { ingress: [], problem });
       continue;
     }
     for (const port of ports) owners.set(port, `the load balancer of ${key}`);
@@ -65,9 +69,20 @@ export function assignNodeAddresses(cluster: Cluster): ReadonlyMap<string, Assig
       ip,
       ipMode: 'VIP',
     }));
-    assignments.set(key, { ingress });
+    assignments.set(key, { ingress: lowestLocalhostPort === undefined ? ingress : [{ hostname: 'localhost' }] });
   }
   return assignments;
+}
+
+/** The node forwards each port of `localhost` to its node port, which hides the client's address. */
+function localhostProblem({ spec }: DeepReadonly<Service>, lowestPort: number | undefined): string | undefined {
+  if (lowestPort === undefined) return undefined;
+  if (spec?.loadBalancerSourceRanges?.length) return 'loadBalancerSourceRanges needs a cluster with root';
+  for (const { port, nodePort, protocol } of spec?.ports ?? []) {
+    if (port < lowestPort) return `port ${port} needs root or a container engine; use a port from ${lowestPort} on`;
+    if (!nodePort || protocol === 'SCTP') return `without root, port ${port} must be TCP or UDP, and have a node port`;
+  }
+  return undefined;
 }
 
 /** The ready nodes that may receive traffic for the Service. */

@@ -61,7 +61,7 @@ export class LoadBalancerReconciler implements KeyReconciler {
   async reconcile(): Promise<void> {
     if (this.config.assignsNodeAddresses === false) return;
     const services = this.services.list();
-    const { addressPool } = this.config;
+    const { addressPool, lowestLocalhostPort } = this.config;
     const cluster = {
       services,
       nodes: this.nodes.list(),
@@ -70,7 +70,9 @@ export class LoadBalancerReconciler implements KeyReconciler {
       ingresses: this.slices.lister.byIndex(BY_SERVICE, keyOf({ metadata: ingressService })),
     };
     const assignments =
-      addressPool === undefined ? assignNodeAddresses(cluster) : assignPoolAddresses(addressPool, cluster);
+      addressPool === undefined
+        ? assignNodeAddresses(cluster, lowestLocalhostPort)
+        : assignPoolAddresses(addressPool, cluster);
     for (const key of this.problems.keys()) if (!assignments.has(key)) this.problems.delete(key);
     for (const service of services) {
       const assignment = assignments.get(keyOf(service));

@@ -154,8 +154,8 @@ class NodeServiceProxy implements ServiceProxy {
   private filtersBridges = true;
   private failures = 0;
   private lastError: string | undefined;
-  /** Node ports that the user's machine refuses, as `tcp/30080`. */
-  private closedPorts: readonly string[] = [];
+  /** One for each port that the user's machine refuses. */
+  private portProblems: readonly string[] = [];
   private lastPass = -Infinity;
   private timer: Timer | undefined;
   private recheck: Timer | undefined;
@@ -266,9 +266,7 @@ class NodeServiceProxy implements ServiceProxy {
   }
 
   problems(): readonly string[] {
-    return this.closedPorts.map(
-      (port) => `the node port ${port} is in use by another program or cluster; free it, or change the Service`,
-    );
+    return this.portProblems;
   }
 
   async stop(): Promise<void> {
@@ -453,14 +451,22 @@ class NodeServiceProxy implements ServiceProxy {
 
   private async openNodePorts({ rules }: RuleSet): Promise<readonly string[]> {
     const taken = await this.deps.nodePorts?.follow(
-      rules.flatMap(({ nodePort: port, protocol, cluster }) =>
-        port === undefined || protocol === 'sctp' || cluster.kind !== 'balance'
+      rules.flatMap(({ nodePort, port: servicePort, isOnLocalhost, protocol, cluster }) =>
+        nodePort === undefined || protocol === 'sctp' || cluster.kind !== 'balance'
           ? []
-          : [{ protocol, at: { ip: '0.0.0.0', port }, target: { ip: '127.0.0.1', port } }],
+          : (isOnLocalhost ? [nodePort, servicePort] : [nodePort]).map((port) => ({
+              protocol,
+              at: { ip: '0.0.0.0', port },
+              target: { ip: '127.0.0.1', port: nodePort },
+            })),
       ),
     );
-    this.closedPorts = (taken ?? []).map(({ port: { protocol, at } }) => `${protocol}/${at.port}`);
-    return this.closedPorts;
+    this.portProblems = (taken ?? []).map(({ port: { protocol, at } }) =>
+      rules.some(({ nodePort }) => nodePort === at.port)
+        ? `the node port ${protocol}/${at.port} is in use by another program or cluster; free it, or change the Service`
+        : `the port ${protocol}/${at.port} of a load balancer is in use, or needs root; free it, or change the Service`,
+    );
+    return (taken ?? []).map(({ port: { protocol, at } }) => `${protocol}/${at.port}`);
   }
 
   private tableOptions(family: IpFamily = 'IPv4'): NftOptions {
