@@ -97,7 +97,7 @@ describeWith(['docker', 'root', 'nft', 'ip', 'postgres'], 'a cluster of a member
         '-',
       );
       await eventually(async () =>
-        expect(await cluster.kubectl('events', '--for', 'pod/low')).toMatch(/\(x\d+ .*EADDRINUSE/),
+        expect(await cluster.kubectl('events', '--for', 'pod/low')).toContain('EADDRINUSE: tcp 127.0.0.1:981'),
       ).finally(() => other.close());
       await eventually(async () => expect(await get('http://127.0.0.1:981')).toBe('low'), 60_000);
       const client = createSocket('udp4');
