@@ -91,6 +91,7 @@ describeWith(
         eventually(async () => expect(await visitAll()).toBe(`<h1>${text}</h1>\n`.repeat(3)));
       expect(await follow('Release a second version')).toContain('sent 1 of 2 layers');
       await expectServed('Half price today');
+      expect(await follow('Release a second version')).toContain('has this version already');
       await follow('Roll back');
       await expectServed('The shop is open');
       await eventually(async () => expect(await onLaptop('kubectl get pods')).not.toContain('Terminating'));

@@ -48,6 +48,11 @@ export function addClusterNote(root: Command): void {
     if (ownNamespace() !== undefined || !kubeconfigPaths(process.env).some(existsSync)) return;
     const directory = dataDirectory(dataDir);
     const [own, current] = await Promise.all([directory.kubeconfig, undefined].map(readCurrentContext));
+    const couldUpload = command.parent?.name() === 'image' && hasOption(command, '--kubeconfig');
+    if (own === undefined && current !== undefined && couldUpload)
+      console.error(
+        terminalText(`Note: this acts on this machine only. For kubectl's cluster, add --context ${current.name}.`),
+      );
     if (own === undefined || current === undefined || own.server === current.server) return;
     const other = terminalText(`${current.name} at ${current.server}`);
     console.error(`Note: using the cluster in ${directory.root}. kubectl's current context is ${other}.`);

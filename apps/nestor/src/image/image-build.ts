@@ -6,7 +6,7 @@ import { build, type Builder } from './builder';
 import { isEngine, runtimeOf, withEngine } from './cluster-images';
 import { builderFor, checkedName, copyImage, remoteImagesOf, uploadImage } from './image';
 import { type ImageOptions } from './image-options';
-import { restartWorkloads } from './restart-workloads';
+import { restartWorkloads, type Uploads } from './restart-workloads';
 
 export interface BuildOptions extends ImageOptions {
   readonly builder?: Builder;
@@ -26,7 +26,7 @@ export async function buildImage(context: string, options: BuildOptions): Promis
   const builder = await builderFor({}, options);
   await build(builder, args);
   await uploadImage(builder, names[0] ?? '', names, remote);
-  if (options.restart) await restart(options, names, remote.namespace);
+  if (options.restart) await restart(options, names, remote);
 }
 
 async function buildForThisMachine(
@@ -57,9 +57,9 @@ async function buildForThisMachine(
   await restart(options, names);
 }
 
-async function restart(options: ImageOptions, names: readonly string[], namespace?: string): Promise<void> {
+async function restart(options: ImageOptions, names: readonly string[], uploads?: Uploads): Promise<void> {
   const { lines, failures } = await asAdministrator(options, (client) =>
-    restartWorkloads(client, names, Date.now(), namespace),
+    restartWorkloads(client, names, Date.now(), uploads),
   );
   if (lines.length + failures.length === 0) console.log('No workload uses it yet');
   for (const line of lines) console.log(line);

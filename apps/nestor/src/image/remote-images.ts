@@ -21,6 +21,8 @@ import { type ImageOptions } from './image-options';
 
 /** The images that were uploaded to one namespace of a cluster of servers. Methods print their results. */
 export class RemoteImages {
+  /** The IDs of the images that this object has uploaded, by name. */
+  readonly uploaded = new Map<string, string>();
   private platform: Platform | undefined;
 
   private constructor(
@@ -62,15 +64,15 @@ export class RemoteImages {
           tags: [spec.image],
           digests: [],
           sizeBytes: bytes,
-          isCurrent: index === 0,
+          isLatest: index === 0,
           uploadedAt,
           uploadedBy,
         };
       }),
     );
     if (output === 'json') return printJson(versions);
-    const rows = versions.map(({ id, tags, sizeBytes, isCurrent, uploadedAt, uploadedBy }) =>
-      [...tags, isCurrent ? 'current' : 'earlier', shortId(id), formatSize(sizeBytes), uploadedAt, uploadedBy].map(
+    const rows = versions.map(({ id, tags, sizeBytes, isLatest, uploadedAt, uploadedBy }) =>
+      [...tags, isLatest ? 'latest' : 'earlier', shortId(id), formatSize(sizeBytes), uploadedAt, uploadedBy].map(
         terminalText,
       ),
     );
@@ -117,6 +119,7 @@ export class RemoteImages {
     };
     const report = ({ id, names, layers, sentLayers, sentBytes }: SentImage): void => {
       line.end();
+      for (const name of names) this.uploaded.set(name, id);
       const sent = `sent ${sentLayers} of ${layers} layers, ${formatSize(sentBytes)}`;
       console.log(`Uploaded ${names.join(', ')} (${shortId(id)}) to the namespace ${this.namespace}: ${sent}`);
     };

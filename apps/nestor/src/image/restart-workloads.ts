@@ -1,15 +1,20 @@
-import { type PodSpec, type Resource, resources } from '#api';
+import { type PodSpec, type PodTemplateSpec, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { imageNamesOf } from '#images/pins';
+import { imageNamesOf, type Pins, readPins } from '#images/pins';
 import { type DeepReadonly, errorMessage, ignoring, type KubernetesObject } from '#machinery';
 
 /** What Deployments, StatefulSets and DaemonSets have in common. */
 interface Workload extends KubernetesObject {
   readonly spec?: {
-    readonly template?: { readonly spec?: PodSpec };
+    readonly template?: PodTemplateSpec;
     readonly paused?: boolean;
     readonly updateStrategy?: { readonly type?: string };
   };
+}
+
+export interface Uploads {
+  readonly namespace: string;
+  readonly uploaded: Pins;
 }
 
 export interface Restarts {
@@ -23,14 +28,15 @@ export interface Restarts {
  * Restarts the Deployments, StatefulSets and DaemonSets that use one of the images, as `kubectl rollout restart`
  * does. Does not wait for their new pods.
  * @param images normalized names
- * @param scope a namespace; default: all
+ * @param uploads limits it to the workloads of one namespace that run another version
  */
 export async function restartWorkloads(
   client: ObjectClient,
   images: readonly string[],
   now: number,
-  scope?: string,
+  uploads?: Uploads,
 ): Promise<Restarts> {
+  const scope = uploads?.namespace;
   const lines: string[] = [];
   const failures: string[] = [];
   const isAffected = (spec: DeepReadonly<PodSpec> | undefined): boolean =>
@@ -43,6 +49,13 @@ export async function restartWorkloads(
       .items) {
       if (!isAffected(spec?.template?.spec)) continue;
       const shown = `${kind.kind.toLowerCase()}/${name} in ${namespace}`;
+      const pins = readPins(spec?.template);
+      const used = imageNamesOf(spec?.template?.spec).filter((image) => images.includes(image));
+      // A second revision with the same code would make `kubectl rollout undo` change nothing.
+      if (uploads !== undefined && used.every((image) => pins.get(image) === uploads.uploaded.get(image))) {
+        lines.push(`Not restarted: ${shown} has this version already`);
+        continue;
+      }
       try {
         const patch = { spec: { template: { metadata: { annotations } } } };
         await ignoring(
