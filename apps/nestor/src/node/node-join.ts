@@ -1,9 +1,17 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ObjectClient } from '#client';
-import { asAdministrator, dataDirectory, nestorProgram, runtimeCandidates, type RuntimeOption } from '#cluster';
+import {
+  asAdministrator,
+  dataDirectory,
+  nestorProgram,
+  runtimeCandidates,
+  type RuntimeOption,
+  serverPorts,
+} from '#cluster';
 import { findWireGuardObstacle } from '#host-network/wireguard';
 import { delay, errorMessage, hasReason, nodeNameOf, systemClock, unlessAborted } from '#machinery';
+import { tryConnect } from '#host-network';
 import { kubeconfig, readPrivateFile, writeFileAtomically } from '#pki';
 import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#process';
 import { createLogger } from '#telemetry';
@@ -94,6 +102,17 @@ async function restartWorker(signal: AbortSignal): Promise<void> {
   if (code !== 0 && code !== RESTART_CODE) throw new ChildExit(code);
 }
 
+/** The agent would wait for the bus without a word. This is only a note, because a cluster that was set up by hand may use another port. */
+async function warnOfFirewall(servers: readonly string[]): Promise<void> {
+  const hosts = servers.map((url) => new URL(url).hostname.replace(/^\[|]$/g, ''));
+  const results = await Promise.all(hosts.map((host) => tryConnect(host, serverPorts.nats, 2_000)));
+  if (results.some((result) => result !== 'silent')) return;
+  console.error(
+    `Note: port ${serverPorts.nats}/tcp of ${hosts.join(', ')} does not respond, and the node needs it. ` +
+      "If the cluster uses the rules of nestor server firewall, load them again with --trust and this machine's address.",
+  );
+}
+
 async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () => void): Promise<void> {
   const nodeName = options.nodeName?.toLowerCase() ?? nodeNameOf(hostname());
   const dataDir = resolve(options.dataDir);
@@ -128,6 +147,7 @@ async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () 
       join(identityDirectory(dataDir), 'kubelet.conf'),
       kubeconfig({ server, caPem, credentials, name: `system:node:${nodeName}` }),
     );
+    if (!options.identityOnly) await warnOfFirewall(servers);
     if (options.nodeLabel.length + options.nodeTaint.length > 0) await register(dataDir, nodeName, registration);
     if (options.systemd) {
       await identity.stop();
