@@ -130,6 +130,12 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
     await lab.served('a.test');
   });
 
+  it('names an annotation that waits for a cert-manager that is not installed', async () => {
+    lab.cluster.add(ingress(['a.test'], { annotations: { 'cert-manager.io/cluster-issuer': 'ca' } }));
+    await lab.expectProblem(/cert-manager.io\/cluster-issuer .* not installed/);
+    expect(lab.orders).toBe(0);
+  });
+
   it('leaves the Secrets of users and of cert-manager alone', async () => {
     const secret: Secret = { apiVersion: 'v1', kind: 'Secret', metadata: { namespace: 'shop', name: 'empty' } };
     lab.certManagerSecrets = ['requested'];

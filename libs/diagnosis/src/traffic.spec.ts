@@ -185,4 +185,13 @@ describe('a failed ACME order', () => {
   ])('%s', (_, objects, causes) => {
     expect(diagnose(snapshot([front, ...objects]))).toMatchObject(causes);
   });
+
+  it('cannot happen without the name of a Secret, which is reported unless another entry has the host', () => {
+    const idsFor = (...others: object[]) => {
+      const spec = { ingressClassName: 'nestor', tls: [{ hosts: ['a.shop.example'] }, ...others] };
+      return idsOf(diagnose(snapshot([object('Ingress', 'front', { spec, status }), secret])));
+    };
+    expect(idsFor()).toContain('tls-secret-unnamed');
+    expect(idsFor({ hosts: ['*.shop.example'], secretName: 'tls' })).not.toContain('tls-secret-unnamed');
+  });
 });

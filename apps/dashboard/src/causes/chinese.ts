@@ -348,6 +348,10 @@ export const chinese: Catalogue = {
       summary: '通过 ACME 为 Secret“{name}”申请证书失败。',
       nextStep: '请排除事件中指出的原因，之后会自动重新申请。',
     },
+    'tls-secret-unnamed': {
+      summary: 'TLS 条目未指定 Secret，因此其主机使用自签名证书。',
+      nextStep: '请添加 secretName。启用 ACME 时，该 Secret 无需事先存在。',
+    },
     'tls-secret-missing': {
       summary: 'TLS Secret“{name}”不存在。',
       nextStep: '请用 kubectl create secret tls 在命名空间 {namespace} 中创建它，或检查其签发者。',

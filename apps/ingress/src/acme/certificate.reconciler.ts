@@ -20,7 +20,13 @@ import { collectDemands, type Demand } from './demands';
 import { Issuer } from './issuer';
 import { type OpenRecord, Records, secretKey } from './records';
 import { afterFailure, AttemptError, countIssuance, endOfLimits, findPause, hourMs, needsOrder } from './schedule';
-import { buildSecret, inspectSecret, isForeignSecret, type StoredCertificate } from './tls-secret';
+import {
+  buildSecret,
+  inspectSecret,
+  isForeignSecret,
+  type StoredCertificate,
+  findUnservedAnnotations,
+} from './tls-secret';
 
 const installKey = 'install';
 /** Events expire after an hour, and the wall clock may jump. */
@@ -77,7 +83,11 @@ export class CertificateReconciler implements KeyReconciler {
     if (isForeign || !needsOrder(record.value.spec, stored, this.clock.now())) {
       await this.issuer.endOrder(record);
       await record.save({ thumbprint: undefined, failure: undefined });
-      await this.report(record, demand, isForeign ? [] : demand.refusals);
+      const unserved =
+        isForeign && secret === undefined
+          ? await findUnservedAnnotations(this.client, record.value.spec.namespace, demand)
+          : [];
+      await this.report(record, demand, isForeign ? unserved : demand.refusals);
       const leftMs = (stored?.renewAt ?? 0) - this.clock.now();
       return { requeueAfterMs: leftMs > 0 ? Math.min(leftMs, recheckMs) : recheckMs };
     }

@@ -70,9 +70,30 @@ export async function isForeignSecret(
   const annotations = users.flatMap(({ metadata }) => Object.entries(metadata?.annotations ?? {}));
   const tlsAcme = annotations.flatMap(([key, value]) => (key === tlsAcmeAnnotation ? value : []));
   if (tlsAcme.includes('false') || annotations.some(([key]) => key.startsWith('cert-manager.io/'))) return true;
+  const requested = await listCertManagerSecrets(client, namespace);
+  return requested !== undefined && (tlsAcme.includes('true') || requested.includes(name));
+}
+
+/** A problem for each annotation that asks cert-manager for the Secret although it is not installed, as in many copied manifests. */
+export async function findUnservedAnnotations(
+  client: ObjectClient,
+  namespace: string,
+  { users }: Demand,
+): Promise<string[]> {
+  const keys = users
+    .flatMap(({ metadata }) => Object.keys(metadata?.annotations ?? {}))
+    .filter((key) => key.startsWith('cert-manager.io/'));
+  if (keys.length === 0 || (await listCertManagerSecrets(client, namespace)) !== undefined) return [];
+  return [...new Set(keys)].map(
+    (key) => `the annotation ${key} leaves the Secret to cert-manager, which is not installed; remove it`,
+  );
+}
+
+/** The names of the Secrets that Certificates of cert-manager ask for. Undefined if it is not installed. */
+async function listCertManagerSecrets(client: ObjectClient, namespace: string): Promise<string[] | undefined> {
   const path = `/apis/cert-manager.io/v1/namespaces/${namespace}/certificates`;
   const list = await ignoring(client.raw({ method: 'GET', path }), 'NotFound');
-  if (list === undefined) return false;
-  const { items } = list as { items: { spec?: { secretName?: string } }[] };
-  return tlsAcme.includes('true') || items.some(({ spec }) => spec?.secretName === name);
+  return (list as { items: { spec?: { secretName?: string } }[] } | undefined)?.items.flatMap(
+    ({ spec }) => spec?.secretName ?? [],
+  );
 }

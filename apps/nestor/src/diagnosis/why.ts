@@ -87,6 +87,8 @@ function unreadLines(unread: readonly Unread[]): string[] {
   );
   const denials = [...forbidden].map(([namespace, entries]) => {
     const names = entries.map(({ resource }) => resource).sort();
+    if (!namespace && names.includes('pods') && names.length > 10)
+      return `Not checked outside your namespace, because RBAC forbids it: ${names.length} resources, which --output json lists`;
     return `Not checked, because RBAC forbids reading them ${namespace ? `in ${namespace}` : 'cluster-wide'}: ${names.join(', ')}`;
   });
   return [...failures, ...denials];

@@ -114,7 +114,23 @@ function* ingressTlsProblems(view: ClusterView, ingress: Of<'Ingress'>): Iterabl
         hosts,
         field: ['spec', 'tls', index, 'secretName'],
       });
+    else if (lacksCertificate(view, ingress, hosts))
+      yield problem('tls-secret-unnamed', {}, { field: ['spec', 'tls', index], severity: 'warning' });
   }
+}
+
+/** Other controllers may have a default certificate. Nestor's has a self-signed one, unless another entry covers the host. */
+function lacksCertificate(view: ClusterView, { metadata, spec }: Of<'Ingress'>, hosts: readonly string[]): boolean {
+  if (
+    spec?.ingressClassName !== 'nestor' ||
+    metadata?.annotations?.['nginx.ingress.kubernetes.io/ssl-passthrough'] === 'true'
+  )
+    return false;
+  const covered = view
+    .all('Ingress')
+    .flatMap((other) => other.spec?.tls ?? [])
+    .flatMap((entry) => (entry.secretName && entry.hosts) || []);
+  return hosts.some((host) => !covered.some((pattern) => matchesHost(pattern, host)));
 }
 
 interface TlsUse {
@@ -134,7 +150,11 @@ function certificateProblems(view: ClusterView, user: AnyObject, use: TlsUse): P
   if (failed === undefined || (settled !== undefined && timeOfEvent(settled) >= timeOfEvent(failed))) return problems;
   const severity = problems.length > 0 ? 'critical' : 'warning';
   const evidence = quote('event', failed.message);
-  return [problem('certificate-order-failed', { name }, { field, severity, evidence, since: failed.firstTimestamp })];
+  const expiry = problems.filter(({ id }) => id === 'certificate-expired');
+  return [
+    problem('certificate-order-failed', { name }, { field, severity, evidence, since: failed.firstTimestamp }),
+    ...expiry,
+  ];
 }
 
 function* secretProblems(

@@ -389,6 +389,10 @@ export const englishCauses = {
     summary: 'Ordering a certificate for Secret "{name}" by ACME has failed.',
     nextStep: 'Remove the cause that the event names. The order is then repeated automatically.',
   },
+  'tls-secret-unnamed': {
+    summary: 'A TLS entry names no Secret, so its hosts get a self-signed certificate.',
+    nextStep: 'Add secretName. With ACME, the Secret need not exist.',
+  },
   'tls-secret-missing': {
     summary: 'TLS Secret "{name}" does not exist.',
     nextStep: 'Create it in namespace {namespace} with kubectl create secret tls, or check its issuer.',
