@@ -1,6 +1,13 @@
 /** The rules about pods that several components share. All functions are pure; see README.md. */
 export { podsToDelete } from './src/deletion-order';
 export { type HostPort, hostPortsConflict, hostPortsOf } from './src/host-ports';
+export {
+  addressKeyAnnotation,
+  deadlineGraceAnnotation,
+  restartAnnotation,
+  signalAnnotation,
+  staysExited,
+} from './src/lifecycle-annotations';
 export { type NodeMatcher, nodeSelectorTermMatcher, requiredNodeAffinity } from './src/node-affinity';
 export { podAddresses, podAddressOf } from './src/pod-addresses';
 export { podFromTemplate } from './src/pod-from-template';

@@ -311,6 +311,8 @@ export interface ContainerRuntime {
   startContainer(id: string, signal?: AbortSignal): Promise<void>;
   /** Signals the container, and kills it after `timeoutSeconds`. Resolves when it has exited. */
   stopContainer(id: string, timeoutSeconds: number, signal?: string): Promise<void>;
+  /** Sends a signal such as `SIGHUP` to the main process, if it runs. Absent if containers have no processes. */
+  signalContainer?(id: string, signal: string): Promise<void>;
   removeContainer(id: string): Promise<void>;
   listContainers(podUid?: string): Promise<readonly ContainerStatus[]>;
   containerStatus(id: string): Promise<ContainerStatus>;

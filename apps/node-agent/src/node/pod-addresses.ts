@@ -1,18 +1,22 @@
 import { Injectable, Scope } from '@nestjs/common';
 import ipaddr from 'ipaddr.js';
 import { type AddressBlock, formatAddress, parseBlock } from '#network';
+import { addressKeyAnnotation } from '#pods';
 import { type SandboxStatus } from '#runtime';
+import { type PodObject } from '../pod-model/pod-containers';
 
 /**
  * Allocates pod addresses from the node's podCIDR. The network address, the first host address (by convention the bridge
  * address) and the broadcast address are not used. Addresses are allocated in turn, so that a released address is not
- * reused at once.
+ * reused at once, except by a pod with the same `addressKeyOf`.
  */
 @Injectable({ scope: Scope.REQUEST })
 export class PodAddressPool {
   private readonly taken = new Map<number, string>();
   /** By UID: addresses that a network plugin has chosen, or that are from former podCIDRs. */
   private readonly chosen = new Map<string, { readonly ip: string; readonly ipv6: string }>();
+  /** The key of each address's last pod, in the order of their release. A key reserves nothing. */
+  private readonly keys = new Map<number, string>();
   private base = 0;
   private size = 0;
   private next = 0;
@@ -53,22 +57,36 @@ export class PodAddressPool {
     if (ipaddr.IPv4.isValid(ip)) this.taken.set(toNumber(ipaddr.IPv4.parse(ip)), uid);
   }
 
+  /** Records the address of a sandbox. The address of a stopped sandbox may have passed to another pod, which keeps it. */
+  claimSandbox({ pod, ip = '', state, annotations }: SandboxStatus): void {
+    if (!ipaddr.IPv4.isValid(ip)) return;
+    const address = toNumber(ipaddr.IPv4.parse(ip));
+    if (state === 'ready' || (this.taken.get(address) ?? pod.uid) === pod.uid)
+      this.take(address, pod.uid, addressKeyOf({ metadata: { namespace: pod.namespace, annotations } }));
+  }
+
+  /** The UIDs of the pods that have the addresses of this key. */
+  holdersOf(key: string): string[] {
+    return this.addressesOf(key).flatMap((address) => this.taken.get(address) ?? []);
+  }
+
   /** Records both addresses of a pod, which a network plugin may have chosen. */
   pair(uid: string, ip: string, ipv6: string): void {
     if (this.ipv6Of(ip) !== ipv6) this.chosen.set(uid, { ip, ipv6 });
   }
 
   /** Undefined if all addresses are taken. A pod keeps its address until it is released. */
-  allocate(uid: string): string | undefined {
+  allocate(uid: string, key?: string): string | undefined {
     this.chosen.delete(uid);
     for (const [address, owner] of this.taken) if (owner === uid && this.contains(address)) return toText(address);
+    const inherited = this.addressesOf(key).findLast((address) => !this.taken.has(address));
+    if (inherited !== undefined) return this.take(inherited, uid, key);
     const usable = this.size - 3;
     for (let tried = 0; tried < usable; tried++) {
       const address = this.base + 2 + ((this.next + tried) % usable);
       if (this.taken.has(address)) continue;
       this.next = (this.next + tried + 1) % usable;
-      this.taken.set(address, uid);
-      return toText(address);
+      return this.take(address, uid, key);
     }
     return undefined;
   }
@@ -89,9 +107,16 @@ export class PodAddressPool {
     return value > this.ipv6.last ? undefined : formatAddress({ family: 'IPv6', value });
   }
 
-  release(uid: string): void {
+  /** @param isUsable false if the next pod with the same key must not get the address */
+  release(uid: string, isUsable = true): void {
     this.chosen.delete(uid);
-    for (const [address, owner] of this.taken) if (owner === uid) this.taken.delete(address);
+    for (const [address, owner] of this.taken) {
+      if (owner !== uid) continue;
+      const key = this.keys.get(address);
+      this.taken.delete(address);
+      this.keys.delete(address);
+      if (key !== undefined && isUsable && this.contains(address)) this.keys.set(address, key);
+    }
   }
 
   /** Whether the address is reserved for this pod. */
@@ -99,9 +124,26 @@ export class PodAddressPool {
     return ipaddr.IPv4.isValid(ip) && this.taken.get(toNumber(ipaddr.IPv4.parse(ip))) === uid;
   }
 
+  private take(address: number, uid: string, key: string | undefined): string {
+    this.taken.set(address, uid);
+    if (key === undefined) this.keys.delete(address);
+    else this.keys.set(address, key);
+    return toText(address);
+  }
+
+  private addressesOf(key: string | undefined): number[] {
+    return [...this.keys.keys()].filter((address) => this.keys.get(address) === key && this.contains(address));
+  }
+
   private contains(address: number): boolean {
     return address >= this.base && address < this.base + this.size;
   }
+}
+
+/** The key includes the namespace, so that no tenant can ask for the address of another. */
+export function addressKeyOf({ metadata }: PodObject): string | undefined {
+  const name = metadata?.annotations?.[addressKeyAnnotation];
+  return name === undefined || name.length > 253 ? undefined : `${metadata?.namespace}/${name}`;
 }
 
 /** Whether a podCIDR is an IPv4 range with an address for at least one pod. */

@@ -5,7 +5,7 @@ interface Entry {
 
 /**
  * Exponential back-off by key, like `flowcontrol.Backoff` of client-go: the first failure is delayed by `initialMs`,
- * each additional one by twice as much, up to `maxMs`. After `2 * maxMs` without a failure it starts again. Times are
+ * each additional one by twice as much, up to `maxMs`. After `resetMs` without a failure it starts again. Times are
  * wall-clock milliseconds, because they are compared with timestamps of the runtime.
  */
 export class BackOff {
@@ -15,6 +15,8 @@ export class BackOff {
   constructor(
     private readonly initialMs = 10_000,
     private readonly maxMs = 300_000,
+    /** How long after a retry a failure counts as the first one. At most `2 * maxMs`. */
+    private readonly resetMs = maxMs * 2,
   ) {}
 
   /** The current delay of a key; 0 if there is none. */
@@ -60,7 +62,7 @@ export class BackOff {
   }
 
   private hasExpired(entry: Entry, at: number): boolean {
-    return at - entry.updatedAt > this.maxMs * 2;
+    return at - entry.updatedAt > this.resetMs;
   }
 }
 

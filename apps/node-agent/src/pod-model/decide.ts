@@ -1,5 +1,6 @@
 import { type ContainerStatus as ApiContainerStatus } from '#api';
 import { type DeepReadonly } from '#machinery';
+import { staysExited } from '#pods';
 import { type ContainerStatus } from '#runtime';
 import { type Decision, hashAnnotation, type PodAction } from './pod-action';
 import { containersOf, type ContainerKind, type PodContainer } from './pod-containers';
@@ -147,7 +148,10 @@ class Plan {
       latest !== undefined && (this.view.resize.restarts.has(latest.id) || isSuperseded(this.view, latest));
     const isDone = latest?.state === 'exited' && !shouldRestart(this.view.pod, spec, kind, latest.exitCode ?? 0);
     if (isDone && !mustRestart) return false;
-    this.start(container);
+    // A new sandbox, as after a reboot, starts the container in any case.
+    const hasExitedHere = latest?.state === 'exited' && latest.sandboxId === activeSandbox(this.view)?.id;
+    const isLeftExited = hasExitedHere && staysExited(this.view.pod.metadata?.annotations, latest.exitCode ?? 0);
+    if (mustRestart || !isLeftExited) this.start(container);
     return true;
   }
 

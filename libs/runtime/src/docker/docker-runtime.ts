@@ -225,6 +225,10 @@ export class DockerRuntime implements ContainerRuntime {
     await this.ignoring([304, 404], (docker) => docker.stopContainer(id, seconds));
   }
 
+  async signalContainer(id: string, signal: string): Promise<void> {
+    await this.ignoring([404, 409], (docker) => docker.killContainer(id, signal));
+  }
+
   async removeContainer(id: string): Promise<void> {
     await this.ignoring([404], (docker) => docker.removeContainer(id));
     this.inspections.forget({ containerId: id });
@@ -482,7 +486,7 @@ export class DockerRuntime implements ContainerRuntime {
   /** Engines before 23 cannot stop with another signal than the container's own. */
   private async stopWith(id: string, timeoutSeconds: number, signal: string): Promise<void> {
     const { clock } = this.options;
-    await this.ignoring([404, 409], (docker) => docker.killContainer(id, signal));
+    await this.signalContainer(id, signal);
     const deadline = clock.monotonic() + timeoutSeconds * 1000;
     while (clock.monotonic() < deadline) {
       if (!(await this.isRunning(id))) return;

@@ -50,7 +50,7 @@ import {
   openServices,
 } from './open-services';
 import { podStatsOf } from './pod-stats';
-import { isAlive } from './processes';
+import { isAlive, signalProcess } from './processes';
 import { type ContainerRecord, type SandboxRecord } from './records';
 import { runtimeInfo } from './runtime-info';
 
@@ -189,6 +189,11 @@ export class NativeRuntime implements ContainerRuntime {
     if (record === undefined) return;
     await containers.stop(record, timeoutSeconds, signal);
     await this.noticeExit(id);
+  }
+
+  async signalContainer(id: string, signal: string): Promise<void> {
+    const { records } = await this.services();
+    await signalProcess(records.containers.get(id)?.main, signal as NodeJS.Signals);
   }
 
   async removeContainer(id: string): Promise<void> {

@@ -1,6 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
 import { type Clock, formatDuration, getOrCreate } from '#machinery';
+import { restartAnnotation } from '#pods';
 import { type ContainerRuntime } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { runtimeHandlerOf, sandboxConfigOf } from '../../containers/container-config';
@@ -39,6 +40,8 @@ export class ContainerStarts {
   private readonly failures = new WeakMap<PodWorker, StartFailures>();
   /** By `restartKey`. */
   private readonly restarts = new BackOff();
+  /** For pods with `restartAnnotation`. As in Docker, a container that has run for 10 s restarts at once. */
+  private readonly promptRestarts = new BackOff(1000, 60_000, 10_000);
   private readonly hooksPending = new Set<string>();
 
   constructor(
@@ -68,11 +71,12 @@ export class ContainerStarts {
 
   /** When a container that has exited may restart. Undefined: now. */
   blockedUntil(pod: PodObject, name: string, finishedAt: number, now: number): number | undefined {
-    return this.restarts.blockedUntil(restartKey(pod, name), finishedAt, now);
+    return this.backOffOf(pod).blockedUntil(restartKey(pod, name), finishedAt, now);
   }
 
   forget(uid: string): void {
     this.restarts.forget(`${uid}_`);
+    this.promptRestarts.forget(`${uid}_`);
   }
 
   /** Whether the postStart hook of a container has not ended yet. */
@@ -86,7 +90,7 @@ export class ContainerStarts {
     view: PodView,
     volumes: ReadonlyMap<string, MountedVolume>,
   ): Promise<void> {
-    const { clock, restarts } = this;
+    const { clock } = this;
     const { errors, retries } = this.failuresOf(worker);
     const sandbox = activeSandbox(view);
     const pod = worker.allocated;
@@ -94,7 +98,7 @@ export class ContainerStarts {
     if (sandbox === undefined || container === undefined) return;
     const latest = latestOf(view, name);
     if (latest?.state === 'exited' && !isRestartedWithOthers(view, latest))
-      restarts.next(restartKey(pod, name), latest.finishedAt ?? latest.createdAt, clock.now());
+      this.backOffOf(pod).next(restartKey(pod, name), latest.finishedAt ?? latest.createdAt, clock.now());
     const { hostname } = hostnameOf(worker.current, this.config.clusterDomain);
     let startedId: string | undefined;
     try {
@@ -146,7 +150,7 @@ export class ContainerStarts {
     const pod = worker.current;
     const { errors, reportedBackOffs } = this.failuresOf(worker);
     for (const [name, until] of backingOff) {
-      const delayText = formatDuration(this.restarts.delayOf(restartKey(pod, name)));
+      const delayText = formatDuration(this.backOffOf(pod).delayOf(restartKey(pod, name)));
       const message = `back-off ${delayText} restarting failed container=${name} pod=${podText(pod)}`;
       errors.set(name, { reason: 'CrashLoopBackOff', message });
       if (reportedBackOffs.get(name) === until) continue;
@@ -154,6 +158,10 @@ export class ContainerStarts {
       const text = `Back-off restarting failed container ${name} in pod ${podText(pod)}`;
       this.recorder.event(pod, 'Warning', 'BackOff', text, fieldPathOf(pod, name));
     }
+  }
+
+  private backOffOf({ metadata }: PodObject): BackOff {
+    return metadata?.annotations?.[restartAnnotation] === undefined ? this.restarts : this.promptRestarts;
   }
 
   private failuresOf(worker: PodWorker): StartFailures {

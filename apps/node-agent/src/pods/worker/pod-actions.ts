@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import { Inject, Injectable } from '@nestjs/common';
 import { type EventRecorder } from '#controller';
 import { type ContainerRuntime } from '#runtime';
@@ -61,6 +62,16 @@ export class PodActions {
       }
     }
     return hasActed;
+  }
+
+  /** Sends the signal that the pod's annotation asks for, at most once. */
+  async sendSignal(worker: PodWorker, containers: PodView['containers']): Promise<void> {
+    const [signal = '', names = ''] = worker.signalRequest?.split(' ') ?? [];
+    worker.signalRequest = undefined;
+    if (!Object.hasOwn(constants.signals, signal))
+      return this.recorder.event(worker.current, 'Warning', 'InvalidSignal', 'nestor.dev/signal names no signal');
+    for (const { id, name, state } of containers)
+      if (state === 'running' && names.split(',').includes(name)) await this.runtime.signalContainer?.(id, signal);
   }
 
   /** Updates volumes whose content comes from the API. */

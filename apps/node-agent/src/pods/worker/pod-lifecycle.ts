@@ -1,5 +1,5 @@
 import { type PodStatus } from '#api';
-import { isPodTerminal } from '#pods';
+import { deadlineGraceAnnotation, isPodTerminal } from '#pods';
 import { type PodObject } from '../../pod-model/pod-containers';
 import { type Verdict } from '../../pod-model/pod-status';
 import { type PodView } from '../../pod-model/pod-view';
@@ -109,7 +109,11 @@ function withTermination(state: PodLifecycle, pod: PodObject, now: number, deadl
   const isDeleted = metadata?.deletionTimestamp !== undefined || state.object === 'removed';
   const isEndedByOthers = state.foreignEnd !== undefined || (isEnded && awaitsAdmission(state));
   if (!isDeleted && verdict === undefined && !isEndedByOthers) return state;
-  const ownSeconds = Number(metadata?.deletionGracePeriodSeconds ?? spec?.terminationGracePeriodSeconds ?? 30);
+  const annotated = verdict === deadlineVerdict ? metadata?.annotations?.[deadlineGraceAnnotation] : undefined;
+  const afterDeadline = /^\d{1,5}$/.exec(annotated ?? '')?.[0];
+  const ownSeconds = Number(
+    metadata?.deletionGracePeriodSeconds ?? afterDeadline ?? spec?.terminationGracePeriodSeconds ?? 30,
+  );
   const graceSeconds = Math.min(ownSeconds, state.graceLimitSeconds, termination?.graceSeconds ?? Infinity);
   return { ...state, verdict, termination: { since: termination?.since ?? now, graceSeconds } };
 }

@@ -102,7 +102,7 @@ export class PodManager implements OnApplicationBootstrap, OnModuleDestroy {
     // After a reboot there are no sandboxes, but Services and policies still know pods by the addresses in the API.
     for (const pod of informer.lister.list())
       if (!isPodTerminal(pod)) this.addresses.claim(uidOf(pod), pod.status?.podIP ?? '');
-    for (const { pod, ip } of sandboxes) if (ip !== undefined) this.addresses.claim(pod.uid, ip);
+    for (const sandbox of sandboxes) this.addresses.claimSandbox(sandbox);
     this.subscriptions.push(
       informer.addHandler({
         onAdd: (pod) => this.onPod(pod),

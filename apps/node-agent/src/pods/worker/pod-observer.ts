@@ -48,8 +48,9 @@ export class PodObserver {
     const { runtime } = this;
     const { uid } = worker;
     const [sandboxes, containers] = await Promise.all([runtime.listSandboxes(uid), runtime.listContainers(uid)]);
-    for (const { ip, ipv6 } of sandboxes) {
-      if (ip !== undefined) this.addresses.claim(uid, ip);
+    for (const sandbox of sandboxes) {
+      const { ip, ipv6 } = sandbox;
+      if (worker.lifecycle.stage !== 'finished') this.addresses.claimSandbox(sandbox);
       if (ip !== undefined && ipv6 !== undefined) this.addresses.pair(uid, ip, ipv6);
     }
     const enriched = await Promise.all(containers.map((container) => this.withMessage(worker, container)));

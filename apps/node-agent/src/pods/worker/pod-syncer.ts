@@ -58,6 +58,7 @@ export class PodSyncer {
     // The pod's last status stays although its containers are removed. Without them it would be unknown, or the pod would start again.
     if (stage === 'rejected' || (stage === 'finished' && endedContainers === 'discard'))
       return this.cleaner.finish(worker);
+    if (worker.signalRequest !== undefined) await this.actions.sendSignal(worker, observation.containers);
     if (termination === undefined) await worker.resizer.resize(worker.current, observation.containers);
     const view = this.observer.viewOf(worker, observation);
     const decision = decide(view);

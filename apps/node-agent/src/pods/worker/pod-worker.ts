@@ -1,6 +1,6 @@
 import { type PodStatus } from '#api';
 import { type Clock, type DeepReadonly } from '#machinery';
-import { isPodTerminal } from '#pods';
+import { isPodTerminal, signalAnnotation } from '#pods';
 import { type Logger } from '#telemetry';
 import { type KubeletMetrics } from '../../instrumentation/kubelet-metrics';
 import { type ActivePod } from '../../node/node-pods';
@@ -25,7 +25,9 @@ export class PodWorker implements ActivePod {
   ip: string | undefined;
   /** The containers and sandboxes that the last pass has seen, from `fingerprintOf`. */
   fingerprint = '';
-  waitsFor: 'host ports' | 'volumes' | undefined;
+  waitsFor: 'host ports' | 'address' | 'volumes' | undefined;
+  /** The value of `signalAnnotation`, from its change until the signal is sent. */
+  signalRequest: string | undefined;
   /** See `PodView`. */
   isMissingVolumes = false;
   /** When this agent saw a pod for the first time that it has to start, by the monotonic clock. */
@@ -95,7 +97,9 @@ export class PodWorker implements ActivePod {
     if (isPodTerminal(pod) && !isPodTerminal({ status: own }))
       this.dispatch({ type: 'endedByOthers', status: pod.status });
     else this.statuses.observe(pod);
-    if (!isRelevantChange(before, pod, own)) return;
+    const signalRequest = pod.metadata?.annotations?.[signalAnnotation];
+    if (signalRequest !== before.metadata?.annotations?.[signalAnnotation]) this.signalRequest = signalRequest;
+    else if (!isRelevantChange(before, pod, own)) return;
     if (this.cause === 'sync') this.cause = 'update';
     this.wake();
   }

@@ -13,7 +13,7 @@ import { podCgroupResources } from '../../containers/resources';
 import { LocalNode } from '../../node/local-node';
 import { NodePods } from '../../node/node-pods';
 import { networkNotReady } from '../../node/node-status';
-import { PodAddressPool } from '../../node/pod-addresses';
+import { addressKeyOf, PodAddressPool } from '../../node/pod-addresses';
 import { PodNetwork } from '../../node/pod-network';
 import { type PodObject } from '../../pod-model/pod-containers';
 import { addressesOf } from '../../pod-model/pod-status';
@@ -46,8 +46,9 @@ export class SandboxCreator {
       recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${networkNotReady}`);
       return false;
     }
-    // The worker is woken when a deleted pod has released its ports.
+    // The worker is woken when a deleted pod has released its ports or its address.
     worker.waitsFor = this.pods.areHostPortsFree(pod) ? undefined : 'host ports';
+    if (this.hasEndingPredecessor(pod)) worker.waitsFor = 'address';
     if (worker.waitsFor !== undefined) return false;
     if (attempt > 0)
       recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
@@ -55,7 +56,7 @@ export class SandboxCreator {
     try {
       const runtimeHandler = await this.runtimeHandlerOf(pod);
       if (filesystem !== undefined) await this.checkSupport(pod);
-      const ip = isHostNetwork ? undefined : addresses.allocate(worker.uid);
+      const ip = isHostNetwork ? undefined : addresses.allocate(worker.uid, addressKeyOf(pod));
       if (!isHostNetwork && ip === undefined) throw new Error('no addresses left in the podCIDR of the node');
       const warnings = await filesystem?.writePodFiles(pod, ip === undefined ? [] : addressesOf(node, ip));
       for (const warning of warnings ?? []) recorder.event(pod, 'Warning', 'DNSConfigForming', warning);
@@ -70,11 +71,18 @@ export class SandboxCreator {
       await runtime.runSandbox(sandboxConfigOf(allocated, { attempt, hostname, ip, ipv6, runtimeHandler }));
     } catch (error) {
       // The next attempt takes another address: a pod that a deleted node has left on this machine may have this one.
-      if (error instanceof RuntimeError && error.code !== 'unavailable') addresses.release(worker.uid);
+      if (error instanceof RuntimeError && error.code !== 'unavailable') addresses.release(worker.uid, false);
       recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${errorMessage(error)}`);
       throw error;
     }
     return true;
+  }
+
+  /** Whether a pod that is being deleted still has an address that this pod can inherit. */
+  private hasEndingPredecessor(pod: PodObject): boolean {
+    const key = addressKeyOf(pod);
+    const holders = key === undefined ? [] : this.addresses.holdersOf(key).map((uid) => this.pods.byUid.get(uid));
+    return holders.some((other) => other?.isAdmitted && other.current.metadata?.deletionTimestamp !== undefined);
   }
 
   /** Rejects if the node cannot confine the pod as it asks, and warns about fields that it ignores. */

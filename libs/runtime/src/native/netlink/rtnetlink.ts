@@ -14,6 +14,7 @@ const NLA_F_NESTED = 0x8000;
 
 /** Attributes of links and of IFLA_LINKINFO (linux/if_link.h). */
 const link = {
+  address: 1,
   name: 3,
   mtu: 4,
   master: 10,
@@ -60,6 +61,12 @@ export function addPair(name: string, peer: string): LinkMessage {
   const data = nested(info.data, nested(VETH_INFO_PEER, linkHead(), text(link.name, peer)));
   const body = [linkHead(), text(link.name, name), nested(link.info, text(info.kind, 'veth'), data)];
   return message(types.newLink, flags.create | flags.exclusive, body);
+}
+
+/** Derives the MAC address from an IPv4 address, so that ARP caches stay valid when a new interface takes over that address. */
+export function setMacAddress(name: string, ip: string): LinkMessage {
+  const mac = Buffer.from([0x02, 0x6e, ...bytesOf(ip)]);
+  return message(types.newLink, 0, [linkHead(), text(link.name, name), attribute(link.address, mac)]);
 }
 
 /** Makes an interface a port of a bridge, and sets it up. */

@@ -18,6 +18,7 @@ import {
   allowHairpin,
   attachToBridge,
   deleteLink,
+  setMacAddress,
   setMtu,
   setUp,
 } from '../netlink/rtnetlink';
@@ -173,7 +174,9 @@ export class NativeNetwork {
 
   private async create(): Promise<void> {
     const { gateway, ipv6, mtu } = this.config;
-    await this.sendUnless(kernelErrors.exists, addBridge(this.bridge));
+    // Without a MAC address of its own, a bridge borrows one from a port, and changes it when that pod ends.
+    if (await this.sendUnless(kernelErrors.exists, addBridge(this.bridge)))
+      await sendToKernel(this.syscalls, setMacAddress(this.bridge, gateway));
     await sendToKernel(
       this.syscalls,
       ...(mtu === undefined ? [] : [setMtu(this.bridge, mtu)]),
@@ -234,6 +237,7 @@ export class NativeNetwork {
       allowHairpin(name),
       { enter: pid },
       setUp('lo'),
+      setMacAddress('eth0', ip),
       addAddress('eth0', ip, this.prefix),
       setUp('eth0'),
       addDefaultRoute('eth0', this.config.gateway),

@@ -1,0 +1,16 @@
+// Annotations with which a pod asks Nestor's node agent for behaviour of Docker. Each affects only pods of its own namespace.
+
+/** A name. The pod gets the address of an ended pod with the same namespace and value on its node, if that address is still free. */
+export const addressKeyAnnotation = 'nestor.dev/address-key';
+/** `no`, `on-failure` or `always`. Restarts are as prompt as Docker's, and the pod stays when its container is not restarted. */
+export const restartAnnotation = 'nestor.dev/restart';
+/** `SIGHUP CONTAINER,… NONCE`. Each change that the agent sees sends the signal to the main processes of these containers. */
+export const signalAnnotation = 'nestor.dev/signal';
+/** Seconds that replace `terminationGracePeriodSeconds`, which is immutable, once `activeDeadlineSeconds` have passed. */
+export const deadlineGraceAnnotation = 'nestor.dev/deadline-grace-seconds';
+
+/** Whether `restartAnnotation` forbids the restart of a container with this exit code. */
+export function staysExited(annotations: Readonly<Record<string, string>> | undefined, exitCode: number): boolean {
+  const policy = annotations?.[restartAnnotation];
+  return policy === 'no' || (policy === 'on-failure' && exitCode === 0);
+}
