@@ -14,6 +14,8 @@ export interface ImageConfig {
   readonly labels: Readonly<Record<string, string>>;
   readonly stopSignal?: string;
   readonly volumes: readonly string[];
+  /** Docker's `Healthcheck`, not validated. No runtime runs it. */
+  readonly healthcheck?: object;
 }
 
 export interface ParsedConfig {
@@ -50,6 +52,7 @@ function imageConfig(value: Readonly<Record<string, unknown>>): ImageConfig {
     ),
     ...optional('stopSignal', text(value['StopSignal'])),
     volumes: Object.keys(object(value['Volumes'])),
+    ...optional('healthcheck', value['Healthcheck'] ? object(value['Healthcheck']) : undefined),
   };
 }
 

@@ -233,12 +233,13 @@ async function diskOf(directory: string): Promise<DiskUsage> {
   return { capacityBytes: bsize * blocks, availableBytes: bsize * bavail };
 }
 
-/** The configuration of an image in the store in `directory`. Writes nothing, so it also works outside the store's user namespace. */
+/** The ID and configuration of an image in the store in `directory`. Writes nothing, so it also works outside the store's user namespace. */
 export async function readImageConfig(
   { directory, mutex }: Pick<ImageStoreOptions, 'directory' | 'mutex'>,
   image: string,
-): Promise<ImageRecord['config'] | undefined> {
-  return findImage(await new Catalog(directory, mutex).read(), image)?.config;
+): Promise<(ImageRecord['config'] & { readonly id: string }) | undefined> {
+  const record = findImage(await new Catalog(directory, mutex).read(), image);
+  return record && { ...record.config, id: record.id };
 }
 
 /** The status of an image, with its user as a UID or name. No user means root. */

@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '#machinery';
 import { dataDir } from '../options/common-options';
@@ -23,6 +24,7 @@ export function addComposeCommands(root: Command): void {
       .option('--kubeconfig <file>', 'another cluster than the one in the data directory')
       .option('--context <name>', 'a context of the kubeconfig');
   addUpAndDown(onCluster);
+  addLifecycleCommands(onCluster);
   addPsAndLogs(onCluster);
   onCluster('exec')
     .description('run a command in a service')
@@ -50,7 +52,11 @@ export function addComposeCommands(root: Command): void {
 
 function addProjectOptions(command: Command): Command {
   return command
-    .option(`${command.name() === 'logs' ? '' : '-f, '}--file <file>`, 'a Compose file; may be repeated', repeated)
+    .option(
+      `${['logs', 'rm'].includes(command.name()) ? '' : '-f, '}--file <file>`,
+      'a Compose file; may be repeated',
+      repeated,
+    )
     .option('-p, --project-name <name>', "default: the file's key name, or the name of its directory")
     .option('--project-directory <directory>', 'where relative paths start; default: at the first file')
     .option('--env-file <file>', 'variables for the files, instead of .env; may be repeated', repeated)
@@ -64,26 +70,72 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .argument('[service...]', 'only these services, and those that they depend on')
     .option('-d, --detach', 'wait only until the services run')
     .option('--wait', 'wait until the services are healthy, also with --detach')
-    .addOption(
-      new Option('--wait-timeout <duration>', 'how long to wait').argParser(seconds(1, 86_400)).default(600, '10m'),
-    )
+    .addOption(waitTimeout())
     .option('--build', 'also build the images that exist')
     .option('--no-build', 'build no images')
     .option('--force-recreate', 'also replace the containers that have not changed')
+    .option('--no-deps', 'leave the services alone that the named ones depend on')
+    .option('--scale <service=replicas>', 'override the number of replicas; may be repeated', replicaCounts)
+    .addOption(new Option('--pull <policy>', 'override pull_policy').choices(['always', 'missing', 'never']))
+    .option('-V, --renew-anon-volumes', 'replace the containers, and delete the data of their anonymous volumes')
+    .addOption(
+      new Option('--abort-on-container-exit', 'print logs until a container exits, then stop the services').conflicts([
+        'detach',
+        'wait',
+      ]),
+    )
+    .addOption(
+      new Option('--exit-code-from <service>', "like --abort-on-container-exit, with this service's exit code")
+        .implies({ abortOnContainerExit: true })
+        .conflicts(['detach', 'wait']),
+    )
     .option('--remove-orphans', "also remove the project's services that come from other files")
     .action(async (services: string[], _, command: Command) =>
       (await import('./up.js')).up(services, optionsOf(command)),
     );
   onCluster('down')
     .description('remove the services and networks; volumes are kept')
+    .argument('[service...]', 'only these services')
     .option('-v, --volumes', 'also delete the volumes of these services, with their data')
-    .option(
-      '-t, --timeout <duration>',
-      'time for containers to stop; default: their stop_grace_period',
-      seconds(0, 86_400),
-    )
+    .addOption(stopTimeout())
     .option('--remove-orphans', "also remove the project's services that come from other files")
-    .action(async (_, command: Command) => (await import('./down.js')).down(optionsOf(command)));
+    .action(async (services: string[], _, command: Command) =>
+      (await import('./down.js')).down(optionsOf(command), services),
+    );
+}
+
+function addLifecycleCommands(onCluster: (name: string) => Command): void {
+  const add = (name: 'stop' | 'start' | 'restart' | 'kill' | 'rm', description: string): Command =>
+    onCluster(name)
+      .description(description)
+      .argument('[service...]')
+      .action(async (services: string[], _, command: Command) =>
+        (await import('./lifecycle.js'))[name](services, optionsOf(command)),
+      );
+  add('stop', 'stop the services; their logs and volumes are kept').addOption(stopTimeout());
+  add('start', 'start the services that are stopped or have exited, and those that they depend on')
+    .option('--wait', 'wait until the services are healthy')
+    .addOption(waitTimeout());
+  add('restart', 'stop and start the services; only up applies changes of the files')
+    .option('--no-deps', 'do not restart the services that depend on these with restart: true')
+    .addOption(stopTimeout());
+  add('kill', 'stop the services at once, or send them a signal').option(
+    '-s, --signal <signal>',
+    'its name or number',
+    signalName,
+    'SIGKILL',
+  );
+  add('rm', 'remove the services that are stopped or have exited')
+    .option('-f, --force', 'do not ask')
+    .option('-s, --stop', 'stop the services first')
+    .option('-v, --volumes', 'also delete their anonymous volumes');
+  onCluster('wait')
+    .description('wait until the containers of the services exit, and return the last exit code')
+    .argument('<service...>')
+    .option('--down-project', 'then remove the services of the project')
+    .action(async (services: string[], _, command: Command) =>
+      (await import('./wait.js')).wait(services, optionsOf(command)),
+    );
 }
 
 function addPsAndLogs(onCluster: (name: string) => Command): void {
@@ -121,6 +173,28 @@ function optionsOf<T extends Partial<ClusterOptions>>(command: Command): T {
     outer[key]?.concat(inner[key] ?? []) ?? inner[key],
   ]);
   return { ...outer, ...inner, ...Object.fromEntries(joined) } as T;
+}
+
+function waitTimeout(): Option {
+  return new Option('--wait-timeout <duration>', 'how long to wait').argParser(seconds(1, 86_400)).default(600, '10m');
+}
+
+function stopTimeout(): Option {
+  const description = 'time for containers to stop; default: their stop_grace_period';
+  return new Option('-t, --timeout <duration>', description).argParser(seconds(0, 86_400));
+}
+
+function replicaCounts(text: string, earlier?: ReadonlyMap<string, number>): Map<string, number> {
+  const [, service, replicas = ''] = /^(.+)=(\d+)$/.exec(text) ?? [];
+  if (service === undefined) throw new InvalidArgumentError('must be a service and a number, such as web=3.');
+  return new Map(earlier).set(service, integer(0, 100_000)(replicas));
+}
+
+function signalName(text: string): string {
+  const wanted = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
+  const found = Object.entries(constants.signals).find(([name, number]) => name === wanted || String(number) === text);
+  if (found === undefined) throw new InvalidArgumentError('must be a signal, such as SIGHUP, HUP or 1.');
+  return found[0];
 }
 
 function lineCount(text: string): number {

@@ -1,12 +1,22 @@
 import { resources } from '#api';
 import { ComposeError, labelValue, loadProject, locateFiles, type Project, projectNameOf } from '#compose';
 import { ignoring } from '#machinery';
+import { UserError } from '#terminal';
 import { type ClusterOptions, withCluster } from './cluster';
 import { removeNamespaceIfEmpty } from './namespace';
 import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 import { isClaim, isWorkload, type LiveObject, ProjectObjects, serviceOf, shownName } from './project-objects';
-import { formatServices, isDeclared, type Scope, selectClaims, selectRemovable, uses } from './removal';
-import { dependsOnAnnotation } from './revisions';
+import {
+  formatServices,
+  inStopOrder,
+  isDeclared,
+  type Scope,
+  selectClaims,
+  selectRemovable,
+  servicesIn,
+  uses,
+} from './removal';
+import { checkServiceNames } from './replicas';
 import { describeTarget } from './target';
 
 export interface DownOptions extends ClusterOptions {
@@ -17,24 +27,22 @@ export interface DownOptions extends ClusterOptions {
 }
 
 /** Removes the services of the files, each before those that it depends on. Volumes go only with `--volumes`. */
-export async function down(options: DownOptions): Promise<void> {
+export async function down(options: DownOptions, named: readonly string[] = []): Promise<void> {
   const { name, files, project } = await withProjectErrors(() => readProject(options));
   await withCluster(options, async (cluster) => {
     const { client, directory } = cluster;
     const objects = new ProjectObjects(client, name, namespaceOf(name, options), files);
-    const scope = { objects, project, removesOrphans: options.removeOrphans === true || files === undefined };
+    const scope = { objects, project, named, removesOrphans: options.removeOrphans === true || files === undefined };
     const owned = await objects.owned();
+    await checkServiceNames(objects, named, options);
+    checkWholePods(owned, named);
     if (owned.length === 0) console.log(`Project ${name} has nothing in the namespace ${objects.namespace}`);
     const removable = selectRemovable(scope, owned);
     const hasImages = directory !== undefined && !(await describeTarget(cluster, objects.namespace)).isSimulated;
     const inContainers = hasImages
       ? await (await import('./image-volumes.js')).findContainerData(objects, directory)
       : [];
-    for (let remaining = removable.filter(isWorkload); remaining.length > 0;) {
-      const next = withoutDependents(remaining);
-      await stop(objects, next, options.timeout);
-      remaining = remaining.filter((workload) => !next.includes(workload));
-    }
+    for (const group of inStopOrder(removable.filter(isWorkload))) await stop(objects, group, options.timeout);
     await objects.remove(removable.filter((object) => !isWorkload(object)));
     for (const [service, paths] of inContainers) {
       if (removable.some((object) => serviceOf(object) === service))
@@ -43,14 +51,14 @@ export async function down(options: DownOptions): Promise<void> {
         );
     }
     const staying = owned.filter((object) => isWorkload(object) && !removable.includes(object));
-    reportKeptServices(staying, project);
+    if (named.length === 0) reportKeptServices(staying, project);
     await removeOrKeepClaims(scope, owned, staying, options);
     if (await removeNamespaceIfEmpty(objects)) console.log(`Namespace ${objects.namespace} removed`);
   });
 }
 
 /** Without `files`, the whole project is meant: as in Docker, a name without a file selects everything that has this name. */
-function readProject(options: DownOptions): { name: string; files?: readonly string[]; project?: Project } {
+export function readProject(options: DownOptions): { name: string; files?: readonly string[]; project?: Project } {
   const source = projectOptionsOf(options, () => undefined);
   if (options.projectName && options.file === undefined) return { name: projectNameOf(source) };
   let files: readonly string[] | undefined;
@@ -74,13 +82,15 @@ function reportKeptServices(workloads: readonly LiveObject[], project?: Project)
   if (orphans) console.log(`Kept the services ${orphans} of other files; --remove-orphans removes them`);
 }
 
-/** The workloads that no other one depends on. All of them, if updates of single services have left a cycle. */
-function withoutDependents(workloads: readonly LiveObject[]): readonly LiveObject[] {
-  const needed = workloads
-    .flatMap(({ metadata }) => metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [])
-    .map(labelValue);
-  const free = workloads.filter((workload) => !needed.includes(serviceOf(workload) ?? ''));
-  return free.length === 0 ? workloads : free;
+/** @throws UserError if a named service shares its pod with one that is not named */
+export function checkWholePods(owned: readonly LiveObject[], named: readonly string[]): void {
+  const isNamed = (service: string): boolean => named.map(labelValue).includes(service);
+  const split = owned
+    .filter(isWorkload)
+    .map(servicesIn)
+    .find((members) => members.some(isNamed) && !members.every(isNamed));
+  if (split !== undefined)
+    throw new UserError(`${split.join(', ')} share a pod, and end only together; name all of them`);
 }
 
 async function stop(
@@ -104,7 +114,7 @@ async function stop(
 }
 
 async function removeOrKeepClaims(
-  { objects, project }: Scope,
+  { objects, project, named = [] }: Scope,
   owned: readonly LiveObject[],
   staying: readonly LiveObject[],
   { volumes: deletesVolumes = false }: DownOptions,
@@ -115,11 +125,17 @@ async function removeOrKeepClaims(
       console.log(`Kept the volumes ${kept.map(({ metadata }) => metadata?.name).join(', ')}${reason}`);
   };
   const claims = owned.filter(isClaim);
-  const selected = project === undefined ? claims : selectClaims(objects, project, owned);
-  reportKept(
-    claims.filter((claim) => !selected.includes(claim)),
-    `, which are external or not mounted by these services; kubectl -n ${namespace} delete pvc NAME deletes one`,
-  );
+  const isMeant = (claim: LiveObject): boolean =>
+    named.length === 0 || owned.some((one) => isWorkload(one) && !staying.includes(one) && uses(one, claim));
+  const selected =
+    project === undefined
+      ? claims.filter(isMeant)
+      : selectClaims(objects, named.length === 0 ? project : { ...project, selected: named }, owned);
+  if (named.length === 0)
+    reportKept(
+      claims.filter((claim) => !selected.includes(claim)),
+      `, which are external or not mounted by these services; kubectl -n ${namespace} delete pvc NAME deletes one`,
+    );
   if (!deletesVolumes) return reportKept(selected, '; down --volumes deletes them');
   const pods = (await client.list(resources.pods, { namespace })).items.map((pod) => ({ ...pod, kind: 'Pod' }));
   for (const claim of selected) {

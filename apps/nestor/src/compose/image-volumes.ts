@@ -3,17 +3,21 @@ import { type Container, resources } from '#api';
 import { type DataDirectory } from '#cluster';
 import { isReplicated, labelValue, type Project, roleLabel, type ServicePlan, type Warn } from '#compose';
 import { type DeepReadonly, groupBy } from '#machinery';
-import { type ImageRuntime, isEngine, readImageVolumes, runtimeOf } from '../image/cluster-images';
+import { type ImageRuntime, inspectImage, isEngine, runtimeOf } from '../image/cluster-images';
 import { type VolumeCopier } from './copy-volumes';
 import { splitByService } from './pod-members';
 import { type ProjectObjects, serviceOf } from './project-objects';
 
-/** The paths of the images' `VOLUME`s on which the files mount nothing, by service. */
+const pullPolicies = { always: 'Always', missing: 'IfNotPresent', never: 'Never' };
+
+/** What the images add to the files, by service. The paths are `VOLUME`s on which the files mount nothing. */
 export interface ImageVolumes {
   /** These get claims. */
   readonly claimed: Map<string, readonly string[]>;
   /** A running container has these without a claim, so replacing it would delete their data. */
   readonly inContainer: Map<string, readonly string[]>;
+  readonly imageIds: Map<string, string>;
+  readonly healthChecks: Map<string, object | undefined>;
 }
 
 export interface ImageVolumesRequest {
@@ -21,28 +25,42 @@ export interface ImageVolumesRequest {
   readonly objects: ProjectObjects;
   readonly copier: VolumeCopier;
   readonly warn: Warn;
+  /** Overrides `pull_policy`. */
+  readonly pull?: keyof typeof pullPolicies;
 }
 
 /** Kubernetes deletes the data in a `VOLUME` with its container, and Docker Compose keeps it. Pulls missing images to find the paths. */
 export async function findImageVolumes(
-  services: readonly Pick<ServicePlan, 'name' | 'container' | 'pullPod'>[],
+  services: readonly Pick<ServicePlan, 'name' | 'container' | 'pullPod' | 'build'>[],
   directory: DataDirectory,
-  { project, objects, copier, warn }: ImageVolumesRequest,
+  { project, objects, copier, warn, pull }: ImageVolumesRequest,
 ): Promise<ImageVolumes> {
   const runtime = await runtimeOf(directory);
-  const read = (image = '') => readImageVolumes(directory, runtime, image);
+  const read = (image = '') => inspectImage(directory, runtime, image);
   const containerData = await findContainerData(objects, directory);
-  const found: ImageVolumes = { claimed: new Map(), inContainer: new Map() };
-  const searches = services.map(async ({ name, container, pullPod }) => {
-    const all = (await read(container.image)) ?? (await copier.run(name, pullPod).then(() => read(container.image)));
-    if (all === undefined)
+  const found: ImageVolumes = {
+    claimed: new Map(),
+    inContainer: new Map(),
+    imageIds: new Map(),
+    healthChecks: new Map(),
+  };
+  const searches = services.map(async ({ name, container, pullPod, build }) => {
+    const imagePullPolicy = pull === undefined ? container.imagePullPolicy : pullPolicies[pull];
+    const containers = pullPod.spec?.containers.map((one) => ({ ...one, imagePullPolicy })) ?? [];
+    const pod = { ...pullPod, spec: { ...pullPod.spec, containers } };
+    const present = imagePullPolicy === 'Always' && build === undefined ? undefined : await read(container.image);
+    const image = present ?? (await copier.run(name, pod).then(() => read(container.image)));
+    if (image === undefined)
       return warn(
         undefined,
         `the image of ${name} is on another machine; list its VOLUMEs under volumes to keep their data`,
       );
-    const paths = unmountedPaths(all, container, runtime);
+    const paths = unmountedPaths(image.volumes, container, runtime);
     const service = project.services[name] ?? {};
     const inContainer = service.deploy?.mode === 'global' ? [] : (containerData.get(labelValue(name)) ?? []);
+    found.imageIds.set(name, image.id);
+    // A new probe would replace the container that has the data.
+    if (inContainer.length === 0) found.healthChecks.set(name, image.healthcheck);
     if (inContainer.length > 0) found.inContainer.set(name, inContainer);
     else if (paths.length === 0) return;
     else if (!isReplicated(service)) found.claimed.set(name, paths);
@@ -69,7 +87,7 @@ export async function findContainerData(
     const [status] = pod?.status?.containerStatuses ?? [];
     if (status?.state?.running === undefined || replicas.length > 0) continue;
     const paths = unmountedPaths(
-      await readImageVolumes(directory, runtime, status.imageID),
+      (await inspectImage(directory, runtime, status.imageID))?.volumes,
       pod?.spec?.containers[0],
       runtime,
     );

@@ -5,7 +5,8 @@ import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse, podUrl } from '#client/streams';
 import { delay, errorMessage, formatTime, systemClock } from '#machinery';
 import { UserError } from '#terminal';
-import { type ClusterOptions, withRunningProject } from './cluster';
+import { type Cluster, type ClusterOptions, withRunningProject } from './cluster';
+import { type ProjectObjects } from './project-objects';
 import { checkServiceNames, type ReplicaPod, replicaPods } from './replicas';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
@@ -37,6 +38,25 @@ export function logs(named: readonly string[], options: LogsOptions): Promise<vo
   });
 }
 
+/** Prints the logs of the services' present containers to their end, while `work` runs. `work` must end these containers. */
+export async function withLogs<T>(
+  objects: ProjectObjects,
+  { access }: Cluster,
+  named: readonly string[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const replicas = (await replicaPods(objects, named)).filter(containerIdOf);
+  const printer = new LogPrinter(access, { follow: true, logPrefix: true }, replicas);
+  const printed = replicas.map((replica) =>
+    printer.print(replica, undefined).catch((error) => console.error(errorMessage(error))),
+  );
+  try {
+    return (await Promise.all([work(), Promise.all(printed)]))[0];
+  } finally {
+    printer.stop();
+  }
+}
+
 /** Of the container whose log the API serves. */
 function containerIdOf({ pod }: ReplicaPod): string | undefined {
   const [status] = pod.status?.containerStatuses ?? [];
@@ -61,7 +81,7 @@ class LogPrinter {
 
   constructor(
     private readonly access: ClusterAccess,
-    private readonly options: LogsOptions,
+    private readonly options: Omit<LogsOptions, keyof ClusterOptions>,
     replicas: readonly ReplicaPod[],
   ) {
     this.prefixWidth = Math.max(0, ...replicas.map((replica) => nameOf(replica).length));

@@ -1,6 +1,7 @@
 import { type Pod } from '#api';
 import { unhealthyAfterAnnotation } from '#compose';
 import { type DeepReadonly } from '#machinery';
+import { staysExited } from '#pods';
 
 export type LivePod = DeepReadonly<Pod>;
 
@@ -22,7 +23,13 @@ export function podStateOf({ metadata, status }: LivePod, now: number): PodState
   const exitCode = (state?.terminated ?? lastState?.terminated)?.exitCode;
   if (metadata?.deletionTimestamp !== undefined) return { state: 'removing', restarts };
   if (status?.phase === 'Succeeded') return { state: 'exited', exitCode: 0, restarts };
+  // `stop` ends a pod by its deadline, so the pod has failed even if the exit code is 0.
+  if (status?.phase === 'Failed' && status.reason === 'DeadlineExceeded')
+    return { state: 'exited', exitCode, restarts };
   if (status?.phase === 'Failed') return { state: 'exited', exitCode: exitCode || 1, reason: status.reason, restarts };
+  const end = container?.state?.terminated;
+  if (end !== undefined && staysExited(metadata?.annotations, end.exitCode))
+    return { state: 'exited', exitCode, restarts };
   if (state?.running === undefined && exitCode !== undefined) return { state: 'restarting', exitCode, restarts };
   if (container?.state?.running === undefined) return { state: 'created', reason: state?.waiting?.reason, restarts };
   const unhealthyAfter = metadata?.annotations?.[unhealthyAfterAnnotation];

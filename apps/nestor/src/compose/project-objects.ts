@@ -134,6 +134,12 @@ export class ProjectObjects {
     return live === undefined ? 'created' : 'updated';
   }
 
+  /** Applies a strategic merge patch, unless the object is gone. */
+  async patch(object: LiveObject, patch: object): Promise<void> {
+    const key = { namespace: this.namespace, name: object.metadata?.name ?? '' };
+    await ignoring(this.client.patch(resourceOf(object), key, 'strategic', patch), 'NotFound');
+  }
+
   /** Starts the deletion of the objects. */
   async delete(objects: readonly LiveObject[]): Promise<void> {
     for (const object of objects) {
@@ -185,12 +191,16 @@ function checkSameVolume(live: LiveObject, manifest: Manifest): void {
     throw new UserError(`${objectId(live)} has the data of the volume ${stored}; give ${wanted} another name`);
 }
 
-export async function waitForRemoval(name: string, isGone: () => Promise<boolean>): Promise<void> {
+export function waitForRemoval(name: string, isGone: () => Promise<boolean>): Promise<void> {
+  return waitForState(name, 'gone', isGone);
+}
+
+export async function waitForState(name: string, state: string, isReached: () => Promise<boolean>): Promise<void> {
   const deadline = systemClock.monotonic() + REMOVAL_LIMIT_MS;
-  while (!(await isGone())) {
+  while (!(await isReached())) {
     if (systemClock.monotonic() > deadline)
       throw new UserError(
-        `${name} is not gone after ${formatDuration(REMOVAL_LIMIT_MS)}; see kubectl describe ${name}`,
+        `${name} is not ${state} after ${formatDuration(REMOVAL_LIMIT_MS)}; see kubectl describe ${name}`,
       );
     await delay(systemClock, POLL_MS);
   }

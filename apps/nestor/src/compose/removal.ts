@@ -2,20 +2,27 @@
 import { type NetworkPolicy, type PodTemplateSpec } from '#api';
 import { anonymousClaimName, claimNameOf, labelValue, type Project } from '#compose';
 import { type DeepReadonly, labelSelectorMatcher } from '#machinery';
+import { UserError } from '#terminal';
+import { splitByService } from './pod-members';
 import {
   isClaim,
   isWorkload,
   type LiveObject,
   type ProjectObjects,
   serviceOf,
+  shownName,
   volumesByClaim,
 } from './project-objects';
+import { dependsOnAnnotation } from './revisions';
+import { type LiveWorkload } from './service-state';
 
 export interface Scope {
   readonly objects: ProjectObjects;
   /** Undefined if no file was read. */
   readonly project?: Project;
   readonly removesOrphans: boolean;
+  /** If it is not empty, no other services are removed. */
+  readonly named?: readonly string[];
 }
 
 /** Whether the object belongs to a service of the files, also to one of an inactive profile. */
@@ -28,14 +35,15 @@ export function isDeclared(object: LiveObject, project?: Project): boolean {
  * @param isPlanned objects that stay in any case
  */
 export function selectRemovable(
-  { objects, project, removesOrphans }: Scope,
+  { objects, project, removesOrphans, named = [] }: Scope,
   existing: readonly LiveObject[],
   isPlanned: (object: LiveObject) => boolean = () => false,
 ): LiveObject[] {
-  const isInScope = (object: LiveObject): boolean =>
-    isDeclared(object, project)
-      ? belongsTo(object, project?.selected ?? [])
-      : removesOrphans || objects.isFromTheseFiles(object);
+  const isInScope = (object: LiveObject): boolean => {
+    if (named.length > 0) return belongsTo(object, named);
+    if (isDeclared(object, project)) return belongsTo(object, project?.selected ?? []);
+    return removesOrphans || objects.isFromTheseFiles(object);
+  };
   const staying = existing.filter((object) => isWorkload(object) && !isInScope(object));
   return existing.filter((object) => {
     if (isClaim(object) || isPlanned(object)) return false;
@@ -63,6 +71,44 @@ export function selectClaims(objects: ProjectObjects, project: Project, existing
     // After a plain `down` no workload is left, but the next `up` of these files would mount the claim again.
     return workloads.length === 0 ? objects.isFromTheseFiles(claim) : workloads.some((one) => uses(one, claim));
   });
+}
+
+/** Deletes the anonymous volumes of the services, and the workloads that mount them. @throws UserError if others mount one */
+export async function removeWithAnonymousVolumes(
+  objects: ProjectObjects,
+  existing: readonly LiveObject[],
+  services: readonly string[],
+): Promise<void> {
+  const labels = services.map(labelValue);
+  const volumes = volumesByClaim(existing);
+  const own = existing.filter((one) => isWorkload(one) && servicesIn(one).some((name) => labels.includes(name)));
+  const claims = existing.filter(isClaim).filter((claim) => {
+    const volume = volumes.get(claim.metadata?.name ?? '') ?? '';
+    if (claim.metadata?.name !== anonymousClaimName(volume) || !labels.includes(labelValue(volume.split(':')[0] ?? '')))
+      return false;
+    return objects.isFromTheseFiles(claim) || own.some((workload) => uses(workload, claim));
+  });
+  const users = existing.filter((object) => claims.some((claim) => uses(object, claim)));
+  const other = users.find((user) => !own.includes(user));
+  if (other !== undefined)
+    throw new UserError(`${shownName(other)} also uses an anonymous volume of ${services.join(', ')}; remove it first`);
+  await objects.remove(users);
+  await objects.remove(claims);
+}
+
+/** The labels of the services whose containers a workload runs. A port forwarder has none. */
+export function servicesIn(workload: LiveWorkload): string[] {
+  return splitByService(workload.spec?.template ?? {}).flatMap((member) => serviceOf(member) ?? []);
+}
+
+/** Groups of workloads, each before those that it depends on. Updates of single services may leave a cycle, which is one group. */
+export function inStopOrder(workloads: readonly LiveObject[]): (readonly LiveObject[])[] {
+  if (workloads.length === 0) return [];
+  const needed = workloads
+    .flatMap(({ metadata }) => metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [])
+    .map(labelValue);
+  const free = workloads.filter((workload) => !needed.includes(serviceOf(workload) ?? ''));
+  return free.length === 0 ? [workloads] : [free, ...inStopOrder(workloads.filter((one) => !free.includes(one)))];
 }
 
 /** Whether a pod or workload mounts a claim, ConfigMap or Secret, or is selected by a NetworkPolicy. */

@@ -11,15 +11,13 @@ const guestImageIdsAnnotation = 'compose.nestor.dev/guest-image-ids';
 /** On a workload: the workloads that must outlive it, with commas between them. */
 export const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 
-/** Gives each workload its revision. It also changes with a new image, and with a dependency that has `restart: true`. */
+/** Gives each workload its revision. It also changes with a new image. */
 export function withRevisions(services: readonly ServicePlan[], imageIds: ReadonlyMap<string, string>): ServicePlan[] {
-  const revisions = new Map<string, string>();
   return services.map((service) => {
     const { name, workload, dependencies, guests = [] } = service;
     const guestIds = [...imageIds].filter(([other]) => guests.some((guest) => guest.name === other)).sort();
-    const followed = dependencies.filter(({ restart }) => restart).map((dependency) => revisions.get(dependency.name));
-    const revision = digestOf([workload.spec?.template, imageIds.get(name), followed, ...guestIds]);
-    revisions.set(name, revision);
+    // The empty list keeps the revisions that older versions have computed.
+    const revision = digestOf([workload.spec?.template, imageIds.get(name), [], ...guestIds]);
     const annotations = {
       ...workload.metadata.annotations,
       ...(imageIds.has(name) && { [imageIdAnnotation]: imageIds.get(name) ?? '' }),
@@ -42,7 +40,7 @@ export function imageIdsOf(workload: LiveObject): [string, string][] {
   return id === undefined ? guestIds : [[serviceOf(workload) ?? '', id], ...guestIds];
 }
 
-export function withRevision(workload: Workload, revision: string): Workload {
+function withRevision(workload: Workload, revision: string): Workload {
   const changed = structuredClone(workload);
   const metadata = changed.spec?.template.metadata ?? {};
   metadata.annotations = { ...metadata.annotations, [revisionAnnotation]: revision };

@@ -1,5 +1,6 @@
 import { type DaemonSet, type Deployment, type CoreEvent, type Job } from '#api';
 import { type DeepReadonly, isConditionTrue } from '#machinery';
+import { restartAnnotation } from '#pods';
 import { splitByService } from './pod-members';
 import { type LivePod, type PodState, podStateOf } from './pod-state';
 import { serviceOf } from './project-objects';
@@ -30,16 +31,24 @@ export type LiveWorkload = DeepReadonly<Deployment | DaemonSet | Job> & { readon
 
 /** One early crash is common, while a database starts. */
 const TOLERATED_RESTARTS = 1;
+/** Prompt restarts need more attempts to cover the same time. */
+const TOLERATED_PROMPT_RESTARTS = 4;
 /** How long a container that has crashed before must run until it counts as running. */
 const RECOVERY_MS = 5000;
 const hopelessReasons = /^(ErrImage|ImagePullBackOff|InvalidImageName|RegistryUnavailable|CreateContainer)/;
 
-export function serviceStateOf(workload: LiveWorkload, observation: Observation): ServiceState {
-  const { labels = {}, annotations = {} } = workload.spec?.template.metadata ?? {};
-  const selector = workload.kind === 'Job' ? labels : (workload.spec?.selector?.matchLabels ?? {});
-  const all = observation.pods.filter((pod) =>
-    Object.entries(selector).every(([key, value]) => pod.metadata?.labels?.[key] === value),
+/** The pods of a workload, also those that have ended. */
+export function selectPods(workload: LiveWorkload, pods: readonly LivePod[]): LivePod[] {
+  const selector =
+    workload.kind === 'Job' ? workload.spec?.template.metadata?.labels : workload.spec?.selector?.matchLabels;
+  return pods.filter((pod) =>
+    Object.entries(selector ?? {}).every(([key, value]) => pod.metadata?.labels?.[key] === value),
   );
+}
+
+export function serviceStateOf(workload: LiveWorkload, observation: Observation): ServiceState {
+  const { annotations = {} } = workload.spec?.template.metadata ?? {};
+  const all = selectPods(workload, observation.pods);
   // Controllers replace pods that were evicted, and leave them behind.
   const active = all.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded');
   const current = active.filter(
@@ -110,7 +119,8 @@ function endOfJob(job: DeepReadonly<Job>, pods: readonly LivePod[], now: number)
 export function failureOf(pod: LivePod, observation: Observation): string | undefined {
   const { state, health, exitCode, reason = '', restarts } = podStateOf(pod, observation.now);
   if (health === 'unhealthy') return 'is unhealthy';
-  if (state === 'restarting' && restarts > TOLERATED_RESTARTS) return `keeps exiting with code ${exitCode}`;
+  const tolerated = pod.metadata?.annotations?.[restartAnnotation] ? TOLERATED_PROMPT_RESTARTS : TOLERATED_RESTARTS;
+  if (state === 'restarting' && restarts > tolerated) return `keeps exiting with code ${exitCode}`;
   if (state !== 'created') return undefined;
   return hopelessReasons.test(reason) ? `cannot start: ${reason}` : obstacleOf(pod, observation);
 }

@@ -1,18 +1,19 @@
-import { randomUUID } from 'node:crypto';
 import { resources } from '#api';
 import { labelValue, objectId, type ServicePlan, type Warn } from '#compose';
 import { delay, systemClock } from '#machinery';
 import { type Failure, type Observer } from './observer';
-import { POLL_MS, type ProjectObjects, serviceOf } from './project-objects';
-import { withRevision } from './revisions';
+import { type Change, type LiveObject, POLL_MS, type ProjectObjects, serviceOf } from './project-objects';
 import { type LiveWorkload, type ServiceState, serviceStateOf } from './service-state';
 
+export interface Startable extends Pick<ServicePlan, 'name' | 'dependencies'> {
+  readonly workload: LiveObject;
+  /** Called once, when the dependencies allow it. */
+  readonly start: () => Promise<Change | 'started'>;
+}
+
 export interface StartOptions {
-  /** Otherwise it is enough that the services run. */
-  readonly waitsForHealth: boolean;
-  readonly isRecreated: (service: string) => boolean;
-  /** Whether a service that has completed runs again. One that has failed always does. */
-  readonly isRepeated: (service: string) => boolean;
+  /** How far each service must come. With `started`, it may have exited again. */
+  readonly goal: 'started' | 'running' | 'healthy';
   readonly warn: Warn;
 }
 
@@ -33,21 +34,25 @@ export class ServiceStarter {
   private readonly states = new Map<string, ServiceState>();
   /** The services that `up` has changed, with the success that it has last reported. */
   private readonly reported = new Map<string, string | undefined>();
+  private readonly services: readonly Startable[];
   private isSettled = true;
 
+  /** Ignores dependencies that are not among `services`. */
   constructor(
-    private readonly services: readonly ServicePlan[],
+    services: readonly Startable[],
     private readonly objects: ProjectObjects,
     private readonly observer: Observer,
     private readonly options: StartOptions,
-  ) {}
+  ) {
+    const isGiven = ({ name }: Dependency): boolean => services.some((service) => service.name === name);
+    this.services = services.map((service) => ({ ...service, dependencies: service.dependencies.filter(isGiven) }));
+  }
 
   /** @throws UserError with the causes, if a service fails */
   async run(): Promise<void> {
     for (;;) {
       await this.refresh();
-      const startable = this.services.filter((service) => !this.applied.has(service.name) && this.canStart(service));
-      for (const service of startable) await this.start(service);
+      await this.startPossible();
       const waiting = this.services.filter((service) => !this.isDone(service) && !this.isHopeless(service));
       if (waiting.length === 0 && this.isSettled) break;
       const { timeout } = this.observer;
@@ -58,6 +63,13 @@ export class ServiceStarter {
     }
     const failures = this.failures('is not ready');
     if (failures.length > 0) throw await this.observer.explain(failures);
+  }
+
+  private async startPossible(): Promise<void> {
+    const startable = this.services.filter((service) => !this.applied.has(service.name) && this.canStart(service));
+    await Promise.all(startable.map((service) => this.start(service)));
+    // An unchanged service lets its dependents start at once.
+    if (startable.length > 0) await this.startPossible();
   }
 
   /** Reads the state of all services that have workloads. */
@@ -82,6 +94,7 @@ export class ServiceStarter {
   }
 
   private reportSuccess(name: string): void {
+    if (this.options.goal === 'started') return;
     const success = this.stateOf(name)?.phase === 'completed' ? 'has completed' : 'is running';
     if (!this.reported.has(name) || this.reported.get(name) === success) return;
     this.reported.set(name, success);
@@ -102,48 +115,44 @@ export class ServiceStarter {
     return this.services.some((service) => service.name === name && this.isHopeless(service));
   }
 
-  private canStart({ dependencies }: ServicePlan): boolean {
+  private canStart({ dependencies }: Startable): boolean {
     return dependencies.every(
       (dependency) => this.isMet(dependency) || (!dependency.required && this.hasFailed(dependency)),
     );
   }
 
   /** The dependency whose failure keeps a service from starting. */
-  private blockerOf({ dependencies }: ServicePlan): Dependency | undefined {
+  private blockerOf({ dependencies }: Startable): Dependency | undefined {
     return dependencies.find(
       (dependency) => dependency.required && !this.isMet(dependency) && this.hasFailed(dependency),
     );
   }
 
-  private isHopeless(service: ServicePlan): boolean {
+  private isHopeless(service: Startable): boolean {
     if (this.applied.has(service.name)) return this.stateOf(service.name)?.failure !== undefined;
     return this.blockerOf(service) !== undefined;
   }
 
-  private isDone({ name }: ServicePlan): boolean {
-    const { phase = 'pending' } = this.stateOf(name) ?? {};
-    return phase !== 'pending' && (phase !== 'running' || !this.options.waitsForHealth);
+  private isDone({ name }: Startable): boolean {
+    const { phase = 'pending', hasStarted = false } = this.stateOf(name) ?? {};
+    if (this.options.goal === 'started') return hasStarted;
+    return phase !== 'pending' && (phase !== 'running' || this.options.goal === 'running');
   }
 
-  private async start({ name, workload, dependencies, guests = [] }: ServicePlan): Promise<void> {
-    const { isRecreated, isRepeated, warn } = this.options;
+  private async start({ name, dependencies, start }: Startable): Promise<void> {
+    const { goal, warn } = this.options;
     for (const dependency of dependencies.filter((one) => !this.isMet(one)))
       warn(undefined, `${name} starts without ${dependency.name}, which has failed and is not required`);
-    const earlier = this.states.get(name);
-    const hasEnded = earlier?.failure !== undefined || (earlier?.phase === 'completed' && isRepeated(name));
-    // Neither a Job nor a shared pod starts a container again that has ended for good.
-    const runsAgain = (workload.kind === 'Job' || guests.length > 0) && hasEnded && earlier?.phase !== 'running';
-    const isForced = runsAgain || isRecreated(name) || guests.some((guest) => isRecreated(guest.name));
-    const change = await this.objects.apply(workload, isForced ? withRevision(workload, randomUUID()) : undefined);
+    const change = await start();
     this.observer.say(`Service ${name} ${change}`);
     this.applied.add(name);
     if (change === 'unchanged') return;
     this.states.delete(name);
     this.reported.set(name, undefined);
-    this.isSettled = false;
+    this.isSettled = goal === 'started';
   }
 
-  private awaitedBy(service: ServicePlan): Dependency | undefined {
+  private awaitedBy(service: Startable): Dependency | undefined {
     return this.blockerOf(service) ?? service.dependencies.find((dependency) => !this.isMet(dependency));
   }
 

@@ -1,27 +1,20 @@
+import { type Deployment } from '#api';
 import { convertProject, loadProject, objectId, type Plan, type Project, type Target, type Warn } from '#compose';
 import { UserError } from '#terminal';
-import { type Cluster, type ClusterOptions, withCluster } from './cluster';
+import { type Cluster, withCluster } from './cluster';
+import { Convergence, memberNames } from './convergence';
 import { VolumeCopier } from './copy-volumes';
 import { type ImageVolumes, type ImageVolumesRequest } from './image-volumes';
 import { ensureNamespace } from './namespace';
 import { Observer } from './observer';
 import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
-import { isCurrent, isWorkload, type LiveObject, ProjectObjects, shownName, volumesByClaim } from './project-objects';
+import { isWorkload, type LiveObject, ProjectObjects, shownName, volumesByClaim } from './project-objects';
 import { formatReplicas, listReplicas } from './ps';
-import { formatServices, isDeclared, type Scope, selectRemovable } from './removal';
+import { formatServices, isDeclared, removeWithAnonymousVolumes, type Scope, selectRemovable } from './removal';
 import { imageIdsOf, withRevisions } from './revisions';
-import { ServiceStarter } from './start-services';
+import { ServiceStarter, type StartOptions } from './start-services';
 import { checkFreePorts, describeTarget } from './target';
-
-export interface UpOptions extends ClusterOptions {
-  readonly detach?: boolean;
-  readonly wait?: boolean;
-  readonly waitTimeout: number;
-  /** Undefined: only missing images. */
-  readonly build?: boolean;
-  readonly forceRecreate?: boolean;
-  readonly removeOrphans?: boolean;
-}
+import { checkFlags, type UpOptions, withFlags, withoutDependencies } from './up-flags';
 
 /** Creates and updates the objects of a project, removes those that are gone, and waits for the services. */
 export function up(named: readonly string[], options: UpOptions): Promise<void> {
@@ -29,7 +22,10 @@ export function up(named: readonly string[], options: UpOptions): Promise<void> 
     const warn = warningPrinter();
     const project = loadProject(projectOptionsOf(options, warn), named);
     if (project.selected.length === 0) return warn(undefined, 'all services have profiles; select one with --profile');
-    await withCluster(options, (cluster) => deploy(project, cluster, { ...options, named, warn }));
+    checkFlags(project, named, options);
+    await withCluster(options, (cluster) =>
+      deploy(withFlags(project, options, cluster.directory !== undefined), cluster, { ...options, named, warn }),
+    );
   });
 }
 
@@ -41,7 +37,11 @@ async function deploy(project: Project, cluster: Cluster, request: Request): Pro
   const objects = new ProjectObjects(cluster.client, project.name, namespace, project.files);
   const existing = await objects.owned();
   const target = { ...(await describeTarget(cluster, namespace)), claims: volumesByClaim(existing) };
-  let plan = convertProject({ project, warn, target });
+  const convert = (fromImages?: Partial<Target>): Plan => {
+    const whole = convertProject({ project, warn, target: { ...target, ...fromImages } });
+    return request.deps === false && named.length > 0 ? withoutDependencies(whole, named) : whole;
+  };
+  let plan = convert();
   await checkPlan(plan, objects, target);
   const imageIds = await build(plan, existing, cluster, request);
 
@@ -49,33 +49,50 @@ async function deploy(project: Project, cluster: Cluster, request: Request): Pro
   const copier = new VolumeCopier(objects, observer, warn);
   const volumes = target.isSimulated
     ? undefined
-    : await inspectImages(plan, cluster, { project, objects, copier, warn });
-  if (volumes?.claimed.size) {
-    plan = convertProject({ project, warn, target: { ...target, imageVolumes: volumes.claimed } });
-    await checkPlan(plan, objects, target);
+    : await inspectImages(plan, cluster, { project, objects, copier, warn, pull: request.pull });
+  if (volumes !== undefined) {
+    plan = convert({ imageVolumes: volumes.claimed, imageHealthChecks: volumes.healthChecks });
+    if (volumes.claimed.size > 0 || [...volumes.healthChecks.values()].some(Boolean))
+      await checkPlan(plan, objects, target);
   }
   const services = withRevisions(plan.services, imageIds);
-  if (volumes !== undefined) protectContainerData(services, volumes, existing, request);
+  const isForced = (name: string): boolean => isRecreated(name, request);
+  const convergence = new Convergence(objects, { services, existing, imageIds: volumes?.imageIds, isForced });
+  if (volumes !== undefined) protectContainerData(services, volumes, convergence, request);
+  const selected = services.flatMap(memberNames);
+  if (request.renewAnonVolumes === true) await removeWithAnonymousVolumes(objects, existing, selected.filter(isForced));
 
   const remove = async (gone: readonly LiveObject[]): Promise<void> => {
     await objects.remove(gone);
     for (const object of gone) observer.say(`Removed ${shownName(object)}`);
   };
-  const gone = goneObjects({ objects, project, removesOrphans: request.removeOrphans === true }, plan, existing, warn);
+  const gone = goneObjects(
+    { objects, project: { ...project, selected }, removesOrphans: request.removeOrphans === true },
+    plan,
+    existing,
+    warn,
+  );
   // Workloads go first, because they hold ports. Policies go last, so that no pod is unprotected.
   await remove(gone.filter(isWorkload));
   for (const object of plan.objects) await objects.apply(object);
   await copier.copyAll(withGuests(services));
-  await new ServiceStarter(services, objects, observer, {
-    warn,
-    waitsForHealth: request.wait === true || request.detach !== true,
-    isRecreated: (name) => isRecreated(name, request),
-    isRepeated: (name) => named.includes(name),
-  }).run();
+  const startable = services.map((service) => ({ ...service, start: () => convergence.apply(service) }));
+  const start = () => new ServiceStarter(startable, objects, observer, { warn, goal: goalOf(request) }).run();
+  if (request.abortOnContainerExit === true) {
+    const { runUntilExit } = await import('./wait.js');
+    return runUntilExit(objects, cluster, { ...request, services, start });
+  }
+  await start();
   await remove(gone.filter((object) => !isWorkload(object)));
   observer.say(
     `\n${formatReplicas(await listReplicas(objects, cluster))}\n\nProject ${project.name} is in the namespace ${namespace}`,
   );
+  if (request.detach !== true) observer.say('The services keep running. Follow them with: nestor compose logs -f');
+}
+
+function goalOf({ abortOnContainerExit, wait, detach }: Request): StartOptions['goal'] {
+  if (abortOnContainerExit === true) return 'started';
+  return wait === true || detach !== true ? 'healthy' : 'running';
 }
 
 /** Finds what would fail, before anything that runs is changed. */
@@ -120,22 +137,23 @@ async function inspectImages(
   return undefined;
 }
 
-function isRecreated(service: string, { forceRecreate, named }: Request): boolean {
-  return forceRecreate === true && (named.length === 0 || named.includes(service));
+function isRecreated(service: string, { forceRecreate, renewAnonVolumes, named }: Request): boolean {
+  return (forceRecreate === true || renewAnonVolumes === true) && (named.length === 0 || named.includes(service));
 }
 
 /** Older versions gave a `VOLUME` no claim. Files of a running database cannot be copied safely, so its container must stay. */
 function protectContainerData(
   services: Plan['services'],
   { inContainer }: ImageVolumes,
-  existing: readonly LiveObject[],
+  convergence: Convergence,
   request: Request,
 ): void {
   for (const service of services) {
-    const names = withGuests([service]).map(({ name }) => name);
     const isKept =
-      existing.some((live) => isCurrent(live, service.workload)) && !names.some((name) => isRecreated(name, request));
-    for (const name of names.filter((one) => inContainer.has(one))) {
+      !convergence.replaces(service) &&
+      request.abortOnContainerExit !== true &&
+      (service.workload as Deployment).spec?.replicas !== 0;
+    for (const name of memberNames(service).filter((one) => inContainer.has(one))) {
       const problem = `${name} has the data of ${inContainer.get(name)?.join(', ')} in its container`;
       const remedy = 'save what you need with nestor compose exec; then down and up give it a new volume';
       if (!isKept) throw new UserError(`${problem}, and replacing the container would delete it; ${remedy}`);

@@ -56,18 +56,21 @@ export async function withEngine<T>(directory: DataDirectory, work: (engine: Eng
   }
 }
 
-/** The paths of an image's `VOLUME`s. Undefined if this machine does not have the image. */
-export async function readImageVolumes(
+/** An image's ID, `VOLUME`s and `HEALTHCHECK`. Undefined if this machine does not have the image. */
+export async function inspectImage(
   directory: DataDirectory,
   runtime: ImageRuntime,
   image: string,
-): Promise<readonly string[] | undefined> {
-  if (!isEngine(runtime))
-    return (await readImageConfig({ directory: directory.images, mutex: withHostMutex }, image))?.volumes;
+): Promise<{ id: string; volumes: readonly string[]; healthcheck?: object } | undefined> {
+  if (!isEngine(runtime)) return readImageConfig({ directory: directory.images, mutex: withHostMutex }, image);
   const engine = new Engine((await readContainerRecord(directory))?.engine);
   try {
-    const { Config: config } = await engine.call((docker) => docker.inspectImage(image), 'image-not-found');
-    return Object.keys(config?.Volumes ?? {});
+    const { Id: id, Config: config } = await engine.call((docker) => docker.inspectImage(image), 'image-not-found');
+    return {
+      id,
+      volumes: Object.keys(config?.Volumes ?? {}),
+      healthcheck: (config as { Healthcheck?: object } | undefined)?.Healthcheck,
+    };
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     if (['image-not-found', 'not-found', 'invalid-argument'].includes(error.code)) return undefined;

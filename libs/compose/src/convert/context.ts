@@ -17,6 +17,8 @@ export interface Target {
   readonly claims?: ReadonlyMap<string, string>;
   /** By service: the `VOLUME`s of its image that become anonymous volumes. */
   readonly imageVolumes?: ReadonlyMap<string, readonly string[]>;
+  /** By service: the `Healthcheck` in the configuration of its image. Undefined until the images have been read. */
+  readonly imageHealthChecks?: ReadonlyMap<string, object | undefined>;
   /** Only for a Nestor cluster on this machine. */
   readonly local?: {
     readonly podCidrs: readonly string[];

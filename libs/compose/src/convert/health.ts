@@ -20,6 +20,31 @@ function healthCheckOf({ healthcheck = {} }: Service) {
   };
 }
 
+/** The service with the `HEALTHCHECK` of its image. As in Docker, each key of the file overrides one setting. */
+export function withImageHealthCheck({ project, target }: ServiceContext, name: string): Service {
+  const service = project.services[name] ?? {};
+  const image: Record<string, unknown> = { ...target.imageHealthChecks?.get(name) };
+  const positive = (key: string): number => Math.max(0, Number(image[key]) || 0);
+  const milliseconds = (key: string): number => positive(key) / 1e6;
+  const inherited = {
+    test: Array.isArray(image['Test']) ? image['Test'].map(String) : undefined,
+    interval: milliseconds('Interval'),
+    timeout: milliseconds('Timeout'),
+    start_period: milliseconds('StartPeriod'),
+    start_interval: milliseconds('StartInterval'),
+    retries: positive('Retries'),
+  };
+  return { ...service, healthcheck: { ...inherited, ...service.healthcheck } };
+}
+
+/** Whether a service is known to have no health check. `up` converts a project again when it has read the local images. */
+export function lacksHealthCheck(context: ServiceContext, name: string): boolean {
+  const { local, imageHealthChecks } = context.target;
+  return (
+    (local === undefined || imageHealthChecks !== undefined) && !hasHealthCheck(withImageHealthCheck(context, name))
+  );
+}
+
 export function hasHealthCheck(service: Service): boolean {
   return healthCheckOf(service) !== undefined;
 }
@@ -32,10 +57,15 @@ export function unhealthyAfterMs(service: Service): number | undefined {
 
 /** Docker does not end an unhealthy container, so there is no liveness probe, and the startup probe never gives up. */
 export function probesOf(context: ServiceContext): Pick<Container, 'readinessProbe' | 'startupProbe'> {
-  const check = healthCheckOf(context.service);
+  const check = healthCheckOf(withImageHealthCheck(context, context.name));
   const { healthcheck } = context.service;
-  if (healthcheck !== undefined && healthcheck.test === undefined && healthcheck.disable !== true)
-    context.warn('healthcheck', "Kubernetes does not run the image's HEALTHCHECK; repeat it as test");
+  if (
+    healthcheck !== undefined &&
+    healthcheck.test === undefined &&
+    healthcheck.disable !== true &&
+    lacksHealthCheck(context, context.name)
+  )
+    context.warn('healthcheck', "the image's HEALTHCHECK is missing or cannot be read here; repeat it as test");
   if (check === undefined) return {};
   const probe = (periodMs: number, failureThreshold: number) => ({
     exec: { command: check.command.map(literal) },

@@ -6,7 +6,7 @@ import { type Build, buildOf } from './build';
 import { volumeCopyPodOf, volumeGroupOf } from './claims';
 import { containerOf, initContainersOf } from './container';
 import { type Manifest, ServiceContext, simulatedEndOf, splitLabels, wholeSeconds } from './context';
-import { hasHealthCheck, unhealthyAfterMs } from './health';
+import { lacksHealthCheck, unhealthyAfterMs, withImageHealthCheck } from './health';
 import { nameServicesOf, podNamesOf } from './names';
 import { confinementOf, networkLabelsOf } from './networks';
 import { placementOf } from './placement';
@@ -14,7 +14,7 @@ import { type PodMounts } from './pod-mounts';
 import { publicationOf } from './ports';
 import { podSecurityOf, userAnnotationOf } from './security';
 import { storageOf } from './volumes';
-import { isAwaitedToComplete, type Workload, workloadOf } from './workload';
+import { isAwaitedToComplete, nodeRestartPolicyOf, type Workload, workloadOf } from './workload';
 
 /** Docker's default. Kubernetes would wait 30 s. */
 const STOP_GRACE_MS = 10_000;
@@ -27,6 +27,8 @@ export interface ServicePlan {
   /** Only services that are selected. */
   readonly dependencies: readonly (Required<Dependency> & { readonly name: string })[];
   readonly container: Container;
+  /** The value for `nestor.dev/restart`, which `up` puts on the pods. */
+  readonly restart?: string;
   /** Makes a node pull the service's image, and ends. */
   readonly pullPod: Manifest & Pod;
   readonly build?: Build;
@@ -62,6 +64,7 @@ export function planService(context: ServiceContext): ServicePlan {
     objects: [...pod.objects, ...nameServicesOf(context), ...confinementOf(context), ...publication.objects],
     dependencies: selectedDependenciesOf(context),
     container,
+    restart: nodeRestartPolicyOf(context),
     pullPod: volumeCopyPodOf(context, spec, [], []),
     build: buildOf(context),
     ...(imageContents.length > 0 && {
@@ -79,7 +82,9 @@ function podMetadataOf(
   const own = splitLabels(service.labels, (message) => context.warn('labels', message));
   const given = splitLabels(service.annotations, (message) => context.warn('annotations', message));
   const files = objects.filter(({ kind }) => kind !== 'PersistentVolumeClaim');
-  const unhealthyAfter = context.target.isManaged ? unhealthyAfterMs(service) : undefined;
+  const unhealthyAfter = context.target.isManaged
+    ? unhealthyAfterMs(withImageHealthCheck(context, context.name))
+    : undefined;
   return {
     labels: { ...own.labels, ...context.selector, ...networkLabelsOf(context), ...together },
     annotations: {
@@ -119,10 +124,10 @@ function selectedDependenciesOf(context: ServiceContext): ServicePlan['dependenc
   const dependencies = Object.entries(dependenciesOf(service))
     .filter(([name]) => project.selected.includes(name))
     .map(([name, { condition = 'service_started', required = true, restart = false }]) => {
-      if (condition === 'service_healthy' && !hasHealthCheck(project.services[name] ?? {}))
+      if (condition === 'service_healthy' && lacksHealthCheck(context, name))
         context.warn(
           'depends_on',
-          `${name} counts as healthy once it runs, because an image's HEALTHCHECK does not run; give it a healthcheck.test`,
+          `${name} counts as healthy once it runs, because its image's HEALTHCHECK is missing or cannot be read here; give it a healthcheck.test`,
         );
       return { name, condition, required, restart };
     });

@@ -27,13 +27,25 @@ function restartPolicyOf({ restart, deploy }: Service): RestartPolicy {
   return ['no', 'none', 'false'].includes(name ?? '') ? { when: 'never' } : { when: 'always', maxAttempts };
 }
 
+/** The policy that the nodes of the local cluster enforce. On other clusters and in shared pods, a server always restarts. */
+export function nodeRestartPolicyOf(context: ServiceContext): string | undefined {
+  if (context.target.local === undefined || ownsSharedNetwork(context)) return undefined;
+  const { when = 'never' } = restartPolicyOf(context.service);
+  return when === 'never' ? 'no' : when;
+}
+
+function ownsSharedNetwork({ project, name }: ServiceContext): boolean {
+  return project.selected.some((other) => other !== name && networkOwnerOf(project.services, other) === name);
+}
+
 /** Whether the file shows that a service keeps running. */
-function isServer({ project, name, service }: ServiceContext): boolean {
+function isServer(context: ServiceContext): boolean {
+  const { project, name, service } = context;
   const { ports = [], expose = [], deploy, command, entrypoint, build } = service;
   if (ports.length + expose.length > 0 || hasHealthCheck(service)) return true;
   if ([service.scale, deploy?.replicas, deploy?.update_config, deploy?.mode].some((one) => one !== undefined))
     return true;
-  if (project.selected.some((other) => other !== name && networkOwnerOf(project.services, other) === name)) return true;
+  if (ownsSharedNetwork(context)) return true;
   const isDependency = Object.values(project.services).some((other) => name in dependenciesOf(other));
   return isDependency && [command, entrypoint, build].every((one) => one === undefined);
 }
@@ -92,7 +104,8 @@ function reportRestartDifferences(context: ServiceContext, kind: string): void {
   const { deploy } = context.service;
   const { when, maxAttempts } = restartPolicyOf(context.service);
   const path = deploy?.restart_policy ? 'deploy.restart_policy' : 'restart';
-  if (when === 'never' || when === 'on-failure') context.warn(path, `a ${kind} restarts the service whenever it ends`);
+  if ((when === 'never' || when === 'on-failure') && nodeRestartPolicyOf(context) === undefined)
+    context.warn(path, `a ${kind} restarts the service whenever it ends`);
   if (maxAttempts !== undefined) context.warn(path, `a ${kind} restarts the service any number of times`);
   if (kind === 'DaemonSet' && replicasOf(context.service) !== 1)
     context.warn('deploy.replicas', 'it has no effect with mode: global');
