@@ -45,7 +45,14 @@ export function start(named: Named, options: ClusterOptions & WaitOptions): Prom
     for (const service of services) for (const { name } of findDependencies(selection, service)) services.add(name);
     if (!selection.owned.some(isWorkload))
       throw new UserError(`${selection.objects.project} has no container to start; nestor compose up creates them`);
-    await startServices({ ...selection, services: [...services] }, options, () => true);
+    const blocked = findBlocked(selection, [...services]);
+    await startServices(
+      { ...selection, services: [...services].filter((one) => !blocked.has(one)) },
+      options,
+      () => true,
+    );
+    const [problem] = blocked.values();
+    if (problem !== undefined) throw new UserError(`${problem}; nestor compose up creates it`);
   });
 }
 
@@ -159,6 +166,20 @@ function findDependencies({ project, owned }: Selection, service: string): Servi
     .filter((object) => serviceOf(object) === service)
     .flatMap(({ metadata }) => metadata?.annotations?.[dependsOnAnnotation]?.split(',') ?? [])
     .map((name) => ({ ...defaults, name: labelValue(name) }));
+}
+
+/** The services that would wait for the health or completion of a removed service, and their dependents, each with the reason. */
+function findBlocked(selection: Selection, services: readonly string[]): Map<string, string> {
+  const present = selection.owned.filter(isWorkload).flatMap(servicesIn);
+  const blocked = new Map<string, string>();
+  for (const service of services)
+    for (const { name, condition, required } of findDependencies(selection, service))
+      if (required && condition !== 'service_started' && !present.includes(name))
+        blocked.set(service, `${service} is missing dependency ${name}`);
+  for (const [service, problem] of blocked)
+    for (const other of services)
+      if (findDependencies(selection, other).some(({ name }) => name === service)) blocked.set(other, problem);
+  return blocked;
 }
 
 /** Stops dependents first. @throws UserError, before anything stops, if the data of a `VOLUME` would be lost */

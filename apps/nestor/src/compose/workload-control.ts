@@ -91,7 +91,7 @@ async function endPods(
 ): Promise<void> {
   for (const pod of (await listPods(objects, workload)).filter((one) => !isPodTerminal(one))) {
     const annotations = {
-      ...(timeout !== undefined && { [deadlineGraceAnnotation]: String(Math.ceil(timeout)) }),
+      [deadlineGraceAnnotation]: String(Math.ceil(timeout ?? pod.spec?.terminationGracePeriodSeconds ?? 0)),
       ...(isKilled === true && signalRequest('SIGKILL', splitByService(pod))),
     };
     // Only a node enforces a deadline.

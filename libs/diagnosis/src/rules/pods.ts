@@ -1,4 +1,5 @@
 import { findCondition, isConditionTrue } from '#machinery';
+import { deadlineGraceAnnotation } from '#pods';
 import { refOf } from '../cause';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
 import { type Context } from '../context';
@@ -21,7 +22,9 @@ export function podProblems(context: Context, workload: Workload, pod: Of<'Pod'>
   const { view } = context;
   const ofPod = (found: Problem | undefined) => new Map(found === undefined ? [] : [['', found]]);
   const { phase, reason } = pod.status ?? {};
-  if (phase === 'Succeeded') return ofPod(undefined);
+  // `nestor compose stop` ends pods by their deadline.
+  const isStopped = reason === 'DeadlineExceeded' && pod.metadata?.annotations?.[deadlineGraceAnnotation] !== undefined;
+  if (phase === 'Succeeded' || isStopped) return ofPod(undefined);
   if (phase === 'Failed' && reason !== undefined) return ofPod(failedProblem(view, pod));
   if (!pod.spec?.nodeName) return ofPod(schedulingProblem(view, workload, pod));
   const node = view.find('Node', '', pod.spec.nodeName);
