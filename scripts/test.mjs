@@ -22,7 +22,7 @@ const preload = join(root, 'tools/jest/optimize-late.cjs');
 const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|testing|upgrade\/upgrade)/;
 /** Suites that use this machine's Docker, whose networks and ports they share. They run one after the other. */
 const DOCKER =
-  /^test\/(compose\/compose|compose-files\/docker|e2e\/(main-job-docker|node-container|tutorial|docker-away)|(network|runtime)\/docker|runtime\/images)\./;
+  /^test\/(compose\/compose|compose-files\/(docker|differential\/differential)|e2e\/(main-job-docker|node-container|tutorial|docker-away)|(network|runtime)\/docker|runtime\/images)\./;
 /** Suites that run their pods on the native runtime, and with `--long` on Docker as well. */
 const ANY_RUNTIME =
   /^test\/(e2e\/(pod-|services|cluster-dns|postgres|autoscaling)|cluster\/(identities|rolling-update))/;
@@ -39,6 +39,7 @@ const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),
   unit: ({ project }) => project === 'unit',
+  compose: ({ name }) => name.startsWith('test/compose-files/differential/'),
   docker: ({ usesDocker }) => usesDocker,
   endurance: ({ name }) => name.startsWith('test/endurance/'),
   failover: ({ name }) => name.startsWith('test/server/failover/chaos'),
@@ -150,6 +151,7 @@ function planJobs() {
     .filter((path) => options.all || options.long || QUICK.test(path))
     .flatMap((path) => {
       const job = endToEndJob(path);
+      if (options.long && PARTS.compose(job)) job.limitMs = 4 * jobLimitMs;
       if (DOCKER.test(path)) return [{ ...job, usesDocker: true }];
       const onDocker = { ...job, name: `${path} on Docker`, usesDocker: true, env: { NESTOR_TEST_RUNTIME: 'docker' } };
       const prefix = canIsolate && !job.isOnline ? ISOLATE : [];

@@ -11,7 +11,8 @@ jobs:
       fail-fast: false
       matrix:
         # PARTS of scripts/test.mjs
-        part: [unit, fuzz, docker, store, processes, servers, failover, volumes, endurance, explore, install, e2e]
+        part:
+          [unit, fuzz, compose, docker, store, processes, servers, failover, volumes, endurance, explore, install, e2e]
     uses: ./.github/workflows/debian.yml
     with:
       part: ${{ matrix.part }}

@@ -38,7 +38,7 @@ describe('nestor compose on simulated nodes', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('starts services in order, changes only what has changed, and removes what it has created', async () => {
+  it('starts services in order, replaces only what has changed or ended, and removes what it has created', async () => {
     const withMail = project.replace('services:', 'services:\n  mail: { image: mail }');
     expect(await compose('shop', withMail, 'up')).toMatch(
       /db created[^]*migrate created[^]*migrate has completed[^]*web created/,
@@ -53,7 +53,7 @@ describe('nestor compose on simulated nodes', () => {
     const after = await podsIn('shop');
     expect(after).toEqual({
       web: before['web'],
-      migrate: before['migrate'],
+      migrate: expect.not.stringMatching(before['migrate'] ?? '') as unknown,
       db: expect.not.stringMatching(before['db'] ?? '') as unknown,
     });
 
@@ -69,6 +69,22 @@ describe('nestor compose on simulated nodes', () => {
       /migrate exited with code 3\nservice web was not started[^]*log: +no such table/,
     );
     expect(Object.keys(await podsIn('failing')).sort()).toEqual(['db', 'migrate']);
+  });
+
+  it('stops, starts and removes single services', async () => {
+    const file = `services: { a: { image: a, restart: always, volumes: [/cache] }, b: { image: b, depends_on: [a] } }`;
+    const run = (command: string, ...args: string[]) => compose('single', file, command, ...args);
+    await run('up');
+    await run('stop');
+    await expect(run('wait', 'b')).rejects.toThrow('no containers of b run');
+    await run('up', '--no-deps', 'b');
+    expect(await run('ps', '--services')).toBe('b\n');
+    expect(await run('start', 'b')).toBe('Service a started\nService b unchanged\n');
+    expect(await run('rm', '-f')).toBe('No stopped containers\n');
+    expect(await run('down', '-v', 'b')).toBe('Service b removed\n');
+    await run('rm', '-fsv', 'a');
+    expect(await podsIn('single')).toEqual({});
+    expect((await cluster.client.list(resources.persistentVolumeClaims, { namespace: 'single' })).items).toEqual([]);
   });
 
   it('neither changes nor deletes objects of others', async () => {

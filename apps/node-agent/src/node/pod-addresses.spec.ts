@@ -1,4 +1,5 @@
-import { PodAddressPool } from './pod-addresses';
+import { type SandboxStatus } from '#runtime';
+import { addressKeyOf, PodAddressPool } from './pod-addresses';
 
 describe('PodAddressPool', () => {
   it('derives the IPv6 address of a pod from its IPv4 address', () => {
@@ -8,6 +9,23 @@ describe('PodAddressPool', () => {
     expect([ip, pool.ipv6Of(ip)]).toEqual(['10.244.1.2', 'fd00:10:244:1::2']);
     expect(pool.ipv6Of('10.244.1.254')).toBe('fd00:10:244:1::fe');
     expect(pool.ipv6Of('10.244.2.2')).toBeUndefined();
+  });
+
+  it('passes a free address on to a pod with the same key, but not to another namespace', () => {
+    const keyIn = (namespace: string) =>
+      addressKeyOf({ metadata: { namespace, annotations: { 'nestor.dev/address-key': 'db' } } });
+    const pool = new PodAddressPool();
+    pool.configure('10.244.1.0/24');
+    const ip = pool.allocate('old', keyIn('shop')) ?? '';
+    expect(pool.allocate('replica', keyIn('shop'))).not.toBe(ip);
+    pool.release('old');
+    expect(pool.allocate('stranger', keyIn('other'))).not.toBe(ip);
+    expect(pool.allocate('new', keyIn('shop'))).toBe(ip);
+
+    pool.claimSandbox({ pod: { uid: 'old' }, ip } as SandboxStatus);
+    expect(pool.holds('new', ip)).toBe(true);
+    pool.release('new', false);
+    expect(pool.allocate('new', keyIn('shop'))).not.toBe(ip);
   });
 
   it('keeps the addresses that a network plugin has chosen until the pod is gone', () => {
