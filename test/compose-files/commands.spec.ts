@@ -82,10 +82,17 @@ describe('nestor compose on simulated nodes', () => {
     expect(await run('start', 'b')).toBe('Service a started\nService b unchanged\n');
     expect(await run('rm', '-f')).toBe('No stopped containers\n');
     expect(await run('down', '-v', 'b')).toBe('Service b removed\n');
+    const claims = async () =>
+      (await cluster.client.list(resources.persistentVolumeClaims, { namespace: 'single' })).items.map(
+        ({ metadata }) => metadata?.uid,
+      );
+    const [first = ''] = await claims();
+    await run('up', '-V', 'a');
+    expect(await claims()).toEqual([expect.not.stringMatching(first)]);
     await run('rm', '-fsv', 'a');
     expect(await podsIn('single')).toEqual({});
-    expect((await cluster.client.list(resources.persistentVolumeClaims, { namespace: 'single' })).items).toEqual([]);
-  });
+    expect(await claims()).toEqual([]);
+  }, 180_000);
 
   it('neither changes nor deletes objects of others', async () => {
     const file = 'services: { web: { image: web } }';
