@@ -6,6 +6,7 @@ export {
   deadlineGraceAnnotation,
   restartAnnotation,
   signalAnnotation,
+  startOnAttachAnnotation,
   staysExited,
 } from './src/lifecycle-annotations';
 export { type NodeMatcher, nodeSelectorTermMatcher, requiredNodeAffinity } from './src/node-affinity';
@@ -24,5 +25,5 @@ export { containerResources, isPodLevelResource, podLimits, podRequests, type Re
 export { mayRestartAllContainers } from './src/restart-rules';
 export { safeSysctls } from './src/safe-sysctls';
 export { isTolerated, tolerates, untoleratedTaint, withDaemonTolerations } from './src/tolerations';
-export { userAnnotation } from './src/user-annotation';
+export { execUserPrefix, userAnnotation } from './src/user-annotation';
 export { type Workload, workloadOf } from './src/workload';

@@ -8,6 +8,8 @@ export const restartAnnotation = 'nestor.dev/restart';
 export const signalAnnotation = 'nestor.dev/signal';
 /** Seconds that replace `terminationGracePeriodSeconds`, which is immutable, once `activeDeadlineSeconds` have passed. */
 export const deadlineGraceAnnotation = 'nestor.dev/deadline-grace-seconds';
+/** The name of a container. It starts when a client has attached to it, so that the client gets all of its output. */
+export const startOnAttachAnnotation = 'nestor.dev/start-on-attach';
 
 /** Whether `restartAnnotation` forbids the restart of a container with this exit code. */
 export function staysExited(annotations: Readonly<Record<string, string>> | undefined, exitCode: number): boolean {

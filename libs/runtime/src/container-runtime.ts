@@ -175,6 +175,10 @@ export interface LogOptions {
 
 export interface ExecOptions {
   readonly command: readonly string[];
+  /** Only for `exec`: `user[:group]`, as names or numbers. Default: the container's user. */
+  readonly user?: string;
+  /** Only for `attach`: called when the streams are connected. */
+  readonly onAttached?: () => void;
   readonly tty: boolean;
   readonly stdin?: Readable;
   readonly stdout: Writable;
@@ -307,8 +311,9 @@ export interface ContainerRuntime {
   /**
    * @param signal cancels a start that has to wait; the call then rejects with the signal's reason. A start that has begun is
    * completed.
+   * @param attach awaited at a moment when a client can attach without missing any output
    */
-  startContainer(id: string, signal?: AbortSignal): Promise<void>;
+  startContainer(id: string, signal?: AbortSignal, attach?: () => Promise<void>): Promise<void>;
   /** Signals the container, and kills it after `timeoutSeconds`. Resolves when it has exited. */
   stopContainer(id: string, timeoutSeconds: number, signal?: string): Promise<void>;
   /** Sends a signal such as `SIGHUP` to the main process, if it runs. Absent if containers have no processes. */

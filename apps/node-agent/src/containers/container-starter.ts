@@ -3,6 +3,7 @@ import { type Secret } from '#api';
 import { type EventRecorder } from '#controller';
 import { type ImageCredentials } from '#images';
 import { type DeepReadonly, errorMessage, goQuote, unlessAborted } from '#machinery';
+import { startOnAttachAnnotation } from '#pods';
 import { type ContainerRuntime, RuntimeError, type SandboxConfig } from '#runtime';
 import { type EnsuredImage, ImageManager, type ImageRequest } from '../images/image-manager';
 import { credentialsFor } from '../images/pull-secrets';
@@ -15,6 +16,7 @@ import { setUpImageVolumes } from '../volumes/image-volumes';
 import { type MountedVolume } from '../volumes/volume';
 import { VolumeManager } from '../volumes/volume-manager';
 import { ContainerConfigurator, type ContainerSources } from './container-configurator';
+import { EarlyAttachments } from './early-attachments';
 
 export interface StartRequest extends Pick<ContainerSources, 'pod' | 'container' | 'ip' | 'volumes'> {
   readonly attempt: number;
@@ -43,6 +45,7 @@ export class ContainerStarter {
     private readonly images: ImageManager,
     private readonly configurator: ContainerConfigurator,
     private readonly hooks: ContainerHooks,
+    private readonly attachments: EarlyAttachments,
     private readonly volumes?: VolumeManager,
   ) {}
 
@@ -61,6 +64,9 @@ export class ContainerStarter {
     };
     const imageVolumes = await unlessAborted(signal, () => this.imageVolumesOf(request));
     const image = await unlessAborted(signal, () => this.imageOf(request));
+    const awaitsClient =
+      request.attempt === 0 && pod.metadata?.annotations?.[startOnAttachAnnotation] === container.name;
+    if (awaitsClient) await this.attachments.waitForClient(uidOf(pod), signal);
     signal.throwIfAborted();
     const create = async (): Promise<string> => {
       const volumes = new Map([...request.volumes, ...imageVolumes]);
@@ -71,7 +77,8 @@ export class ContainerStarter {
     const id = await create().catch((error: unknown) => fail(error, 'CreateContainerError'));
     event('Normal', 'Created', 'Container created');
     signal.throwIfAborted();
-    await this.runtime.startContainer(id, signal).catch((error: unknown) => fail(error, 'RunContainerError'));
+    const attach = awaitsClient ? () => this.attachments.connect(uidOf(pod), id) : undefined;
+    await this.runtime.startContainer(id, signal, attach).catch((error: unknown) => fail(error, 'RunContainerError'));
     event('Normal', 'Started', 'Container started');
     request.onStarted(id);
     await unlessAborted(signal, () => this.hooks.postStart({ pod, container, id, ip }, signal)).catch(

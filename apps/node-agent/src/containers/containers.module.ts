@@ -10,6 +10,7 @@ import { VolumesModule } from '../volumes/volumes.module';
 import { ContainerConfigurator } from './container-configurator';
 import { ContainerStarter } from './container-starter';
 import { ContainerStopper } from './container-stopper';
+import { EarlyAttachments } from './early-attachments';
 import { PodFilesystem } from './pod-filesystem';
 
 /** Configures, starts and stops single containers. */
@@ -17,6 +18,7 @@ import { PodFilesystem } from './pod-filesystem';
   imports: [NodeModule, ImagesModule, VolumesModule, ProbesModule],
   providers: [
     ContainerConfigurator,
+    EarlyAttachments,
     ContainerStarter,
     ContainerStopper,
     {
@@ -27,6 +29,6 @@ import { PodFilesystem } from './pod-filesystem';
       inject: [CONFIG, LOGGER, VolumeManager],
     },
   ],
-  exports: [ContainerConfigurator, ContainerStarter, ContainerStopper, PodFilesystem],
+  exports: [ContainerConfigurator, ContainerStarter, ContainerStopper, EarlyAttachments, PodFilesystem],
 })
 export class ContainersModule {}

@@ -1,8 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type WebSocket } from 'ws';
 import { errorMessage, type Status } from '#machinery';
+import { execUserPrefix, startOnAttachAnnotation } from '#pods';
 import { type ContainerRuntime } from '#runtime';
 import { channel } from '#streaming';
+import { EarlyAttachments } from '../containers/early-attachments';
+import { findContainer, type PodObject, uidOf } from '../pod-model/pod-containers';
 import { RUNTIME } from '../tokens';
 import { CommandChannels } from './channels';
 import { HttpFailure } from './http-failure';
@@ -34,22 +37,29 @@ export class RemoteCommands {
   constructor(
     @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
     private readonly finder: PodFinder,
+    private readonly attachments: EarlyAttachments,
   ) {}
 
   /** /exec: runs a command in a container. The result is a Status on the error channel. */
   exec({ parameters, query }: RouteRequest): StreamHandler {
     const command = query.getAll('command');
+    const user = command[0]?.startsWith(execUserPrefix) ? command.shift()?.slice(execUserPrefix.length) : undefined;
     const streams = streamsOf(query);
     if (command.length === 0) throw new HttpFailure(400, 'you must specify at least 1 command');
     if (!streams.stdin && !streams.stdout && !streams.stderr) {
       throw new HttpFailure(400, 'you must specify at least 1 of stdin, stdout, stderr');
     }
-    this.finder.pod(parameters);
+    const pod = this.finder.pod(parameters);
+    if (user !== undefined) checkUserChange(pod, parameters.container ?? '', query);
     return async (socket) => {
       const channels = opened(socket, streams);
       try {
         const { id } = await this.finder.running(parameters);
-        const exitCode = await this.runtime.exec(id, { command, ...optionsOf(channels, streams) });
+        const exitCode = await this.runtime.exec(id, {
+          command,
+          ...(user && { user }),
+          ...optionsOf(channels, streams),
+        });
         await channels.finish(exitCode === 0 ? success : nonZeroExit(command, exitCode));
       } catch (error) {
         await channels.finish(internalError(`error executing command in container: ${errorMessage(error)}`));
@@ -60,18 +70,30 @@ export class RemoteCommands {
   /** /attach: connects to the main process of a container. */
   attach({ parameters, query }: RouteRequest): StreamHandler {
     const streams = streamsOf(query);
-    this.finder.pod(parameters);
+    const pod = this.finder.pod(parameters);
+    const awaitsClient = pod.metadata?.annotations?.[startOnAttachAnnotation] === parameters.container;
     return async (socket) => {
       const channels = opened(socket, streams);
       try {
-        const { id } = await this.finder.running(parameters);
-        await this.runtime.attach(id, optionsOf(channels, streams));
+        const attach = (id: string, onAttached?: () => void) =>
+          this.runtime.attach(id, { ...optionsOf(channels, streams), onAttached });
+        if (awaitsClient && (await this.finder.containers(parameters)).length === 0)
+          await this.attachments.offer(uidOf(pod), attach, channels.closed);
+        else await attach((await this.finder.running(parameters)).id);
         await channels.finish(success);
       } catch (error) {
         await channels.finish(internalError(`error attaching to container: ${errorMessage(error)}`));
       }
     };
   }
+}
+
+/** The right to exec must not give root in a container. The gateway sets `administrator`, and never passes it on from a client. */
+function checkUserChange(pod: PodObject, container: string, query: URLSearchParams): void {
+  if (query.get('administrator') !== '1')
+    throw new HttpFailure(403, 'only members of system:masters may choose the user of a command');
+  if (findContainer(pod, container)?.spec.securityContext?.runAsNonRoot ?? pod.spec?.securityContext?.runAsNonRoot)
+    throw new HttpFailure(403, 'the container has runAsNonRoot, so a command cannot run as another user');
 }
 
 /** Sends an empty first message, as upstream does: some clients wait for it. */

@@ -3,6 +3,7 @@ import { type ObjectClient } from '#client';
 import { type Clock } from '#machinery';
 import { DelegatedAccess, kubeletLifetimes } from '#serving/access';
 import { type Logger } from '#telemetry';
+import { ContainersModule } from '../containers/containers.module';
 import { MetricsModule } from '../metrics/metrics.module';
 import { NodeModule } from '../node/node.module';
 import { ProbesModule } from '../probes/probes.module';
@@ -17,7 +18,7 @@ import { NodeServer } from './server';
 
 /** The kubelet's HTTPS API: logs, exec, port-forwarding and metrics. */
 @Module({
-  imports: [NodeModule, ProbesModule, MetricsModule],
+  imports: [ContainersModule, NodeModule, ProbesModule, MetricsModule],
   providers: [
     NodeServer,
     NodeAccess,

@@ -32,6 +32,7 @@ import { ContainerLogs, logOptions } from './logs';
 import { NodeAccess } from './node-access';
 import { PodFinder } from './pod-finder';
 import { PortForwarder } from './port-forward';
+import { EarlyAttachments } from '../containers/early-attachments';
 import { RemoteCommands } from './remote-command';
 import { Reports } from './reports';
 import { NodeServer } from './server';
@@ -147,7 +148,7 @@ describe("the node's HTTPS server", () => {
       new NodeAccess(config, new DelegatedAccess({ client: api, clock, logger })),
       new Reports(runtime, new Registry(), logger, pods, stub({ metrics: new ProbeMetrics() }), metrics, usage),
       new ContainerLogs(runtime, clock, finder),
-      new RemoteCommands(runtime, finder),
+      new RemoteCommands(runtime, finder, new EarlyAttachments()),
       new PortForwarder(runtime, logger, finder),
     );
     await server.onModuleInit();

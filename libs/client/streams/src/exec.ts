@@ -8,7 +8,8 @@ import { messageOfResponse, type NamedPod, openWebSocket, podUrl } from './reque
 
 export interface ExecRequest {
   readonly container: string;
-  readonly command: readonly string[];
+  /** Absent: attaches to the container's main process. */
+  readonly command?: readonly string[];
   readonly stdin?: Readable;
   /** Absent: the output is discarded. */
   readonly stdout?: Writable;
@@ -28,10 +29,10 @@ export async function execInPod(
   pod: NamedPod,
   { container, command, stdin, stdout, stderr, onTerminal, signal }: ExecRequest,
 ): Promise<Status | undefined> {
-  const url = podUrl(access, pod, 'exec');
+  const url = podUrl(access, pod, command === undefined ? 'attach' : 'exec');
   const streams = { ...(stdin && { stdin: 'true' }), stdout: 'true', [onTerminal ? 'tty' : 'stderr']: 'true' };
   url.search = new URLSearchParams({ container, ...streams }).toString();
-  for (const word of command) url.searchParams.append('command', word);
+  for (const word of command ?? []) url.searchParams.append('command', word);
   const options = { ...(await streamOptionsOf(access)), signal };
   const readError = async (response: Readable): Promise<Error> => new Error(messageOfResponse(await text(response)));
   const socket = await openWebSocket(url, 'v5.channel.k8s.io', options, readError);

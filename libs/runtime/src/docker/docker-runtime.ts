@@ -215,7 +215,8 @@ export class DockerRuntime implements ContainerRuntime {
     return this.create(this.ownNetwork?.adapt(options, pod) ?? options);
   }
 
-  startContainer(id: string): Promise<void> {
+  async startContainer(id: string, _signal?: AbortSignal, attach?: () => Promise<void>): Promise<void> {
+    await attach?.();
     return this.start(id);
   }
 

@@ -34,6 +34,7 @@ export async function execInContainer(
     (docker) =>
       docker.createExec(container, {
         Cmd: [...command],
+        User: options.user,
         Tty: tty,
         AttachStdin: stdin !== undefined,
         AttachStdout: true,
@@ -70,6 +71,7 @@ export async function attachToContainer(
     detachKeys,
   };
   const socket = await engine.call((docker) => docker.attachContainer(container, query));
+  options.onAttached?.();
   await copyBothWays(socket, { ...options, tty }, ({ width, height }) =>
     engine.call((docker) => docker.resizeContainer(container, { w: width, h: height })),
   );

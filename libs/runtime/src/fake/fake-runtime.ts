@@ -181,7 +181,7 @@ export class FakeRuntime implements ContainerRuntime {
     }
   }
 
-  async startContainer(id: string, signal?: AbortSignal): Promise<void> {
+  async startContainer(id: string, signal?: AbortSignal, attach?: () => Promise<void>): Promise<void> {
     this.check();
     const container = this.container(id);
     const { startDelayMs } = container.behaviour;
@@ -191,6 +191,7 @@ export class FakeRuntime implements ContainerRuntime {
     }
     container.start();
     this.emit('started', id, container.pod.uid);
+    await attach?.();
   }
 
   async stopContainer(id: string, timeoutSeconds: number, signal?: string): Promise<void> {
@@ -249,7 +250,12 @@ export class FakeRuntime implements ContainerRuntime {
 
   async attach(id: string, options: Omit<ExecOptions, 'command'>): Promise<void> {
     this.check();
-    const log: LogOptions = { follow: true, timestamps: false, tailLines: 0 };
+    const log: LogOptions = {
+      follow: true,
+      timestamps: false,
+      ...(options.onAttached === undefined && { tailLines: 0 }),
+    };
+    options.onAttached?.();
     await this.running(id).log.copyTo(log, options.stdout, options.signal);
   }
 

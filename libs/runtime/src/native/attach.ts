@@ -7,12 +7,13 @@ import { type Supervisor } from './oci-runtime/supervisor';
 /**
  * Connects to the supervisor's attach socket, whose type SOCK_SEQPACKET Node does not support. Copies standard input to the
  * socket, and each packet from it to standard output, preceded by its length in four bytes. With `detach` it exits 200 ms after the
- * end of its input, so that the supervisor has time to read the last packets.
+ * end of its input, so that the supervisor has time to read the last packets. An empty first packet says that it is connected.
  */
 const bridge = `
 use strict; use Socket;
 socket(my $s, PF_UNIX, SOCK_SEQPACKET, 0) or die "socket: $!";
 connect($s, pack_sockaddr_un("attach")) or die "connect: $!";
+syswrite(STDOUT, pack("N", 0));
 my $reader = $$;
 my $writer = fork() // die "fork: $!";
 if ($writer == 0) {
@@ -44,7 +45,7 @@ interface Target {
 /** Connects streams and terminal size to a container's main process until it ends or `signal` aborts. */
 export async function attachToContainer(
   { supervisor, bundle, id, closesInput }: Target,
-  { stdin, stdout, stderr, resize, signal }: Omit<ExecOptions, 'command'>,
+  { stdin, stdout, stderr, resize, signal, onAttached }: Omit<ExecOptions, 'command'>,
 ): Promise<void> {
   signal?.throwIfAborted();
   const child = spawn('perl', ['-e', bridge, ...(closesInput ? [] : ['detach'])], {
@@ -70,6 +71,10 @@ export async function attachToContainer(
   if (sizes !== undefined) void followSizes(sizes, (size) => supervisor.resize(id, size));
   try {
     for await (const packet of packetsOf(child.stdout)) {
+      if (packet.length === 0) {
+        onAttached?.();
+        continue;
+      }
       const output = packet[0] === stderrStream && stderr !== undefined ? stderr : stdout;
       if (output.destroyed) break;
       if (!output.write(packet.subarray(1))) await once(output, 'drain', signal === undefined ? {} : { signal });

@@ -11,6 +11,7 @@ import { devicesOf } from './devices';
 import { mountRoot, unmount } from './mounts';
 import { type Supervisor } from './oci-runtime/supervisor';
 import { capabilitiesOf } from './oci/capabilities';
+import { type ResolvedUser, resolveUser } from './oci/image-user';
 import { containerSpec } from './oci/oci-spec';
 import { type OciSpec } from './oci/spec-types';
 import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
@@ -79,13 +80,13 @@ export class Containers {
    * Succeeds if the container runs already. If it cannot be started, its state becomes `exited` with the reason, and this
    * rejects.
    */
-  async start(record: ContainerRecord): Promise<void> {
+  async start(record: ContainerRecord, attach?: () => Promise<void>): Promise<void> {
     const { state } = await this.status(record);
     if (state === 'running') return;
     if (state === 'exited') throw new RuntimeError('start-failed', `container ${record.id} has already ended`);
     const { records, clock, runtime, layout, syscalls } = this.dependencies;
     try {
-      await this.launch(record);
+      await this.launch(record, attach);
     } catch (error) {
       if (!(error instanceof RuntimeError) || error.code === 'unavailable') throw error;
       const { message } = error;
@@ -130,7 +131,13 @@ export class Containers {
     return containerStatusOf(this.dependencies.layout, record);
   }
 
-  private async launch(record: ContainerRecord): Promise<void> {
+  /** Resolves `user[:group]` in the container's image. */
+  async findUser({ layers, config }: ContainerRecord, user: string): Promise<ResolvedUser> {
+    const [passwd, group] = await Promise.all([userFile(layers, 'passwd'), userFile(layers, 'group')]);
+    return resolveUser(user, { passwd, group }, config.security.supplementalGroups);
+  }
+
+  private async launch(record: ContainerRecord, attach?: () => Promise<void>): Promise<void> {
     const { layout, runtime, syscalls, supervisor, records, clock, host } = this.dependencies;
     const { id, config } = record;
     // Undo an interrupted start.
@@ -143,6 +150,7 @@ export class Containers {
     const refs = await Promise.all([processRef(created.pid), processRef(created.supervisor)]);
     // Recorded before the start, so that the start time of a short-lived container is not after its end.
     await records.putContainer({ ...record, startedAt: Math.floor(clock.now()), ...named(...refs) });
+    await attach?.();
     try {
       await runtime.start(id);
     } catch (error) {

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { type Clock, delay } from '#machinery';
 import { ignoreCodes, readOptional, tryProgram } from '#process/host';
 import { type ExecOptions } from '../container-runtime';
+import { type ResolvedUser } from './oci/image-user';
 import { killTree } from '../process-tree';
 import { type OciProcess } from './oci/spec-types';
 import { type OciRuntime, readSpec } from './oci-runtime/oci-runtime';
@@ -33,13 +34,17 @@ const withOomScore = 'echo "$0" 2>/dev/null >/proc/self/oom_score_adj; exec "$@"
  * Runs a command in a container and resolves with its exit code: 127 if the command does not exist, 126 if it cannot be executed.
  * If `signal` aborts, kills the command and rejects with the signal's reason.
  */
-export async function execInContainer({ runtime, bundle, id, clock }: Target, options: ExecOptions): Promise<number> {
+export async function execInContainer(
+  { runtime, bundle, id, clock }: Target,
+  options: ExecOptions,
+  user?: ResolvedUser,
+): Promise<number> {
   const { signal, tty } = options;
   signal?.throwIfAborted();
   const name = path.join(bundle, `exec-${randomUUID()}`);
   const [processFile, pidFile] = [`${name}.json`, `${name}.pid`];
   const spec = await readSpec(bundle);
-  const { process: main } = spec;
+  const main = user === undefined ? spec.process : withUser(spec.process, user);
   const env = tty ? ['TERM=xterm', ...main.env] : main.env;
   const command: OciProcess = { ...main, env, args: options.command, terminal: tty };
   await runtime.writeProcess(processFile, command, spec);
@@ -164,4 +169,8 @@ async function unlessGone<T>(value: Promise<T>): Promise<T | undefined> {
 async function readPid(file: string): Promise<number | undefined> {
   const pid = Number(await readOptional(file));
   return pid > 1 ? pid : undefined;
+}
+
+function withUser(main: OciProcess, { home, ...user }: ResolvedUser): OciProcess {
+  return { ...main, user, env: [...main.env.filter((entry) => !entry.startsWith('HOME=')), `HOME=${home}`] };
 }

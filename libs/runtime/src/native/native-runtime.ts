@@ -170,13 +170,13 @@ export class NativeRuntime implements ContainerRuntime {
     return id;
   }
 
-  async startContainer(id: string, signal?: AbortSignal): Promise<void> {
+  async startContainer(id: string, signal?: AbortSignal, attach?: () => Promise<void>): Promise<void> {
     const { containers } = await this.services();
     const record = await this.startSlots.run(async () => {
       signal?.throwIfAborted();
       const found = await this.container(id);
       this.running.add(id);
-      await containers.start(found);
+      await containers.start(found, attach);
       return found;
     });
     this.hub.emit('started', id, record.sandbox.pod.uid);
@@ -230,10 +230,12 @@ export class NativeRuntime implements ContainerRuntime {
   }
 
   async exec(id: string, options: ExecOptions): Promise<number> {
-    const { runtime } = await this.services();
+    const { runtime, containers } = await this.services();
     await this.runningContainer(id);
+    const user =
+      options.user === undefined ? undefined : await containers.findUser(await this.container(id), options.user);
     const { clock } = this.options;
-    return execInContainer({ runtime, bundle: this.layout.container(id), id, clock }, options);
+    return execInContainer({ runtime, bundle: this.layout.container(id), id, clock }, options, user);
   }
 
   async attach(id: string, options: Omit<ExecOptions, 'command'>): Promise<void> {

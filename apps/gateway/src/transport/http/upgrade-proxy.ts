@@ -83,7 +83,7 @@ export class UpgradeProxy {
       // WebSocket handshakes always use GET, but these requests create a process or a connection (KEP-4006).
       if (info.verb === 'get') this.api.authorize({ ...attributes, verb: 'create' });
       const { query } = await admitConnection(this.admission, request, info, resource);
-      return this.pods.connect(upgrade, info, info.subresource, query);
+      return this.pods.connect(upgrade, info, info.subresource, query, request.user.groups);
     }
     if (!isWebSocket(upgrade.incoming) || (info.subresource !== 'log' && info.verb !== 'watch'))
       throw genericServerResponse(404);

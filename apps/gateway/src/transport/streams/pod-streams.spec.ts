@@ -82,7 +82,7 @@ describe("streams for clients with other protocols than the agents'", () => {
       const { pathname, searchParams } = new URL(incoming.url ?? '', 'http://x');
       const info = resolveRequestInfo('GET', pathname, searchParams);
       if (!isStreamed(info.subresource)) throw new Error('not a stream');
-      streams.connect({ incoming, client, head }, info, info.subresource, searchParams).catch((error: unknown) => {
+      streams.connect({ incoming, client, head }, info, info.subresource, searchParams, []).catch((error: unknown) => {
         const { code, body } = statusOf(error);
         client.end(refusal(code, body as object));
       });

@@ -3,6 +3,7 @@ import { type IncomingMessage } from 'node:http';
 import { type Duplex, pipeline } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import { createWebSocketStream, type WebSocket } from 'ws';
+import { execUserPrefix } from '#pods';
 import { type Logger } from '#telemetry';
 import { targetContainer, targetPod } from '../../api/subresources/pod-target';
 import { isTrue, type RequestInfo } from '../../core/request/request-info';
@@ -47,13 +48,14 @@ export class PodStreams {
     info: RequestInfo,
     subresource: StreamedSubresource,
     query: URLSearchParams,
+    groups: readonly string[],
   ): Promise<void> {
     // Checked before the protocol, so that clients that retry with an older protocol show the original error.
     const pod = await targetPod(this.table, this.reader, info);
     const isCommand = subresource !== 'portforward';
     const container = isCommand ? `/${targetContainer(pod, query.get('container') ?? '')}` : '';
     const agent = this.nodes.agentOf(pod);
-    const path = `/${agentPaths[subresource]}/${info.namespace}/${info.name}${container}${isCommand ? `?${agentQuery(query, subresource)}` : ''}`;
+    const path = `/${agentPaths[subresource]}/${info.namespace}/${info.name}${container}${isCommand ? `?${agentQuery(query, subresource, groups)}` : ''}`;
     const { transport, protocol } = negotiate(upgrade.incoming, subresource);
     if (transport === 'websocket') {
       const spoken = isCommand ? /^v[45][.]channel/ : /^SPDY/;
@@ -130,10 +132,12 @@ export class PodStreams {
 }
 
 /** The query for the agent. Clients may write booleans in several ways, a kubelet accepts only `1`. */
-function agentQuery(query: URLSearchParams, subresource: StreamedSubresource): string {
+function agentQuery(query: URLSearchParams, subresource: StreamedSubresource, groups: readonly string[]): string {
   const asked = new URLSearchParams();
   if (subresource === 'exec') for (const word of query.getAll('command')) asked.append('command', word);
   for (const [name, atKubelet] of Object.entries(switches)) if (isTrue(query.get(name))) asked.set(atKubelet, '1');
+  if (asked.get('command')?.startsWith(execUserPrefix) && groups.includes('system:masters'))
+    asked.set('administrator', '1');
   return asked.toString();
 }
 

@@ -79,17 +79,18 @@ sub flush {
   }
 }
 
+sub has_output { return scalar grep { @{ $_->{queue} } } values %{ $_[0]{clients} } }
 sub has_input { return $_[0]{input} ne '' }
 sub input { return $_[0]{input} }
 sub taken { substr $_[0]{input}, 0, $_[1], '' }
 sub is_input_over { return $_[0]{isOver} && $_[0]{input} eq '' }
 
-# Sends the remaining output, for at most a second.
+# Sends the remaining output, for at most that many seconds.
 sub finish {
-  my ($self) = @_;
-  for (1 .. 100) {
+  my ($self, $seconds) = @_;
+  for (1 .. 100 * $seconds) {
     $self->flush($_) for values %{ $self->{clients} };
-    last unless grep { @{ $_->{queue} } } values %{ $self->{clients} };
+    last unless $self->has_output;
     select undef, undef, undef, 0.01;
   }
   $self->{clients} = {};

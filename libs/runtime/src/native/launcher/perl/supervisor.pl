@@ -74,11 +74,13 @@ my %streams = (
   defined $errors ? (fileno($errors) => [$errors, 'stderr', STDERR_PACKET]) : (),
 );
 my $commands = '';
+# A container with `stdinOnce` runs for one client, so it waits for that client instead of disconnecting it.
+my $waitsForClient = $given{stdin} && !$given{'leave-stdin-open'};
 while ($isRunning) {
   my ($readable, $writable) = ('', '');
   vec($readable, $process, 1) = 1;
   vec($readable, fileno $control, 1) = 1;
-  vec($readable, $_, 1) = 1 for keys %streams;
+  if (!$waitsForClient || !$attach->has_output) { vec($readable, $_, 1) = 1 for keys %streams }
   $attach->wanted(\$readable, \$writable, defined $input);
   vec($writable, fileno $input, 1) = 1 if defined $input && $attach->has_input;
   my $found = select $readable, $writable, undef, undef;
@@ -97,7 +99,7 @@ my $status = $?;
 my $code = ($status & 127) ? 128 + ($status & 127) : $status >> 8;
 # Read what the container wrote before its end. Do not wait for the end of the pipes, which other processes may hold open.
 for my $descriptor (keys %streams) { 1 while read_stream($descriptor) }
-$attach->finish;
+$attach->finish($waitsForClient ? 60 : 1);
 $log->close;
 if (defined $memory && has_killed($memory)) { Files::replace('oom', '') }
 # Written last and atomically: once the exit file exists, it and the log are complete.
