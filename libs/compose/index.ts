@@ -1,8 +1,10 @@
 /** Reads Compose files as Docker does, and converts them to Kubernetes objects. See README.md. */
-export { type Build } from './src/convert/build';
+export { type Build, buildOf } from './src/convert/build';
 export { anonymousClaimName, claimNameOf } from './src/convert/claims';
-export { type Manifest, type Target } from './src/convert/context';
+export { imageOf } from './src/convert/container';
+export { type Manifest, ServiceContext, type Target } from './src/convert/context';
 export { convertProject, formatManifests, manifestsOf, objectId, type Plan } from './src/convert/convert-project';
+export { findUnreadableFiles } from './src/convert/file-objects';
 export { type ServicePlan } from './src/convert/service-plan';
 export {
   digestOf,
@@ -10,14 +12,18 @@ export {
   membersAnnotation,
   type PodMember,
   objectName,
+  oneOffLabel,
   projectLabel,
   roleLabel,
   serviceLabel,
   unhealthyAfterAnnotation,
   volumeAnnotation,
 } from './src/labels';
+export { exportProject } from './src/load/export-project';
+export { type Service, type WatchRule } from './src/load/keys';
 export { loadProject } from './src/load/load-project';
 export { locateFiles, projectNameOf, type ProjectOptions } from './src/load/locate';
+export { overrideService } from './src/load/service-flags';
 export { suggestion } from './src/load/shapes';
-export { ComposeError, type Position, type Warn } from './src/problems';
-export { dependenciesOf, isReplicated, networksOf, type Project } from './src/project';
+export { ComposeError, type Position, positionOf, throwAll, type Warn } from './src/problems';
+export { dependenciesOf, isReplicated, networkOwnerOf, networksOf, type Project } from './src/project';

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { loadProject } from '#compose';
+import { exportProject, loadProject } from '#compose';
 import { describeWith } from '../tools/requirements';
 import { comparable, referenceConfig } from './reference';
 
@@ -19,5 +19,8 @@ describeWith(['composeReference'], 'the loader', () => {
     const project = loadProject({ cwd, env, files, envFiles, profiles, warn: () => undefined });
     const [ours, theirs] = comparable(project, referenceConfig(cwd, args, env));
     expect(ours).toEqual(theirs);
+    // What `config` prints means the same to Docker as the files do.
+    const reread = referenceConfig(cwd, ['--file=-', '--profile=*'], env, JSON.stringify(exportProject(project)));
+    expect(comparable(project, reread)[1]).toEqual(theirs);
   });
 });

@@ -4,8 +4,18 @@ import { durationMs, isObject } from '#machinery';
 import { composeReference } from '../tools/requirements';
 
 /** Prints the project as Docker Compose reads it. Needs no engine. */
-export function referenceConfig(cwd: string, args: readonly string[], env: Record<string, string>): unknown {
-  const output = execFileSync(composeReference(), [...args, 'config', '--format', 'json'], { cwd, env, stdio: 'pipe' });
+export function referenceConfig(
+  cwd: string,
+  args: readonly string[],
+  env: Record<string, string>,
+  input?: string,
+): unknown {
+  const output = execFileSync(composeReference(), [...args, 'config', '--format', 'json'], {
+    cwd,
+    env,
+    input,
+    stdio: 'pipe',
+  });
   // The output is a Compose file again, so its dollar signs are doubled.
   return JSON.parse(output.toString().replaceAll('$$', () => '$'));
 }

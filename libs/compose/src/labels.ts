@@ -3,8 +3,10 @@ import { isValidLabelValue } from '#machinery';
 
 export const projectLabel = 'compose.nestor.dev/project';
 export const serviceLabel = 'compose.nestor.dev/service';
-/** On pods that are no replicas of their service: `port-forwarder` or `volume-copy`. */
+/** On pods that are no replicas of their service: `port-forwarder`, `volume-copy` or `one-off`. */
 export const roleLabel = 'compose.nestor.dev/role';
+/** On a pod of `run`: its service, as in `serviceLabel`. */
+export const oneOffLabel = 'compose.nestor.dev/one-off-of';
 /** On a pod: the milliseconds after its start by which Docker would call it unhealthy. */
 export const unhealthyAfterAnnotation = 'compose.nestor.dev/unhealthy-after';
 /** On a pod that several services share: a `PodMember` for each, as JSON. */

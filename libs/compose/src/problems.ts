@@ -14,8 +14,26 @@ export class ComposeError extends Error {
   constructor(
     readonly position: Position | undefined,
     message: string,
+    /** Further mistakes that were found at the same time. */
+    readonly others: readonly ComposeError[] = [],
   ) {
     super(message);
+  }
+}
+
+/** Reports several mistakes at once. Returns if there are none. */
+export function throwAll([first, ...others]: readonly ComposeError[]): void {
+  if (first !== undefined) throw new ComposeError(first.position, first.message, others);
+}
+
+/** Runs `work`, and adds its `ComposeError` to the list. */
+export function collectError<T>(errors: ComposeError[], work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (!(error instanceof ComposeError)) throw error;
+    errors.push(error);
+    return undefined;
   }
 }
 

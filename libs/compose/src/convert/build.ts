@@ -22,7 +22,7 @@ export function buildOf(context: ServiceContext): Build | undefined {
   const { build, platform, pull_policy: policy } = context.service;
   if (build === undefined) return undefined;
   const image = imageOf(context);
-  if (context.target.local === undefined)
+  if (!context.target.isManaged)
     context.warn('build', `nothing is built for this cluster; push ${image} to a registry that it can pull from`);
   const directory = build.context ?? context.project.directory;
   const file = build.dockerfile && (isRemote(directory) ? build.dockerfile : resolve(directory, build.dockerfile));

@@ -2,7 +2,15 @@ import { type PersistentVolumeClaim, type Pod, type PodSpec } from '#api';
 import { digestOf, labelValue, objectName, projectLabel, roleLabel, volumeAnnotation } from '../labels';
 import { type Mount } from '../load/keys';
 import { networkOwnerOf, type Project } from '../project';
-import { type Manifest, resourceMetadata, type ServiceContext, simulatedEndOf, type Target } from './context';
+import {
+  byteQuantity,
+  isProduction,
+  type Manifest,
+  resourceMetadata,
+  type ServiceContext,
+  simulatedEndOf,
+  type Target,
+} from './context';
 
 /** Most storage classes need a size. `local-path` does not enforce it. */
 const CLAIM_SIZE = '10Gi';
@@ -35,11 +43,16 @@ export function claimOf(owner: ServiceContext, { source, target }: Mount): Manif
   const anonymous = `${owner.name}:${target}`;
   const name = source ? claimNameOf(owner.project, source, owner.target.claims) : anonymousClaimName(anonymous);
   const metadata = resourceMetadata(owner.parent, name, volume ?? {});
+  const { class: storageClassName, size } = (isProduction(owner.target) && volume?.['x-nestor']) || {};
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata: { ...metadata, annotations: { ...metadata.annotations, [volumeAnnotation]: volume?.name ?? anonymous } },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: CLAIM_SIZE } } },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName,
+      resources: { requests: { storage: size ? byteQuantity(size) : CLAIM_SIZE } },
+    },
   };
 }
 

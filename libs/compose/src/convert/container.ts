@@ -5,7 +5,7 @@ import { probesOf } from './health';
 import { containerSecurityOf, userIdsOf } from './security';
 
 /** The image of a service. Without `image`, it has the name that Docker gives the build. */
-export function imageOf({ project, name, service }: ServiceContext): string {
+export function imageOf({ project, name, service }: Pick<ServiceContext, 'project' | 'name' | 'service'>): string {
   return service.image || `${project.name}-${name}`.toLowerCase();
 }
 

@@ -19,12 +19,19 @@ export interface Target {
   readonly imageVolumes?: ReadonlyMap<string, readonly string[]>;
   /** By service: the `Healthcheck` in the configuration of its image. Undefined until the images have been read. */
   readonly imageHealthChecks?: ReadonlyMap<string, object | undefined>;
+  /** Whether this machine is one of the cluster's servers. */
+  readonly isServer?: boolean;
   /** Only for a Nestor cluster on this machine. */
   readonly local?: {
     readonly podCidrs: readonly string[];
     /** An address of this machine that pods can reach. */
     readonly hostAddress?: string;
   };
+}
+
+/** Whether the keys under `x-nestor` apply: on all clusters except the cluster of `nestor up`. */
+export function isProduction({ local, isServer }: Target): boolean {
+  return local === undefined || isServer === true;
 }
 
 export interface ProjectContext {

@@ -5,6 +5,7 @@ import { labelValue, projectLabel } from '../labels';
 import { ComposeError, positionOf } from '../problems';
 import { claimNameOf } from './claims';
 import { type Manifest, type ProjectContext, ServiceContext } from './context';
+import { withDomainDefaults } from './domain';
 import { fileObjectName } from './file-objects';
 import { planServices } from './group-services';
 import { attachedNetworksOf, networkPolicyNames, networkPolicyOf } from './networks';
@@ -36,7 +37,8 @@ export function objectId({ kind, metadata }: { kind?: string; metadata?: { name?
 }
 
 /** Converts the selected services. Reads the files of configs, secrets and copied bind mounts. @throws ComposeError */
-export function convertProject(context: ProjectContext): Plan {
+export function convertProject(given: ProjectContext): Plan {
+  const context = withDomainDefaults(given);
   const { project, target } = context;
   const contexts = project.selected.map((name) => new ServiceContext(context, name));
   const services = planServices(contexts).map((plan) => ({ ...plan, workload: withoutEmpty(plan.workload) }));

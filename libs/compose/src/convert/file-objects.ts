@@ -5,7 +5,7 @@ import { type ConfigMap, type Secret } from '#api';
 import { objectName } from '../labels';
 import { readBytes } from '../load/files';
 import { type FileReference, type Mount } from '../load/keys';
-import { ComposeError, positionOf } from '../problems';
+import { collectError, ComposeError, positionOf } from '../problems';
 import { type Project } from '../project';
 import { type Manifest, resourceMetadata, type ServiceContext } from './context';
 import { type PodMounts } from './pod-mounts';
@@ -49,6 +49,15 @@ function mountFile(context: ServiceContext, pod: PodMounts, kind: FileKind, refe
   const metadata = resourceMetadata(context.parent, name, source);
   const content = contentOf(project, kind, key);
   pod.objects.push(kind === 'configs' ? configMapOf(metadata, [[contentKey, content]]) : secretOf(metadata, content));
+}
+
+/** An error for each config and secret of the selected services that cannot be read. */
+export function findUnreadableFiles(project: Project): ComposeError[] {
+  const errors: ComposeError[] = [];
+  for (const kind of ['configs', 'secrets'] as const)
+    for (const { source } of project.selected.flatMap((name) => project.services[name]?.[kind] ?? []))
+      if (project[kind][source]?.external === false) collectError(errors, () => contentOf(project, kind, source));
+  return errors;
 }
 
 /** The content of a config or secret that is not external. @throws ComposeError */

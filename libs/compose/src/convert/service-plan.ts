@@ -6,6 +6,7 @@ import { type Build, buildOf } from './build';
 import { volumeCopyPodOf, volumeGroupOf } from './claims';
 import { containerOf, initContainersOf } from './container';
 import { type Manifest, ServiceContext, simulatedEndOf, splitLabels, wholeSeconds } from './context';
+import { domainObjectsOf, drainSecondsOf, withHandover } from './domain';
 import { lacksHealthCheck, unhealthyAfterMs, withImageHealthCheck } from './health';
 import { nameServicesOf, podNamesOf } from './names';
 import { confinementOf, networkLabelsOf } from './networks';
@@ -43,12 +44,17 @@ export function planService(context: ServiceContext): ServicePlan {
   const { pod, imageContents } = storageOf(context);
   const publication = publicationOf(context);
   const together = volumeGroupLabelOf(context, pod);
-  const container = { ...containerOf(context), ports: publication.containerPorts, volumeMounts: pod.mounts };
+  const container = {
+    ...withHandover(context, containerOf(context)),
+    ports: publication.containerPorts,
+    volumeMounts: pod.mounts,
+  };
   const spec: PodSpec = {
     // Docker gives a container neither a token nor variables like REDIS_PORT=tcp://….
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    terminationGracePeriodSeconds: wholeSeconds(context.service.stop_grace_period ?? STOP_GRACE_MS),
+    terminationGracePeriodSeconds:
+      wholeSeconds(context.service.stop_grace_period ?? STOP_GRACE_MS) + drainSecondsOf(context),
     hostNetwork: context.service.network_mode === 'host' || undefined,
     ...podNamesOf(context),
     ...podSecurityOf(context),
@@ -61,7 +67,13 @@ export function planService(context: ServiceContext): ServicePlan {
   return {
     name: context.name,
     workload: workloadOf(context, { metadata: podMetadataOf(context, pod, together), spec }),
-    objects: [...pod.objects, ...nameServicesOf(context), ...confinementOf(context), ...publication.objects],
+    objects: [
+      ...pod.objects,
+      ...nameServicesOf(context),
+      ...confinementOf(context),
+      ...publication.objects,
+      ...domainObjectsOf(context),
+    ],
     dependencies: selectedDependenciesOf(context),
     container,
     restart: nodeRestartPolicyOf(context),

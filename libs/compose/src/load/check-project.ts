@@ -6,7 +6,7 @@ import { type Shape, suggestion } from './shapes';
 const MAX_DEPENDENCY_CHAIN = 100;
 
 /** Checks what the selected services refer to, and keys that exclude each other. @throws ComposeError */
-export function checkProject(project: Project): void {
+export function checkProject(project: Project, missing: ComposeError[]): void {
   for (const kind of ['services', 'networks', 'volumes', 'configs', 'secrets'] as const) {
     const invalid = Object.keys(project[kind]).find((key) => !/^[\w.-]+$/.test(key));
     if (invalid === undefined) continue;
@@ -15,18 +15,18 @@ export function checkProject(project: Project): void {
   }
   for (const name of project.selected) {
     const service = project.services[name] ?? {};
-    checkReferences(project, name, service);
+    checkReferences(project, name, service, missing);
     for (const [key, problem] of contradictionsOf(service))
       throw new ComposeError(positionOf(service, key), `services.${name}: ${problem}`);
   }
 }
 
-function checkReferences(project: Project, name: string, service: Service): void {
+function checkReferences(project: Project, name: string, service: Service, missing: ComposeError[]): void {
   const check = (kind: 'networks' | 'volumes' | 'configs' | 'secrets', key: string, position?: Position): void => {
     const known = Object.keys(project[kind]);
     if (known.includes(key)) return;
     const hint = suggestion(key, known) || `; add it under the top-level key "${kind}"`;
-    throw new ComposeError(position, `services.${name}.${kind}: ${key} is not defined${hint}`);
+    missing.push(new ComposeError(position, `services.${name}.${kind}: ${key} is not defined${hint}`));
   };
   for (const key of networksOf(service)) check('networks', key, positionOf(service.networks, key));
   for (const mount of service.volumes ?? [])

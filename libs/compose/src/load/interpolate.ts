@@ -6,6 +6,8 @@ export type Lookup = (name: string) => string | undefined;
 export interface Interpolation {
   readonly lookup: Lookup;
   readonly warn: Warn;
+  /** Collects the required variables that have no value. Without it, the first one throws. */
+  readonly missing?: ComposeError[];
 }
 
 const MAX_NESTING = 100;
@@ -62,8 +64,12 @@ function evaluate(expression: string, position: Position, context: Interpolation
   if (isSet) return value;
   const text = interpolate(operand, position, context, depth + 1);
   if (operator === '-') return text;
-  throw new ComposeError(
+  const error = new ComposeError(
     position,
     `the required variable ${name} has no value: ${text || 'set it, or add it to .env'}`,
   );
+  if (context.missing === undefined) throw error;
+  context.missing.push(error);
+  // Most keys accept this value, so that reading goes on to the other variables.
+  return '1';
 }

@@ -46,7 +46,8 @@ function resultOf(file: object): string {
   });
 }
 
-const leaves = leavesOf(fileShape, []);
+// `develop` is for `watch`, and `x-nestor` is for servers. Both have their own tests.
+const leaves = leavesOf(fileShape, []).filter(({ path }) => !path.includes('develop') && !path.includes('x-nestor'));
 const complete = resultOf(example);
 
 it('converts the example', () => expect(complete).toContain('"kind":"Deployment"'));

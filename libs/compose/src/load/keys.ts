@@ -188,6 +188,23 @@ const attachment = mapping({
 
 const envFile = mapping({ path: localPath, required: boolean, format: oneOf('raw') }, ['path']);
 
+const watchRule = mapping(
+  {
+    path: localPath,
+    action: oneOf('sync', 'restart', 'rebuild', 'sync+restart', 'sync+exec'),
+    target: text,
+    ignore: oneOrMoreNames,
+    include: oneOrMoreNames,
+    initial_sync: boolean,
+    exec: mapping({ command, user: text, working_dir: text, environment: assignments, privileged: likeContainer }, [
+      'command',
+    ]),
+  },
+  ['path', 'action'],
+);
+
+const domain = matching('a domain in lower case, such as shop.example.com', /^[a-z0-9-]+(\.[a-z0-9-]+)+$/);
+
 export const serviceShape = mapping({
   // What runs
   image: text,
@@ -209,7 +226,7 @@ export const serviceShape = mapping({
   extends: orShort(mapping({ service: text, file: localPath }, ['service']), only('service', text)),
   profiles: names,
   attach: warning('up shows no logs; use nestor compose logs'),
-  develop: warning('Nestor does not watch files; use a bind mount, or up --build'),
+  develop: mapping({ watch: list(watchRule) }),
   logging: warning("the node keeps the container's log"),
   runtime: warning("the container runs with the node's default runtime"),
   provider: error('Nestor runs no provider plugins'),
@@ -252,6 +269,7 @@ export const serviceShape = mapping({
   stop_signal: warning("the container gets its image's stop signal"),
 
   // Network
+  'x-nestor': mapping({ domain, port: count }),
   container_name: text,
   hostname: text,
   links: names,
@@ -333,7 +351,12 @@ const network = mapping({
   enable_ipv6: podNetwork,
   ipam: podNetwork,
 });
-const volume = mapping({ ...resource, driver: text, driver_opts: dictionary(text) });
+const volume = mapping({
+  ...resource,
+  driver: text,
+  driver_opts: dictionary(text),
+  'x-nestor': mapping({ class: text, size: bytes }),
+});
 const fileSource = { ...resource, file: localPath, environment: text, template_driver: noDrivers };
 const config = mapping({ ...fileSource, content: text });
 const secret = mapping({ ...fileSource, driver: noDrivers, driver_opts: noDrivers });
@@ -357,6 +380,7 @@ export const fileShape = mapping({
 export type ComposeFile = ValueOf<typeof fileShape>;
 export type Service = ValueOf<typeof serviceShape>;
 export type Dependency = ValueOf<typeof dependency>;
+export type WatchRule = ValueOf<typeof watchRule>;
 export type Port = ValueOf<typeof port>;
 export type Mount = ValueOf<typeof mount>;
 export type FileReference = ValueOf<typeof fileReferences>[number];

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { ComposeError, positionOf } from '../problems';
+import { collectError, ComposeError, positionOf, throwAll } from '../problems';
 import { type Named, type Project } from '../project';
 import { checkProject, reportLimitations, selectServices } from './check-project';
 import { parseDotenv, parseRawEnv } from './dotenv';
@@ -10,26 +10,49 @@ import { locateProject, type ProjectOptions } from './locate';
 import { mergeDocuments } from './merge-files';
 import { type Dictionary } from './shapes';
 
+interface LoadOptions {
+  /** False for commands that start nothing, so that they work without the `env_file` of a service. */
+  readonly readsEnvFiles?: boolean;
+  /** Finds more that the command needs. The error names it together with missing variables, env files and definitions. */
+  readonly findMissing?: (project: Project) => ComposeError[];
+}
+
 /**
  * Reads a project as `docker compose` does. Warns about the keys of the selected services that have no effect.
  * @param named the services to run, with those that they depend on; default: all of the active profiles
- * @param readsEnvFiles false for commands that start nothing, so that they work without the `env_file` of a service
  * @throws ComposeError
  */
 export function loadProject(
   options: ProjectOptions,
   named: readonly string[] = [],
-  { readsEnvFiles = true } = {},
+  { readsEnvFiles = true, findMissing }: LoadOptions = {},
+): Project {
+  const missing: ComposeError[] = [];
+  try {
+    const project = readProject(options, named, readsEnvFiles, missing);
+    missing.push(...(findMissing?.(project) ?? []));
+    return project;
+  } finally {
+    // Any other error may only be a result of what is missing.
+    throwAll(missing);
+  }
+}
+
+function readProject(
+  options: ProjectOptions,
+  named: readonly string[],
+  readsEnvFiles: boolean,
+  missing: ComposeError[],
 ): Project {
   const { warn } = options;
   const { name, directory, files, documents, lookup } = locateProject(options);
-  const file = mergeDocuments(documents, { lookup, warn, directory, including: [] });
+  const file = mergeDocuments(documents, { lookup, warn, missing, directory, including: [] });
   const all = file.services ?? {};
   if (Object.keys(all).length === 0) throw new ComposeError(documents[0]?.position, 'the project has no services');
   const listedProfiles = (lookup('COMPOSE_PROFILES') ?? '').split(',').map((profile) => profile.trim());
   const selected = selectServices(all, named, options.profiles?.length ? options.profiles : listedProfiles, warn);
   const resolved = Object.fromEntries(
-    (readsEnvFiles ? selected : []).map((key) => [key, withVariables(all[key] ?? {}, { lookup, warn })]),
+    (readsEnvFiles ? selected : []).map((key) => [key, withVariables(all[key] ?? {}, { lookup, warn, missing })]),
   );
   const project = {
     name,
@@ -43,7 +66,7 @@ export function loadProject(
     configs: withNames(file.configs, name),
     secrets: withNames(file.secrets, name),
   };
-  checkProject(project);
+  checkProject(project, missing);
   reportLimitations({ ...file, services: resolved }, warn);
   return project;
 }
@@ -62,7 +85,7 @@ function withNames<T extends Pick<Network, 'name' | 'external'>>(
 }
 
 /** Moves the variables of `env_file` into `environment`, and the labels of `label_file` into `labels`. */
-function withVariables(service: Service, { lookup, warn }: Interpolation): Service {
+function withVariables(service: Service, { lookup, warn, missing }: Required<Interpolation>): Service {
   const { env_file: envFiles = [], label_file: labelFiles = [], ...rest } = service;
   const environment = withInherited(service.environment, lookup);
   const variables = new Map<string, string>();
@@ -70,7 +93,8 @@ function withVariables(service: Service, { lookup, warn }: Interpolation): Servi
   for (const envFile of envFiles) {
     const { path, required, format } = envFile;
     if (required === false && !existsSync(path)) continue;
-    (format === 'raw' ? parseRawEnv : parseDotenv)(readText(path, positionOf(envFile)), path, variables, context);
+    const text = collectError(missing, () => readText(path, positionOf(envFile))) ?? '';
+    (format === 'raw' ? parseRawEnv : parseDotenv)(text, path, variables, context);
   }
   const labels = new Map<string, string>();
   for (const path of labelFiles)

@@ -103,7 +103,10 @@ export function oneOf<const T extends string>(...choices: T[]): Shape<T> {
 
 /** For the values of keys that have no effect. */
 const anything: Shape<unknown> = {
-  decode: (node, context) => (node.kind === 'scalar' ? text.decode(node, context) : {}),
+  decode(node, context) {
+    if (node.kind === 'scalar') return node.isNumber === true ? Number(node.text) : text.decode(node, context);
+    return (node.kind === 'list' ? list(anything) : dictionary(anything)).decode(node, context);
+  },
 };
 
 /** The project runs without this key, with a warning. */
