@@ -4,10 +4,15 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
+import { describeDailyCommands } from './daily-commands';
 import { describeShop, shopNeeds } from './shop';
 
 describeWith(shopNeeds, 'a Compose project without an engine', () => {
-  describeShop(new NestorCluster({ runtime: 'native' }), (shop) => {
+  const cluster = new NestorCluster({ runtime: 'native' });
+
+  describeShop(cluster, (shop) => {
+    describeDailyCommands(cluster);
+
     it('refuses a port on which another program listens', async () => {
       const server = createServer().listen(28_082);
       await once(server, 'listening');

@@ -36,7 +36,7 @@ describeWith(
     beforeAll(async () => {
       lab = await ServersLab.create(4);
       pebble = await Pebble.startInLab(lab);
-      pebble.setNames({ 'shop.example.com': addresses });
+      pebble.setNames({ 'shop.example.com': addresses, 'www.example.com': addresses });
       await lab.startDocker('host4');
       // The base image is made here, because there is no registry.
       await lab.sh(
@@ -103,6 +103,20 @@ describeWith(
       }
       await expect(onLaptop('nestor image rm shop --context prod')).rejects.toThrow('deployment/shop uses');
       await lab.waitUntilHealthy('host2');
+    });
+
+    it('builds a Compose project, serves its domain, and updates it without a failed request', async () => {
+      const release = (text: string) =>
+        onLaptop(`echo ${text} >index.html; nestor compose up --context prod --namespace default`);
+      const visits = addresses.map((address) => visit(address).replaceAll('shop.example', 'www.example'));
+      expect(await release('first')).toContain('https://www.example.com');
+      expect(await eventually(() => onLaptop(visits.join('\n')), 60_000)).toBe('first\n'.repeat(3));
+      const visitors = visits.map((curl) => lab.start('host4', `exec ${curl}'/?[1-99999]' --no-buffer --rate 10/s`));
+      await release('second');
+      for (const visitor of visitors) {
+        await visitor.stop();
+        expect(new Set(visitor.output.trim().split('\n'))).toEqual(new Set(['first', 'second']));
+      }
     });
   },
 );

@@ -1,16 +1,21 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type DataDirectory } from '#cluster';
 import { type Build, type ServicePlan, type Warn } from '#compose';
+import { hasReason } from '#machinery';
 import { UserError } from '#terminal';
-import { imageIdIn } from '../image/builder';
+import { build as runBuilder, type Builder, imageIdIn } from '../image/builder';
 import { runtimeOf } from '../image/cluster-images';
-import { builderFor, copyImage } from '../image/image';
+import { builderFor, checkedName, copyImage, uploadImage } from '../image/image';
 import { buildImage } from '../image/image-build';
+import { type Cluster } from './cluster';
+
+type Services = readonly Pick<ServicePlan, 'name' | 'build'>[];
 
 export interface BuildRequest {
-  readonly directory: DataDirectory;
+  /** `access` is needed only without `directory`. */
+  readonly cluster: Partial<Cluster>;
+  readonly namespace: string;
   /** `--build`: also images that exist. */
   readonly isForced: boolean;
   /** The IDs of the images that the project's services run now. */
@@ -19,24 +24,21 @@ export interface BuildRequest {
 }
 
 /** Builds the missing images, and brings them to the cluster. Resolves with the image ID of each service that has `build`. */
-export async function buildImages(
-  services: readonly Pick<ServicePlan, 'name' | 'build'>[],
-  request: BuildRequest,
-): Promise<Map<string, string>> {
-  const { directory, isForced, runningIds, warn } = request;
+export async function buildImages(services: Services, request: BuildRequest): Promise<Map<string, string>> {
+  const {
+    cluster: { directory },
+    isForced,
+    runningIds,
+    warn,
+  } = request;
+  if (directory === undefined) return buildAndUpload(services, request);
   const ids = new Map<string, string>();
   const target = { directory, runtime: await runtimeOf(directory) };
   if (target.runtime === 'fake') {
     warn(undefined, 'nothing is built, because the pods of this cluster are simulated');
     return ids;
   }
-  const builder = await builderFor(target, {}).catch((error: unknown) => {
-    if (isForced || !(error instanceof UserError)) throw error;
-    warn(
-      undefined,
-      'nothing is built, because neither Docker, Podman nor buildah works; nestor image load adds images',
-    );
-  });
+  const builder = await findOptionalBuilder(target, request);
   if (builder === undefined) return ids;
   const done = new Set<string>();
   for (const { name, build } of services) {
@@ -60,6 +62,51 @@ export async function buildImages(
     ids.set(name, (await imageIdIn(builder, image)) ?? '');
   }
   return ids;
+}
+
+/** Always builds, because an image that happens to be on this machine may be older than the files. */
+async function buildAndUpload(services: Services, request: BuildRequest): Promise<Map<string, string>> {
+  const {
+    cluster: { access },
+    namespace,
+    isForced,
+    warn,
+  } = request;
+  const ids = new Map<string, string>();
+  const builder = await findOptionalBuilder({}, request);
+  if (access === undefined || builder === undefined) return ids;
+  const remote = new (await import('../image/remote-images.js')).RemoteImages(access, namespace);
+  const builds = new Map(services.flatMap(({ build }) => (build ? [[checkedName(build.tags[0] ?? ''), build]] : [])));
+  try {
+    await remote.checkUpload([...builds.keys()]);
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    if (!hasReason(error.cause, 'NotFound') && (isForced || !hasReason(error.cause, 'Forbidden'))) throw error;
+    warn(undefined, `nothing is built, so push ${[...builds.keys()].join(', ')} to a registry: ${error.message}`);
+    return ids;
+  }
+  // All builds come first, so that a failed one leaves the cluster unchanged.
+  for (const build of builds.values()) {
+    const tags = build.tags.map((tag) => `--tag=${checkedName(tag)}`);
+    await withBuildFiles(build, (flags) => runBuilder(builder, [...tags, ...flags, '--', build.context]));
+  }
+  for (const [image, { tags }] of builds) await uploadImage(builder, image, tags.map(checkedName), remote);
+  for (const { name, build } of services)
+    if (build !== undefined) ids.set(name, (await imageIdIn(builder, build.tags[0] ?? '')) ?? '');
+  return ids;
+}
+
+function findOptionalBuilder(
+  target: Parameters<typeof builderFor>[0],
+  { isForced, warn }: BuildRequest,
+): Promise<Builder | void> {
+  return builderFor(target, {}).catch((error: unknown) => {
+    if (isForced || !(error instanceof UserError)) throw error;
+    warn(
+      undefined,
+      'nothing is built, because neither Docker, Podman nor buildah works; nestor image load adds images',
+    );
+  });
 }
 
 /** Calls `use` with the builder's flags, while an inline Dockerfile and the secrets are in a private directory. */

@@ -4,6 +4,7 @@ import { durationMs } from '#machinery';
 import { dataDir } from '../options/common-options';
 import { integer, seconds } from '../options/parsers';
 import { type ClusterOptions } from './cluster';
+import { addEquivalents } from './equivalents';
 
 const repeated = (value: string, earlier: string[] = []): string[] => [...earlier, value];
 
@@ -26,16 +27,15 @@ export function addComposeCommands(root: Command): void {
   addUpAndDown(onCluster);
   addLifecycleCommands(onCluster);
   addPsAndLogs(onCluster);
-  onCluster('exec')
+  addRun(onCluster('run'));
+  addFileCommands(onCluster);
+  addBuildAndPull(onCluster);
+  addQueries(onCluster, addProjectOptions(compose.command('config')));
+  addEquivalents(compose);
+  addProcessOptions(onCluster('exec'))
     .description('run a command in a service')
     .argument('<service>')
     .argument('<command...>')
-    .passThroughOptions()
-    .option('-T, --no-TTY', 'no terminal, even if this command runs in one')
-    .option('-i, --interactive', 'pass on standard input, which is the default')
-    .option('-t, --tty', 'a terminal if this command runs in one, which is the default')
-    .option('-e, --env <name=value>', 'a variable; may be repeated', repeated)
-    .option('-w, --workdir <directory>', 'the directory to run in')
     .option('--index <number>', 'the replica', integer(1, 100_000), 1)
     .action(async (service: string, words: string[], _, command: Command) =>
       (await import('./exec.js')).exec(service, words, optionsOf(command)),
@@ -57,7 +57,10 @@ function addProjectOptions(command: Command): Command {
       'a Compose file; may be repeated',
       repeated,
     )
-    .option('-p, --project-name <name>', "default: the file's key name, or the name of its directory")
+    .option(
+      `${command.name() === 'run' ? '' : '-p, '}--project-name <name>`,
+      "default: the file's key name, or the name of its directory",
+    )
     .option('--project-directory <directory>', 'where relative paths start; default: at the first file')
     .option('--env-file <file>', 'variables for the files, instead of .env; may be repeated', repeated)
     .option('--profile <name>', 'also the services of this profile; may be repeated', repeated)
@@ -163,6 +166,122 @@ function addPsAndLogs(onCluster: (name: string) => Command): void {
     .action(async (services: string[], _, command: Command) =>
       (await import('./logs.js')).logs(services, optionsOf(command)),
     );
+}
+
+function addProcessOptions(command: Command): Command {
+  return command
+    .passThroughOptions()
+    .option('-T, --no-TTY', 'no terminal, even if this command runs in one')
+    .option('-i, --interactive', 'pass on standard input, which is the default')
+    .option('-t, --tty', 'a terminal if this command runs in one, which is the default')
+    .option('-e, --env <name=value>', 'a variable; may be repeated', repeated)
+    .option('-w, --workdir <directory>', 'the directory to run in')
+    .option('-u, --user <user>', 'the user, or user:group')
+    .addOption(new Option('--no-tty').hideHelp());
+}
+
+function addRun(run: Command): void {
+  addProcessOptions(run)
+    .description('run a command in a new container of a service, after starting its dependencies')
+    .argument('<service>')
+    .argument('[command...]')
+    .option('--rm', 'remove the container when the command has ended')
+    .option('-d, --detach', "print the pod's name, and do not wait")
+    .option('--no-deps', 'do not start the dependencies')
+    .option('--build', 'also build the images that exist')
+    .addOption(new Option('--pull <policy>', 'when to pull images').choices(['always', 'missing', 'never']))
+    .option('--entrypoint <command>', 'replaces the entrypoint and the command')
+    .option('-v, --volume <mount>', 'a mount, as under volumes; may be repeated', repeated)
+    .option('-p, --publish <port>', 'a port, as under ports; may be repeated', repeated)
+    .addOption(new Option('-P, --service-ports', "publish the service's ports").conflicts('publish'))
+    .option('-l, --label <name=value>', 'a label; may be repeated', repeated)
+    .option('--cap-add <capability>', 'add a capability; may be repeated', repeated)
+    .option('--cap-drop <capability>', 'drop a capability; may be repeated', repeated)
+    .option('-q, --quiet', 'print no progress')
+    .addOption(new Option('--quiet-pull').hideHelp())
+    .action(async (service: string, words: string[], _, command: Command) =>
+      (await import('./run.js')).run(service, words, optionsOf(command)),
+    );
+}
+
+function addFileCommands(onCluster: (name: string) => Command): void {
+  onCluster('cp')
+    .description('copy files to or from a service')
+    .argument('<source>', 'SERVICE:PATH, a local path, or - for a tar archive')
+    .argument('<destination>', 'the same')
+    .option('--index <number>', 'the replica; default: to all, and from the first', integer(1, 100_000))
+    .option('-a, --archive', 'keep the owners of the files that go to the service')
+    .option('-L, --follow-link', 'follow the source if it is a symbolic link')
+    .action(async (source: string, destination: string, _, command: Command) =>
+      (await import('./cp.js')).cp(source, destination, optionsOf(command)),
+    );
+  onCluster('watch')
+    .description('start the services, and sync, restart or rebuild them when files change')
+    .argument('[service...]')
+    .option('--no-up', 'do not build and start the services first')
+    .action(async (services: string[], _, command: Command) =>
+      (await import('./watch.js')).watch(services, optionsOf(command)),
+    );
+}
+
+function addBuildAndPull(onCluster: (name: string) => Command): void {
+  const add = (name: 'build' | 'pull'): Command =>
+    onCluster(name)
+      .description(`${name} the images of the services; the next up uses them`)
+      .argument('[service...]')
+      .option('-q, --quiet', 'print no progress')
+      .action(async (services: string[], _, command: Command) =>
+        (await import('./build-and-pull.js'))[name](services, optionsOf(command)),
+      );
+  add('build')
+    .option('--build-arg <name=value>', 'a build argument; may be repeated', repeated)
+    .option('--no-cache', "do not use the builder's cache")
+    .option('--pull', 'pull newer base images')
+    .option('--ssh <agent>', 'an SSH agent or key for the build, such as default')
+    .option('--with-dependencies', 'also the services that these depend on');
+  add('pull')
+    .option('--ignore-buildable', 'skip the services that have the key build')
+    .option('--ignore-pull-failures', 'succeed even if an image cannot be pulled')
+    .option('--include-deps', 'also the services that these depend on');
+}
+
+function addQueries(onCluster: (name: string) => Command, config: Command): void {
+  config
+    .description('print the project as one Compose file, with its variables resolved')
+    .argument('[service...]')
+    .option('-o, --output <file>', 'write to this file')
+    .option('-q, --quiet', 'only check the files')
+    .addOption(new Option('--format <format>', 'the format').choices(['yaml', 'json']).default('yaml'))
+    .action(async (services: string[], _, command: Command) =>
+      (await import('./queries.js')).config(services, optionsOf(command)),
+    );
+  for (const kind of ['services', 'volumes', 'networks', 'profiles', 'images'])
+    config.option(`--${kind}`, `only the names of the ${kind}`);
+  onCluster('ls')
+    .description('print the projects that run on the cluster')
+    .option('-a, --all', 'also those that are stopped')
+    .option('-q, --quiet', 'only their names')
+    .option('--filter <name=pattern>', 'only those whose name matches', nameFilter)
+    .addOption(new Option('--format <format>', 'the format').choices(['table', 'json']).default('table'))
+    .action(async (_, command: Command) => (await import('./queries.js')).ls(optionsOf(command)));
+  onCluster('port')
+    .description('print the address at which a port of a service is published')
+    .argument('<service>')
+    .argument('<port>', "the container's port", integer(1, 65_535))
+    .option('--index <number>', 'the replica', integer(1, 100_000), 1)
+    .addOption(new Option('--protocol <protocol>', 'the protocol').choices(['tcp', 'udp']).default('tcp'))
+    .action(async (service: string, port: number, _, command: Command) =>
+      (await import('./queries.js')).port(service, port, optionsOf(command)),
+    );
+}
+
+function nameFilter(text: string): RegExp {
+  if (!text.startsWith('name=')) throw new InvalidArgumentError('must start with name=.');
+  try {
+    return new RegExp(text.slice('name='.length));
+  } catch {
+    throw new InvalidArgumentError('must have a regular expression after name=.');
+  }
 }
 
 /** The flags before and after the subcommand. Those that may be repeated add up. */

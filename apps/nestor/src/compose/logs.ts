@@ -75,7 +75,7 @@ async function follow(printer: LogPrinter, first: ReplicaPod[], started: () => P
   }
 }
 
-class LogPrinter {
+export class LogPrinter {
   private readonly abort = new AbortController();
   private readonly prefixWidth: number;
 

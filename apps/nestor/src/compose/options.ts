@@ -1,6 +1,10 @@
 import { relative } from 'node:path';
 import { ComposeError, objectName, type Position, type ProjectOptions, type Warn } from '#compose';
+import { appendTo } from '#machinery';
 import { terminalText, UserError } from '#terminal';
+
+/** The name that a warning is about. It affects only the layout. */
+const subjectPattern = /(?<=^(?:services|networks|volumes|configs|secrets)\.|^the variable )[\w-]+/;
 
 /** The flags that all `nestor compose` commands have. */
 export interface ComposeOptions {
@@ -21,13 +25,26 @@ export function namespaceOf(project: string, { namespace }: ComposeOptions): str
   return namespace ?? objectName(project);
 }
 
-/** Prints each warning once. */
+/** Prints each warning once. Warnings of one synchronous step that differ only in their service or variable share a line. */
 export function warningPrinter(): Warn {
-  const printed = new Set<string>();
+  const seen = new Set<string>();
+  const groups = new Map<string, { position?: Position; message: string; subject: string }[]>();
+  const flush = (): void => {
+    for (const [first, ...others] of groups.values()) {
+      const also = others.length === 0 ? '' : ` (also: ${others.map(({ subject }) => subject).join(', ')})`;
+      console.error(`Warning: ${located(first?.position, `${first?.message}${also}`)}`);
+    }
+    groups.clear();
+  };
   return (position, message) => {
-    const line = `Warning: ${located(position, message)}`;
-    if (!printed.has(line)) console.error(line);
-    printed.add(line);
+    if (seen.has(message)) return;
+    seen.add(message);
+    if (groups.size === 0) queueMicrotask(flush);
+    appendTo(groups, message.replace(subjectPattern, '*'), {
+      position,
+      message,
+      subject: subjectPattern.exec(message)?.[0] ?? '',
+    });
   };
 }
 
@@ -36,7 +53,11 @@ export async function withProjectErrors<T>(work: () => T | Promise<T>): Promise<
   try {
     return await work();
   } catch (error) {
-    throw error instanceof ComposeError ? new UserError(located(error.position, error.message)) : error;
+    if (!(error instanceof ComposeError)) throw error;
+    const distinct = [error, ...error.others].filter(
+      (one, index, all) => all.findIndex(({ message }) => message === one.message) === index,
+    );
+    throw new UserError(distinct.map(({ position, message }) => located(position, message)).join('\n'));
   }
 }
 

@@ -1,4 +1,4 @@
-import { type Resource, resources } from '#api';
+import { type PersistentVolumeClaim, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
 import { type DeepReadonly, delay, formatDuration, ignoring, type KubernetesObject, systemClock } from '#machinery';
@@ -17,6 +17,7 @@ export const POLL_MS = 200;
 const workloadResources = [resources.deployments, resources.daemonSets, resources.jobs];
 const allResources = [
   ...workloadResources,
+  resources.ingresses,
   resources.services,
   resources.networkPolicies,
   resources.configMaps,
@@ -189,6 +190,13 @@ function checkSameVolume(live: LiveObject, manifest: Manifest): void {
   const [stored, wanted] = [live, manifest].map(({ metadata }) => metadata?.annotations?.[volumeAnnotation]);
   if (stored !== wanted)
     throw new UserError(`${objectId(live)} has the data of the volume ${stored}; give ${wanted} another name`);
+  const [storedClass, wantedClass] = [live, manifest].map(
+    (one) => (one as PersistentVolumeClaim).spec?.storageClassName,
+  );
+  if (wantedClass !== undefined && wantedClass !== storedClass)
+    throw new UserError(
+      `the volume ${stored} has the class ${storedClass}, which cannot change to ${wantedClass}; copy its data to a new volume`,
+    );
 }
 
 export function waitForRemoval(name: string, isGone: () => Promise<boolean>): Promise<void> {

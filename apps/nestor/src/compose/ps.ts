@@ -75,7 +75,7 @@ export async function listReplicas(
   return (await replicaPods(objects, named)).map(({ service, pod }) => {
     const state = podStateOf(pod, systemClock.now());
     const shared = services
-      .filter((one) => serviceOf(one) === service)
+      .filter((one) => serviceOf(one) === service && one.spec?.ports?.[0]?.name !== 'domain')
       .flatMap((one) => sharedPortsOf(one, forwarders));
     return {
       Name: pod.metadata?.name ?? '',

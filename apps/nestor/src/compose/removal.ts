@@ -1,6 +1,6 @@
 // Decides what `up` and `down` remove. Several sets of files may share a project, such as compose.yaml and compose.test.yaml.
 import { type NetworkPolicy, type PodTemplateSpec } from '#api';
-import { anonymousClaimName, claimNameOf, labelValue, type Project } from '#compose';
+import { anonymousClaimName, claimNameOf, labelValue, oneOffLabel, type Project } from '#compose';
 import { type DeepReadonly, labelSelectorMatcher } from '#machinery';
 import { UserError } from '#terminal';
 import { splitByService } from './pod-members';
@@ -47,6 +47,11 @@ export function selectRemovable(
   const staying = existing.filter((object) => isWorkload(object) && !isInScope(object));
   return existing.filter((object) => {
     if (isClaim(object) || isPlanned(object)) return false;
+    const oneOff = object.metadata?.labels?.[oneOffLabel];
+    if (oneOff !== undefined)
+      return named.length > 0
+        ? named.map(labelValue).includes(oneOff)
+        : removesOrphans || objects.isFromTheseFiles(object);
     if (staying.some((workload) => serviceOf(workload) === serviceOf(object) || uses(workload, object))) return false;
     // Networks, configs and secrets belong to no service, and go with their last user.
     return serviceOf(object) === undefined || isInScope(object);

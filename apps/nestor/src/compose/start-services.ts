@@ -7,8 +7,8 @@ import { type LiveWorkload, type ServiceState, serviceStateOf } from './service-
 
 export interface Startable extends Pick<ServicePlan, 'name' | 'dependencies'> {
   readonly workload: LiveObject;
-  /** Called once, when the dependencies allow it. */
-  readonly start: () => Promise<Change | 'started'>;
+  /** Called once, when the dependencies allow it. Absent: only the dependencies are awaited. */
+  readonly start?: () => Promise<Change | 'started'>;
 }
 
 export interface StartOptions {
@@ -133,7 +133,8 @@ export class ServiceStarter {
     return this.blockerOf(service) !== undefined;
   }
 
-  private isDone({ name }: Startable): boolean {
+  private isDone({ name, start }: Startable): boolean {
+    if (start === undefined) return this.applied.has(name);
     const { phase = 'pending', hasStarted = false } = this.stateOf(name) ?? {};
     if (this.options.goal === 'started') return hasStarted;
     return phase !== 'pending' && (phase !== 'running' || this.options.goal === 'running');
@@ -143,6 +144,7 @@ export class ServiceStarter {
     const { goal, warn } = this.options;
     for (const dependency of dependencies.filter((one) => !this.isMet(one)))
       warn(undefined, `${name} starts without ${dependency.name}, which has failed and is not required`);
+    if (start === undefined) return void this.applied.add(name);
     const change = await start();
     this.observer.say(`Service ${name} ${change}`);
     this.applied.add(name);

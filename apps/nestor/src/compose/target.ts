@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type PodTemplateSpec, resources } from '#api';
+import { isServerDirectory } from '#cluster';
 import { type Manifest, type Target } from '#compose';
 import { type DeepReadonly, ignoring } from '#machinery';
 import { hostPortsOf } from '#pods';
@@ -18,7 +19,13 @@ export async function describeTarget({ client, directory }: Cluster, namespace: 
     podCidrs: nodes.flatMap(({ spec }) => spec?.podCIDRs ?? []).sort(),
     hostAddress: addresses.find(({ family, internal }) => family === 'IPv4' && !internal)?.address,
   };
-  return { namespace, isManaged: true, isSimulated, local: directory && local };
+  return {
+    namespace,
+    isManaged: true,
+    isSimulated,
+    isServer: directory && isServerDirectory(directory.root),
+    local: directory && local,
+  };
 }
 
 /** A host port would take the traffic of a program that already listens there, without an error. */
@@ -26,15 +33,17 @@ export async function checkFreePorts(objects: ProjectObjects, manifests: readonl
   const tcpPortsOf = (pod: DeepReadonly<PodTemplateSpec>) =>
     hostPortsOf(pod).filter(({ protocol }) => protocol === 'TCP');
   const own = (await objects.list(resources.pods)).flatMap(tcpPortsOf).map(({ port }) => port);
+  const problems: string[] = [];
   for (const manifest of manifests) {
     const { template = {} } = (manifest as { spec?: { template?: PodTemplateSpec } }).spec ?? {};
     for (const { ip, port } of tcpPortsOf(template)) {
       if (own.includes(port) || !(await isInUse(ip, port))) continue;
-      throw new UserError(
+      problems.push(
         `${manifest.metadata.name} cannot publish port ${port}: it is in use; stop that program, or change ports`,
       );
     }
   }
+  if (problems.length > 0) throw new UserError(problems.join('\n'));
 }
 
 /** Other errors say nothing, because the cluster may have more rights than this process. */

@@ -1,9 +1,9 @@
 // What the flags of `up` change in a project and its plan.
-import { objectId, type Plan, type Project, suggestion } from '#compose';
+import { labelValue, objectId, type Plan, type Project, suggestion } from '#compose';
 import { UserError } from '#terminal';
 import { type ClusterOptions } from './cluster';
 import { memberNames } from './convergence';
-import { isClaim } from './project-objects';
+import { isClaim, serviceOf } from './project-objects';
 
 export interface UpOptions extends ClusterOptions {
   readonly detach?: boolean;
@@ -54,4 +54,11 @@ export function withoutDependencies(plan: Plan, named: readonly string[]): Plan 
   const [needed, all] = [idsOf(services), idsOf(plan.services)];
   const objects = plan.objects.filter((one) => isClaim(one) || needed.has(objectId(one)) || !all.has(objectId(one)));
   return { ...plan, services, objects };
+}
+
+/** For `run`, which must not change how the replicas of its service are reached. */
+export function withoutNetworkObjects(plan: Plan, service: string): Plan {
+  const isKept = (one: Plan['objects'][number]) =>
+    serviceOf(one) !== labelValue(service) || !['Service', 'NetworkPolicy'].includes(one.kind);
+  return { ...plan, objects: plan.objects.filter(isKept) };
 }

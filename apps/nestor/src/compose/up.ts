@@ -1,5 +1,15 @@
-import { type Deployment } from '#api';
-import { convertProject, loadProject, objectId, type Plan, type Project, type Target, type Warn } from '#compose';
+import { type Deployment, type Ingress } from '#api';
+import {
+  convertProject,
+  findUnreadableFiles,
+  loadProject,
+  objectId,
+  type Plan,
+  type Project,
+  type Target,
+  throwAll,
+  type Warn,
+} from '#compose';
 import { UserError } from '#terminal';
 import { type Cluster, withCluster } from './cluster';
 import { Convergence, memberNames } from './convergence';
@@ -14,13 +24,13 @@ import { formatServices, isDeclared, removeWithAnonymousVolumes, type Scope, sel
 import { imageIdsOf, withRevisions } from './revisions';
 import { ServiceStarter, type StartOptions } from './start-services';
 import { checkFreePorts, describeTarget } from './target';
-import { checkFlags, type UpOptions, withFlags, withoutDependencies } from './up-flags';
+import { checkFlags, type UpOptions, withFlags, withoutDependencies, withoutNetworkObjects } from './up-flags';
 
 /** Creates and updates the objects of a project, removes those that are gone, and waits for the services. */
 export function up(named: readonly string[], options: UpOptions): Promise<void> {
   return withProjectErrors(async () => {
     const warn = warningPrinter();
-    const project = loadProject(projectOptionsOf(options, warn), named);
+    const project = loadProject(projectOptionsOf(options, warn), named, { findMissing: findUnreadableFiles });
     if (project.selected.length === 0) return warn(undefined, 'all services have profiles; select one with --profile');
     checkFlags(project, named, options);
     await withCluster(options, (cluster) =>
@@ -29,16 +39,25 @@ export function up(named: readonly string[], options: UpOptions): Promise<void> 
   });
 }
 
-type Request = UpOptions & { readonly named: readonly string[]; readonly warn: Warn };
+type Request = UpOptions & {
+  readonly named: readonly string[];
+  readonly warn: Warn;
+  /** For `run`: a service that gets its image, volumes and dependencies, but whose replicas stay as they are. */
+  readonly oneOff?: {
+    readonly name: string;
+    readonly run: (service: Plan['services'][number], objects: ProjectObjects, observer: Observer) => Promise<void>;
+  };
+};
 
-async function deploy(project: Project, cluster: Cluster, request: Request): Promise<void> {
-  const { named, warn } = request;
+export async function deploy(project: Project, cluster: Cluster, request: Request): Promise<void> {
+  const { named, warn, oneOff } = request;
   const namespace = namespaceOf(project.name, request);
   const objects = new ProjectObjects(cluster.client, project.name, namespace, project.files);
   const existing = await objects.owned();
   const target = { ...(await describeTarget(cluster, namespace)), claims: volumesByClaim(existing) };
   const convert = (fromImages?: Partial<Target>): Plan => {
-    const whole = convertProject({ project, warn, target: { ...target, ...fromImages } });
+    const converted = convertProject({ project, warn, target: { ...target, ...fromImages } });
+    const whole = oneOff === undefined ? converted : withoutNetworkObjects(converted, oneOff.name);
     return request.deps === false && named.length > 0 ? withoutDependencies(whole, named) : whole;
   };
   let plan = convert();
@@ -51,6 +70,7 @@ async function deploy(project: Project, cluster: Cluster, request: Request): Pro
     ? undefined
     : await inspectImages(plan, cluster, { project, objects, copier, warn, pull: request.pull });
   if (volumes !== undefined) {
+    if (oneOff !== undefined) for (const paths of [volumes.claimed, volumes.inContainer]) paths.delete(oneOff.name);
     plan = convert({ imageVolumes: volumes.claimed, imageHealthChecks: volumes.healthChecks });
     if (volumes.claimed.size > 0 || [...volumes.healthChecks.values()].some(Boolean))
       await checkPlan(plan, objects, target);
@@ -66,32 +86,41 @@ async function deploy(project: Project, cluster: Cluster, request: Request): Pro
     await objects.remove(gone);
     for (const object of gone) observer.say(`Removed ${shownName(object)}`);
   };
-  const gone = goneObjects(
-    { objects, project: { ...project, selected }, removesOrphans: request.removeOrphans === true },
-    plan,
-    existing,
-    warn,
-  );
+  const gone =
+    oneOff !== undefined
+      ? []
+      : goneObjects(
+          { objects, project: { ...project, selected }, removesOrphans: request.removeOrphans === true },
+          plan,
+          existing,
+          warn,
+        );
   // Workloads go first, because they hold ports. Policies go last, so that no pod is unprotected.
   await remove(gone.filter(isWorkload));
   for (const object of plan.objects) await objects.apply(object);
   await copier.copyAll(withGuests(services));
-  const startable = services.map((service) => ({ ...service, start: () => convergence.apply(service) }));
+  const startable = services.map((service) => ({
+    ...service,
+    start: service.name === oneOff?.name ? undefined : () => convergence.apply(service),
+  }));
   const start = () => new ServiceStarter(startable, objects, observer, { warn, goal: goalOf(request) }).run();
   if (request.abortOnContainerExit === true) {
     const { runUntilExit } = await import('./wait.js');
     return runUntilExit(objects, cluster, { ...request, services, start });
   }
   await start();
+  for (const service of services) if (service.name === oneOff?.name) return oneOff.run(service, objects, observer);
   await remove(gone.filter((object) => !isWorkload(object)));
   observer.say(
     `\n${formatReplicas(await listReplicas(objects, cluster))}\n\nProject ${project.name} is in the namespace ${namespace}`,
   );
+  for (const { spec } of plan.objects.filter(({ kind }) => kind === 'Ingress') as Ingress[])
+    observer.say(`Domain: https://${spec?.rules?.[0]?.host}`);
   if (request.detach !== true) observer.say('The services keep running. Follow them with: nestor compose logs -f');
 }
 
-function goalOf({ abortOnContainerExit, wait, detach }: Request): StartOptions['goal'] {
-  if (abortOnContainerExit === true) return 'started';
+function goalOf({ abortOnContainerExit, wait, detach, oneOff }: Request): StartOptions['goal'] {
+  if (abortOnContainerExit === true || oneOff !== undefined) return 'started';
   return wait === true || detach !== true ? 'healthy' : 'running';
 }
 
@@ -100,7 +129,8 @@ async function checkPlan(plan: Plan, objects: ProjectObjects, { local, isSimulat
   const manifests = [...plan.objects, ...plan.services.map(({ workload }) => workload)];
   if (local !== undefined && isSimulated !== true) await checkFreePorts(objects, manifests);
   await ensureNamespace(objects, plan.namespace);
-  for (const { kind, name, error } of plan.externals) if ((await objects.find(kind, name)) === undefined) throw error;
+  const found = await Promise.all(plan.externals.map(({ kind, name }) => objects.find(kind, name)));
+  throwAll(plan.externals.filter((_, index) => found[index] === undefined).map(({ error }) => error));
   for (const manifest of manifests) await objects.check(manifest);
 }
 
@@ -111,18 +141,23 @@ function withGuests(services: Plan['services']) {
 async function build(
   plan: Plan,
   existing: readonly LiveObject[],
-  { directory }: Cluster,
+  cluster: Cluster,
   { build: isForced, warn }: Request,
 ): Promise<ReadonlyMap<string, string>> {
   const services = withGuests(plan.services);
   const running = new Map(existing.flatMap(imageIdsOf));
-  if (directory === undefined || isForced === false || services.every((service) => service.build === undefined))
-    return running;
+  if (isForced === false || services.every((service) => service.build === undefined)) return running;
   const { buildImages } = await import('./build-images.js');
   const runningIds = new Set(running.values());
   return new Map([
     ...running,
-    ...(await buildImages(services, { directory, isForced: isForced === true, runningIds, warn })),
+    ...(await buildImages(services, {
+      cluster,
+      namespace: plan.namespace.metadata.name,
+      isForced: isForced === true,
+      runningIds,
+      warn,
+    })),
   ]);
 }
 

@@ -25,7 +25,7 @@ export class RemoteImages {
   readonly uploaded = new Map<string, string>();
   private platform: Platform | undefined;
 
-  private constructor(
+  constructor(
     private access: ClusterAccess,
     readonly namespace: string,
   ) {}

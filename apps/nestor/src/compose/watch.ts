@@ -1,0 +1,218 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, posix, relative, sep } from 'node:path';
+import { execInPod } from '#client/streams';
+import {
+  ComposeError,
+  findUnreadableFiles,
+  loadProject,
+  positionOf,
+  type Project,
+  type Service,
+  throwAll,
+  type Warn,
+  type WatchRule,
+} from '#compose';
+import { delay, errorMessage, systemClock } from '#machinery';
+import { countOf, UserError } from '#terminal';
+import { type Cluster, type ClusterOptions, withCluster } from './cluster';
+import { ContainerFiles } from './container-files';
+import { commandOf, exitCodeOf, listRunningPods } from './exec';
+import { packFiles } from './file-archive';
+import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
+import { type LivePod } from './pod-state';
+import { ProjectObjects } from './project-objects';
+import { deploy } from './up';
+import { type UpOptions } from './up-flags';
+import { isWithin, WatchedFiles } from './watched-files';
+
+/** An editor saves a file in several steps. */
+const SETTLE_MS = 50;
+/** How soon a new container gets the synced files, and a failed sync is repeated. */
+const CHECK_MS = 2000;
+const PATHS_PER_COMMAND = 20;
+
+type Request = UpOptions & { readonly warn: Warn };
+
+/** Starts the services, and applies the rules of `develop.watch` until the process is ended. The services then keep running. */
+export function watch(named: readonly string[], options: ClusterOptions & { readonly up: boolean }): Promise<void> {
+  return withProjectErrors(() => {
+    const request = { ...options, warn: warningPrinter(), detach: true, waitTimeout: 600 };
+    const project = loadProject(projectOptionsOf(options, request.warn), named, { findMissing: findUnreadableFiles });
+    const names = project.selected.filter((name) => project.services[name]?.develop?.watch?.length);
+    if (names.length === 0) throw new UserError('none of the selected services has rules under develop.watch');
+    throwAll(names.flatMap((name) => [...checkRules(name, project.services[name] ?? {})]));
+    return withCluster(options, async (cluster) => {
+      // Watching starts first, so that no change during the build is lost.
+      const watchers = names.map((name) => new ServiceWatcher(name, project, cluster, request));
+      if (options.up) await deploy(project, cluster, { ...request, named, build: true });
+      console.log('Watch enabled');
+      await Promise.all(watchers.map((watcher) => watcher.run()));
+    });
+  });
+}
+
+function* checkRules(name: string, { develop, build }: Service): Generator<ComposeError> {
+  for (const rule of develop?.watch ?? []) {
+    const { action, target = '', path } = rule;
+    const error = (problem: string) => new ComposeError(positionOf(rule), `services.${name}.develop.watch: ${problem}`);
+    if (action === 'rebuild' && build === undefined) yield error('rebuild needs the key build in the service');
+    if (action.startsWith('sync') && target === '') yield error(`${action} needs the key target`);
+    if (action === 'sync+exec' && rule.exec === undefined) yield error('sync+exec needs the key exec');
+    if (!existsSync(dirname(path))) yield error(`${dirname(path)} does not exist`);
+  }
+}
+
+/** Applies the changes of one service, one batch at a time. */
+class ServiceWatcher {
+  private service: Service;
+  private readonly objects: ProjectObjects;
+  private readonly sources: WatchedFiles[];
+  /** By path in the container: the file on this machine, or undefined for a deleted one. */
+  private readonly synced = new Map<string, string | undefined>();
+  /** By container ID, with the paths that the container still lacks. */
+  private containers = new Map<string, { pod: LivePod; files: ContainerFiles; pending: Set<string> }>();
+  /** The rules whose action has yet to follow their change. */
+  private readonly triggered = new Set<WatchedFiles>();
+  private hasEvents = false;
+  private lastProblem?: string;
+
+  constructor(
+    private readonly name: string,
+    private readonly project: Project,
+    private readonly cluster: Cluster,
+    private readonly request: Request,
+  ) {
+    this.service = project.services[name] ?? {};
+    this.objects = new ProjectObjects(cluster.client, project.name, namespaceOf(project.name, request));
+    const build = this.service.build && { context: project.directory, ...this.service.build };
+    const onEvent = (error?: Error): void => (error ? this.report(error) : void (this.hasEvents = true));
+    this.sources = (this.service.develop?.watch ?? []).map((rule) => new WatchedFiles(rule, build, onEvent));
+    for (const source of this.sources) {
+      const all = source.takeChanges();
+      if (source.rule.initial_sync === true) this.queue(source, all);
+    }
+  }
+
+  async run(): Promise<never> {
+    for (;;) {
+      this.hasEvents = false;
+      await withProjectErrors(() => this.applyChanges()).catch((error: unknown) => this.report(error));
+      for (let waited = 0; waited < CHECK_MS && !this.hasEvents; waited += SETTLE_MS)
+        await delay(systemClock, SETTLE_MS);
+      await delay(systemClock, SETTLE_MS);
+    }
+  }
+
+  private report(error: unknown): void {
+    const problem = errorMessage(error);
+    if (problem !== this.lastProblem) console.error(`Service ${this.name} is not up to date: ${problem}`);
+    this.lastProblem = problem;
+  }
+
+  private async applyChanges(): Promise<void> {
+    let hasChanges = false;
+    for (const source of this.sources) {
+      const changes = source.takeChanges();
+      if (changes.length === 0) continue;
+      [hasChanges, this.lastProblem] = [true, undefined];
+      if (source.rule.action === 'sync+restart') this.keepAcrossRestart(source);
+      this.triggered.add(source);
+      this.queue(source, changes);
+    }
+    const rules = [...this.triggered].map(({ rule }) => rule);
+    const isRebuilt = rules.some(({ action }) => action === 'rebuild');
+    if (!isRebuilt) await this.sync();
+    this.triggered.clear();
+    // The change may repair a service that has crashed.
+    const isDown = hasChanges && !isRebuilt && this.containers.size === 0;
+    const isRestarted = rules.some(({ action }) => action.endsWith('restart'));
+    if (isRebuilt || isRestarted || isDown) await this.replace(isRebuilt, isRestarted);
+    for (const { action, exec } of rules) if (action === 'sync+exec' && exec !== undefined) await this.runHook(exec);
+  }
+
+  private queue(source: WatchedFiles, paths: readonly string[]): void {
+    const { rule } = source;
+    for (const path of rule.action.startsWith('sync') ? paths : []) {
+      const target = posix.resolve('/', rule.target ?? '', relative(rule.path, path).replaceAll(sep, '/'));
+      // The target directory keeps its owner and mode.
+      if (target === '/' || (path === rule.path && source.isDirectory(path))) continue;
+      const file = source.has(path) ? path : undefined;
+      this.synced.set(target, file === rule.path ? realpathSync(file) : file);
+      for (const { pending } of this.containers.values()) pending.add(target);
+    }
+  }
+
+  private mountTypeAt(path: string): string | undefined {
+    const mounts = (this.service.volumes ?? []).filter(({ target }) => isWithin(path, target, '/'));
+    return mounts.sort((a, b) => b.target.length - a.target.length)[0]?.type;
+  }
+
+  /** A restarted container starts from its image. So files that are neither in a volume nor in a build are mounted. */
+  private keepAcrossRestart(source: WatchedFiles): void {
+    const { path } = source.rule;
+    const target = posix.resolve('/', source.rule.target ?? '');
+    const { build, volumes = [] } = this.service;
+    const isBuilt = build && source.isDirectory(path) && isWithin(path, build.context ?? this.project.directory);
+    if (isBuilt || !source.has(path) || this.mountTypeAt(target) !== undefined) return;
+    this.service = { ...this.service, volumes: [...volumes, { type: 'bind', source: path, target, read_only: true }] };
+  }
+
+  private async replace(isRebuilt: boolean, forceRecreate: boolean): Promise<void> {
+    const { name, project, service } = this;
+    const hasOutdatedImage = [...this.synced.keys()].some((path) => this.mountTypeAt(path) === undefined);
+    const build = service.build !== undefined && (isRebuilt || hasOutdatedImage);
+    console.log(`${build ? 'Rebuilding' : 'Restarting'} service "${name}" after changes were detected`);
+    const current = { ...project, services: { ...project.services, [name]: service } };
+    await deploy(current, this.cluster, { ...this.request, named: [name], deps: false, build, forceRecreate });
+    await this.sync();
+  }
+
+  private async sync(): Promise<void> {
+    const current: typeof this.containers = new Map();
+    for (const pod of await listRunningPods(this.objects, this.name)) {
+      const id = pod.status?.containerStatuses?.[0]?.containerID ?? '';
+      current.set(
+        id,
+        this.containers.get(id) ?? {
+          pod,
+          files: await ContainerFiles.open(this.cluster.access, pod),
+          pending: new Set(this.synced.keys()),
+        },
+      );
+    }
+    this.containers = current;
+    for (const { files, pending } of current.values()) {
+      // Writing to a bind mount would change the user's own files.
+      const paths = [...pending].filter((path) => this.mountTypeAt(path) !== 'bind').sort();
+      const holdsMount = (path: string) => this.service.volumes?.some(({ target }) => isWithin(target, path, '/'));
+      const gone = new Set(paths.filter((path) => this.synced.get(path) === undefined && !holdsMount(path)));
+      const roots = [...gone].filter((path) => !gone.has(posix.dirname(path)));
+      while (roots.length > 0) await files.run(['rm', '-rf', ...roots.splice(0, PATHS_PER_COMMAND)]);
+      const written = paths
+        .map((path) => [path.slice(1), this.synced.get(path) ?? ''] as const)
+        .filter(([, file]) => file !== '');
+      if (written.length > 0) await files.extract('/', packFiles(written));
+      if (paths.length > 0) console.log(`Synced ${countOf(paths.length, 'change')} to service "${this.name}"`);
+      pending.clear();
+    }
+  }
+
+  private async runHook({
+    command: words,
+    user,
+    working_dir: workdir,
+    environment = {},
+  }: NonNullable<WatchRule['exec']>): Promise<void> {
+    const env = Object.entries(environment).map(([key, value]) => (value === null ? key : `${key}=${value}`));
+    const request = {
+      command: commandOf(words, { user, workdir, env }),
+      stdout: process.stdout,
+      stderr: process.stderr,
+    };
+    for (const { pod } of this.containers.values()) {
+      const container = pod.spec?.containers[0]?.name ?? '';
+      const exitCode = exitCodeOf(await execInPod(this.cluster.access, pod, { container, ...request }));
+      if (exitCode !== 0) throw new UserError(`${words[0]} exited with code ${exitCode}`);
+    }
+  }
+}
