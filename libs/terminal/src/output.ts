@@ -10,7 +10,15 @@ export function printJson(value: unknown): void {
   process.stdout.write(`${text}\n`);
 }
 
+let isReserved = false;
+
 /** Sends all text for people to standard error from now on, so that standard output has only what `printJson` writes. */
 export function reserveStandardOutput(): void {
+  isReserved = true;
   globalThis.console = new Console(process.stderr);
+}
+
+/** The `stdio` of a child process whose output is text for people. */
+export function progressStdio(): number[] {
+  return [0, isReserved ? 2 : 1, 2];
 }

@@ -4,7 +4,7 @@ import { type DataDirectory, isUnprivileged, namespaceOf, namespaceVariable, run
 import { systemClock } from '#machinery';
 import { withHostMutex, hostAddresses } from '#process';
 import { NamespaceError, NodeNamespace } from '#runtime';
-import { ChildExit, UserError } from '#terminal';
+import { ChildExit, progressStdio, UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { choosePlacement } from '../container/placement';
 
@@ -62,7 +62,7 @@ export async function rerunInNamespace(directory: DataDirectory): Promise<never>
 
 /** Runs another command of nestor in the user namespace. @throws ChildExit if it fails */
 export async function runCommandInNamespace(directory: DataDirectory, args: readonly string[]): Promise<void> {
-  const exitCode = await runInNamespace(directory, [...process.argv.slice(1, 2), ...args]);
+  const exitCode = await runInNamespace(directory, [...process.argv.slice(1, 2), ...args], progressStdio());
   if (exitCode !== 0) throw new ChildExit(exitCode);
 }
 
@@ -83,10 +83,10 @@ export async function commandInNamespace(
 }
 
 /** Runs this program in the namespace. @returns its exit code */
-async function runInNamespace(directory: DataDirectory, argv: readonly string[]): Promise<number> {
+async function runInNamespace(directory: DataDirectory, argv: readonly string[], stdio = [0, 1, 2]): Promise<number> {
   const { command, env } = await commandInNamespace(directory, [process.execPath, ...process.execArgv, ...argv]);
   const [program, ...args] = command;
-  const child = spawn(program, args, { stdio: 'inherit', env });
+  const child = spawn(program, args, { stdio, env });
   // Ctrl-C in a terminal sends SIGINT to the child too, so ignore it here and wait for the child.
   const ignore = (): void => undefined;
   const passOn = (): void => void child.kill('SIGTERM');

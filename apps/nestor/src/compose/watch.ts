@@ -88,8 +88,9 @@ class ServiceWatcher {
     const onEvent = (error?: Error): void => (error ? this.report(error) : void (this.hasEvents = true));
     this.sources = (this.service.develop?.watch ?? []).map((rule) => new WatchedFiles(rule, build, onEvent));
     for (const source of this.sources) {
-      const all = source.takeChanges();
-      if (source.rule.initial_sync === true) this.queue(source, all);
+      // The image's directories keep their owners.
+      const files = source.takeChanges().filter((path) => !source.isDirectory(path));
+      if (source.rule.initial_sync === true) this.queue(source, files);
     }
   }
 

@@ -5,7 +5,7 @@ import { mkdtemp, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { tryProgram } from '#process/host';
-import { UserError } from '#terminal';
+import { progressStdio, UserError } from '#terminal';
 
 export const builders = ['docker', 'podman', 'buildah'] as const;
 /** A program that builds images, and keeps them. */
@@ -28,7 +28,7 @@ export async function findBuilder(candidates: readonly Builder[]): Promise<Build
 
 /** Runs `<builder> build`, with its output on the terminal. @throws UserError */
 export async function build(builder: Builder, args: readonly string[]): Promise<void> {
-  await run(builder, ['build', ...args], 'inherit');
+  await run(builder, ['build', ...args], progressStdio());
 }
 
 /** The ID of the builder's image; undefined if it has none of this name. */

@@ -41,7 +41,7 @@ const pod = {
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { namespace: 'default', name: 'web', uid: 'u1' },
-  spec: { containers: [{ name: 'main', image: 'image' }] },
+  spec: { containers: [{ name: 'main', image: 'image', securityContext: { runAsNonRoot: true } }] },
 };
 
 describe("the node's HTTPS server", () => {
@@ -336,6 +336,14 @@ describe("the node's HTTPS server", () => {
       );
     });
     expect(refused).toBe(400);
+  });
+
+  it('refuses even an administrator another user in a container with runAsNonRoot', async () => {
+    const path = '/exec/default/web/main?command=nestor.dev/user=0&command=id&output=1&administrator=1';
+    const refused = await new Promise((resolve) => {
+      connect(path, 'v5.channel.k8s.io').on('unexpected-response', (_, response) => resolve(response.statusCode));
+    });
+    expect(refused).toBe(403);
   });
 
   it('forwards ports through a SPDY tunnel', async () => {
