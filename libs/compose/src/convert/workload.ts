@@ -1,7 +1,7 @@
 import { type DaemonSet, type Deployment, type DeploymentStrategy, type Job, type PodTemplateSpec } from '#api';
 import { type Service } from '../load/keys';
 import { dependenciesOf, networkOwnerOf, replicasOf } from '../project';
-import { type Manifest, type ServiceContext, splitLabels, wholeSeconds } from './context';
+import { type Manifest, type ServiceContext, splitLabels, wholeSeconds, isProduction } from './context';
 import { hasHealthCheck } from './health';
 
 export type Workload = Manifest & (Deployment | DaemonSet | Job);
@@ -27,9 +27,9 @@ function restartPolicyOf({ restart, deploy }: Service): RestartPolicy {
   return ['no', 'none', 'false'].includes(name ?? '') ? { when: 'never' } : { when: 'always', maxAttempts };
 }
 
-/** The policy that the nodes of the local cluster enforce. On other clusters and in shared pods, a server always restarts. */
+/** The policy that the nodes of `nestor up` enforce. On other clusters and in shared pods, a server always restarts. */
 export function nodeRestartPolicyOf(context: ServiceContext): string | undefined {
-  if (context.target.local === undefined || ownsSharedNetwork(context)) return undefined;
+  if (isProduction(context.target) || ownsSharedNetwork(context)) return undefined;
   const { when = 'never' } = restartPolicyOf(context.service);
   return when === 'never' ? 'no' : when;
 }
