@@ -1,4 +1,3 @@
-import type * as api from '#api';
 import { findType, useNamespace } from '../cluster';
 import { Notice, Section, Spinner, Status } from '../components';
 import { defineMessages, useMessages } from '../i18n';
@@ -7,7 +6,7 @@ import { TabLink } from '../resource-list';
 import { Link, objectPath } from '../router';
 import { usePageTitle } from '../router/page-title';
 import { RequestError } from '../tools/common/request-error';
-import { type ComposeService, groupProjects, projectLabel, type Workload } from './projects';
+import { type ComposeService, groupProjects, projectLabel } from './projects';
 
 const messages = defineMessages({
   en: {
@@ -47,9 +46,9 @@ export function ProjectsPage() {
   if (snapshots.some(({ phase }) => phase === 'loading')) return <Spinner label={t.loading} isPage />;
   const [pods = [], services = [], ...others] = snapshots.map(({ items }) => items);
   const workloads = workloadResources.flatMap((resource, index) =>
-    (others[index] ?? []).map((object) => ({ resource, object }) as Workload),
+    (others[index] ?? []).map((object) => ({ resource, object })),
   );
-  const projects = groupProjects(workloads, pods as api.Pod[], services as api.Service[]);
+  const projects = groupProjects(workloads, pods, services);
   return (
     <div className="object-page">
       <h1>{t.title}</h1>

@@ -60,7 +60,8 @@ function isRunning({ status }: api.Pod): boolean {
 function computeState(pods: readonly api.Pod[]): ComposeService['state'] {
   const containers = pods.flatMap(({ status }) => status?.containerStatuses ?? []);
   if (containers.some(({ ready }) => ready)) return 'Running';
-  if (pods.length === 0) return 'Stopped';
+  // `nestor compose stop` ends pods by their deadline.
+  if (pods.every(({ status }) => status?.reason === 'DeadlineExceeded')) return 'Stopped';
   const exits = containers.flatMap(({ state, lastState }) => state?.terminated ?? lastState?.terminated ?? []);
   if (exits.length === 0 || pods.some(isRunning)) return 'Pending';
   return exits.some(({ exitCode }) => exitCode === 0) ? 'Completed' : 'Failed';

@@ -60,7 +60,8 @@ async function pinPod(pod: Pod, resolve: Resolve): Promise<void> {
 
 /** Each new revision gets the current versions. A revision that returns, by `kubectl rollout undo` or from a backup, keeps its own. */
 async function pinRollout(request: AdmissionRequest, resolve: Resolve): Promise<void> {
-  const [workload, old] = [request.object as Deployment, request.old as DeepReadonly<Deployment> | undefined];
+  const workload = request.object as Deployment;
+  const old: DeepReadonly<Deployment> | undefined = request.old;
   const [template, oldTemplate] = [workload.spec?.template, old?.spec?.template];
   if (workload.spec === undefined || template === undefined) return;
   const [given, before] = [template, oldTemplate].map((one) => one?.metadata?.annotations?.[pinAnnotation]);
