@@ -8,7 +8,8 @@ import { UserError } from '#terminal';
 const largestInput = 64 * 1024 * 1024;
 const extensions = /\.(ya?ml|json)$/;
 /** Files that are often beside manifests, and are none. */
-const otherFiles = /(^|\/)(node_modules\/|(kustomization\.ya?ml|package(-lock)?\.json|tsconfig\.json)$)/;
+const otherFiles =
+  /(^|\/)(node_modules\/|((kustomization|(docker-)?compose)\.ya?ml|package(-lock)?\.json|tsconfig\.json)$)/;
 
 export interface Location {
   readonly file: string;
