@@ -93,6 +93,7 @@ export function gatewayConfig(
   if (directory !== undefined && (file === undefined || kubeletClient === undefined))
     throw new SettingsError(['UPLOADS_DIR needs SERVERS_FILE and KUBELET_CLIENT_CERT_FILE.']);
   const cluster = file === undefined ? undefined : { file, gateway: `https://${address}:${port}` };
+  const limitBytes = settings.UPLOADS_LIMIT * 2 ** 20;
   const agents = kubeletClient === undefined ? undefined : () => ({ ...kubeletClient, caPem: agentCa });
   return {
     host,
@@ -127,7 +128,7 @@ export function gatewayConfig(
       : { bus: { accountSeed, actsAs, cluster, servers: settings.NATS_ADVERTISE_URL ?? settings.NATS_URL } }),
     shutdownDelayMs: settings.SHUTDOWN_DELAY,
     ...(agents === undefined ? {} : { agents }),
-    ...(directory && cluster && { uploads: { directory, cluster, limitBytes: settings.UPLOADS_LIMIT * 2 ** 20 } }),
+    ...(directory && cluster && { uploads: { directory, cluster, limitBytes } }),
     ...(proxyClient === undefined || proxyCa === undefined
       ? {}
       : { frontProxy: { caPem: proxyCa, keyPair: () => proxyClient } }),
