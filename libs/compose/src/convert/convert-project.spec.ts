@@ -16,6 +16,7 @@ it.each([
   [['restart: on-failure'], { kind: 'Job', spec: { template: { spec: { restartPolicy: 'OnFailure' } } } }],
   [['restart: on-failure:3'], { kind: 'Job', spec: { backoffLimit: 3 } }],
   [['deploy: { mode: global }'], { kind: 'DaemonSet' }],
+  [['stop_grace_period: 0s'], { spec: { template: { spec: { terminationGracePeriodSeconds: 1 } } } }],
   [
     ['deploy: { replicas: 4, update_config: { parallelism: 2, order: start-first, delay: 5s } }'],
     { spec: { replicas: 4, minReadySeconds: 5, strategy: { rollingUpdate: { maxSurge: 2, maxUnavailable: 0 } } } },

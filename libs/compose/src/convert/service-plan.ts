@@ -53,8 +53,9 @@ export function planService(context: ServiceContext): ServicePlan {
     // Docker gives a container neither a token nor variables like REDIS_PORT=tcp://….
     automountServiceAccountToken: false,
     enableServiceLinks: false,
+    // With 0, the API deletes a pod at once, while its container still has its ports and writes to its volumes.
     terminationGracePeriodSeconds:
-      wholeSeconds(context.service.stop_grace_period ?? STOP_GRACE_MS) + drainSecondsOf(context),
+      Math.max(1, wholeSeconds(context.service.stop_grace_period ?? STOP_GRACE_MS)) + drainSecondsOf(context),
     hostNetwork: context.service.network_mode === 'host' || undefined,
     ...podNamesOf(context),
     ...podSecurityOf(context),
