@@ -131,7 +131,8 @@ async function checkPlan(plan: Plan, objects: ProjectObjects, { local, isSimulat
   await ensureNamespace(objects, plan.namespace);
   const found = await Promise.all(plan.externals.map(({ kind, name }) => objects.find(kind, name)));
   throwAll(plan.externals.filter((_, index) => found[index] === undefined).map(({ error }) => error));
-  for (const manifest of manifests) await objects.check(manifest);
+  for (const result of await Promise.allSettled(manifests.map((manifest) => objects.check(manifest))))
+    if (result.status === 'rejected') throw result.reason;
 }
 
 function withGuests(services: Plan['services']) {
