@@ -42,6 +42,12 @@ export function writeReport(file, seed, suites) {
   writeFileSync(file, `${JSON.stringify({ seed, suites: slowestFirst(suites) }, undefined, 2)}\n`);
 }
 
+/** The suites of a file from `writeReport`. A missing file is a failure. */
+export function readReport(file) {
+  if (!existsSync(file)) return [singleResult(file, 0, 'the run ended without this report')];
+  return JSON.parse(readFileSync(file, 'utf8')).suites;
+}
+
 /** Returns whether all tests passed. */
 export function printSummary(suites, seed) {
   const count = (field) => suites.reduce((sum, suite) => sum + suite[field], 0);

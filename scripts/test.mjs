@@ -11,7 +11,7 @@ import { dirname, join, relative } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
-import { printSummary, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
+import { printSummary, readReport, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
 const jest = join(root, 'node_modules/jest/bin/jest.js');
@@ -97,10 +97,17 @@ if (options.part !== undefined && !(options.long && Object.hasOwn(PARTS, options
 }
 const results = join(root, 'test-results', options.part ?? '');
 const seed = process.env.NESTOR_SEED ?? String(randomInt(2 ** 31));
+/**
+ * test/package/fresh-clone.spec.ts runs `npm test` in a copy of the sources, and leaves its report in this file. A complete run of
+ * `--all` counts those results instead of running the same suites again.
+ */
+const cloneReport = join(results, 'report-of-clone.json');
+const countsClone = options.all && !options.long && patterns.length === 0 && options.testNamePattern === undefined;
 const environment = {
   ...process.env,
   NESTOR_SEED: seed,
   NESTOR_TEST_LONG: String(options.long),
+  NESTOR_TEST_CLONE_REPORT: cloneReport,
   NESTOR_FUZZ_SECONDS: '0',
   // Thousands of short runs of kubectl need not collect garbage.
   GOGC: '400',
@@ -148,7 +155,7 @@ function endToEndJob(path) {
 function planJobs() {
   const canIsolate = spawnSync(ISOLATE[0], [...ISOLATE.slice(1), 'true']).status === 0;
   const endToEnd = [...suitesOf('e2e'), ...(options.long ? suitesOf('long') : [])]
-    .filter((path) => options.all || options.long || QUICK.test(path))
+    .filter((path) => (QUICK.test(path) ? !countsClone : options.all || options.long))
     .flatMap((path) => {
       const job = endToEndJob(path);
       if (options.long && PARTS.compose(job)) job.limitMs = 4 * jobLimitMs;
@@ -161,7 +168,7 @@ function planJobs() {
       (a, b) =>
         Number(b.usesDocker ?? false) - Number(a.usesDocker ?? false) || Math.ceil(b.slots) - Math.ceil(a.slots),
     );
-  const unitPaths = suitesOf('unit');
+  const unitPaths = countsClone ? [] : suitesOf('unit');
   const unit = Array.from({ length: Math.ceil(unitPaths.length / UNIT_SUITES_PER_JOB) }, (_, index) => {
     const paths = unitPaths.slice(index * UNIT_SUITES_PER_JOB, (index + 1) * UNIT_SUITES_PER_JOB);
     return {
@@ -292,5 +299,6 @@ rmSync(results, { recursive: true, force: true });
 mkdirSync(results, { recursive: true });
 say(`NESTOR_SEED=${seed}`);
 const suites = await runJobs(planJobs());
+if (countsClone) suites.push(...readReport(cloneReport));
 writeReport(join(results, 'report.json'), seed, suites);
 process.exitCode = printSummary(suites, seed) ? 0 : 1;

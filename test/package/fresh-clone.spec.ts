@@ -31,7 +31,11 @@ beforeAll(() => {
   inClone('git', 'init', '--quiet');
   inClone('git', 'add', '--all');
 });
-afterAll(() => rmSync(directory, { recursive: true }));
+afterAll(() => {
+  const [report, copy] = [join(clone, 'test-results/report.json'), process.env['NESTOR_TEST_CLONE_REPORT']];
+  if (copy !== undefined && existsSync(report)) cpSync(report, copy);
+  rmSync(directory, { recursive: true });
+});
 
 describe(`a fresh clone on Node ${version}`, () => {
   test('npm run up installs no packages for tests, npx jest adds them, and they stay', () => {

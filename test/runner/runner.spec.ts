@@ -34,6 +34,16 @@ it('counts the first result of a suite that would pass a second time', () => {
   expect([status, stdout.trimEnd().split('\n').at(-1)]).toEqual([1, 'tests: 1 passed, 1 failed']);
 });
 
+it('counts the results of the fresh clone instead of repeating them, and fails without them', () => {
+  const report = JSON.stringify({ suites: [{ path: 'a', seconds: 1, passed: 7, skipped: 0, long: 0, failures: [] }] });
+  const lastLine = (body: string) => {
+    const files = { 'libs/a.spec.ts': 'throw 1', 'test/package/fresh-clone.spec.ts': `it('runs', () => { ${body} });` };
+    return runTests(files, ['--all']).stdout.trimEnd().split('\n').at(-1);
+  };
+  const writesReport = `require('node:fs').writeFileSync(process.env.NESTOR_TEST_CLONE_REPORT, '${report}')`;
+  expect([writesReport, ''].map(lastLine)).toEqual(['tests: 8 passed, 0 failed', 'tests: 1 passed, 1 failed']);
+});
+
 it('fails a suite that leaves a handle open', () => {
   const { status, stdout } = runTests({ 'libs/a.spec.ts': `it('leaks', () => void setInterval(() => {}, 1000));` });
   expect([status, stdout]).toEqual([1, expect.stringContaining('a test has left a handle open')]);
