@@ -67,6 +67,16 @@ describeWith(['root'], "a user's own images, in a cluster without root", () => {
     expect((await cluster.nestor('image', 'pull', `${company}/app:v1`)).stdout).toContain(digestOf(image.config));
   });
 
+  it('pulls the images of a Compose project, and names the one that is missing', async () => {
+    const [file, image] = [join(user.home, 'compose.yaml'), await imageWith('composed')];
+    registry.put('app', 'v2', image);
+    writeFileSync(file, `services: { a: { image: '${company}/app:none' }, b: { image: '${company}/app:v2' } }`);
+    await expect(cluster.nestor('compose', '-f', file, 'pull')).rejects.toMatchObject({
+      stdout: expect.stringContaining(digestOf(image.config)),
+      stderr: expect.stringContaining(`cannot pull ${company}/app:none\n`),
+    });
+  });
+
   it('runs an image that was pushed to the announced registry', async () => {
     const hosting = await cluster.kubectl('get', 'configmap/local-registry-hosting', '-n', 'kube-public', '-o', 'yaml');
     const [, port] = /host: localhost:(\d+)/.exec(hosting) ?? [];

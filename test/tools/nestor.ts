@@ -1,4 +1,4 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess, type PromiseWithChild } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -103,7 +103,7 @@ export class NestorCluster {
     await this.nestor('down', '--purge');
   }
 
-  nestor(...args: string[]): Promise<Result> {
+  nestor(...args: string[]): PromiseWithChild<Result> {
     const [program, ...rest] = [...this.prefix(), process.execPath, nestor, ...args] as [string, ...string[]];
     return run(program, rest, {
       env: { ...process.env, ...this.options.user?.environment, ...this.options.env, NESTOR_HOME: this.home },

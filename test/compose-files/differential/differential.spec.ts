@@ -1,6 +1,6 @@
 // Gives the same steps to Docker Compose and to Nestor, as a user without root, and compares the results after each step.
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Random } from '#testing';
@@ -100,6 +100,38 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       await perform({ command: 'kill -s HUP web' });
       await perform({ command: 'up --exit-code-from check check' });
       await perform(drawStep(new Random(seed)));
+    },
+    SLOW_MS,
+  );
+
+  it(
+    'builds an image, and rebuilds it when a watched file changes',
+    async () => {
+      const directory = join(user.home, `built-${process.pid}`);
+      const write = (name: string, text: string) => writeFile(join(directory, name), text);
+      const compose = (...args: string[]) => cluster.nestor('compose', '--project-directory', directory, ...args);
+      const expectLog = (text: string) =>
+        eventually(async () => expect((await compose('logs')).stdout).toContain(text), 60_000);
+      const develop = { watch: [{ path: 'version', action: 'rebuild' }] };
+      const app = { build: '.', command: 'sh -c "cat /version; exec sleep 600"', stop_grace_period: '0s', develop };
+      await mkdir(directory);
+      await write('compose.yaml', JSON.stringify({ services: { app } }));
+      await write('Dockerfile', `FROM ${image}\nHEALTHCHECK NONE\nCOPY version /version`);
+      await write('version', 'first\n');
+      await compose('build');
+      await compose('up', '--no-build');
+      await expectLog('first');
+      const watching = compose('watch', '--no-up');
+      try {
+        let output = '';
+        watching.child.stdout?.on('data', (chunk) => (output += String(chunk)));
+        await eventually(() => expect(output).toContain('Watch enabled'), 30_000);
+        await write('version', 'second\n');
+        await expectLog('second');
+      } finally {
+        watching.child.kill();
+        await Promise.allSettled([watching]);
+      }
     },
     SLOW_MS,
   );
