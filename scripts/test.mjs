@@ -34,7 +34,8 @@ const HEAVY =
 /** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
 const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures)))/;
 /** Suites that mostly wait for a timer. */
-const WAITING = /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|runner\/runner|store\/outage)\./;
+const WAITING =
+  /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|any-language\/commands|runner\/runner|store\/outage)\./;
 /** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),

@@ -20,6 +20,7 @@ export {
   type Exploration,
   ExplorationError,
   type ExploredOperator,
+  type FaultKind,
   type OperatorEnvironment,
   type Scenario,
 } from './src/explore/types';

@@ -10,6 +10,7 @@ import {
   MissedDeletion,
   operatorOf,
   StatusBeforeWork,
+  SwallowedError,
   WithFinalizer,
 } from './planted-mistakes';
 
@@ -39,12 +40,28 @@ test.each([
   [DecisionFromCache, 'create: stale from ADDED configmaps default/a-* #1', 'default/a-*: found 2, expected 1'],
   [MissedDeletion, 'delete: down', 'check fails'],
   [StatusBeforeWork, 'create: crash after patch buckets/status default/a #1', 'ConfigMap default/a: found 0'],
+  [SwallowedError, 'create: error at create configmaps default/a #1', 'ConfigMap default/a: found 0'],
 ])('finds and replays the mistake of %p', async (reconciler, replay, problem) => {
   const found = { replay, message: expect.stringContaining(problem) };
   await expect(explore(reconciler)).rejects.toMatchObject(found);
   const replayed = explore(reconciler, { replay });
   await expect(replayed).rejects.toThrow(ExplorationError);
   await expect(replayed).rejects.toThrow('in 1 runs');
+});
+
+test('loses the response to a write that has taken effect', async () => {
+  await expect(explore(CreateNotIdempotent, { faults: ['lost response to'] })).rejects.toThrow(
+    /gets 504.*409 AlreadyExists/s,
+  );
+});
+
+test('holds a fault until the last step', async () => {
+  const buckets = cluster.resource(Bucket);
+  const resize = (size: number) => () => buckets.apply('a', { spec: { size } });
+  const steps = { create: resize(1), change: resize(2), delete: () => buckets.delete('a') };
+  await expect(explore(FinalizerTooLate, { steps, faults: ['crash before'] })).rejects.toMatchObject({
+    replay: 'create + change + delete: crash before patch buckets default/a #1',
+  });
 });
 
 test('reports nothing for a correct operator, and leaves the cluster as it was', async () => {

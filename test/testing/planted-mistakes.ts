@@ -91,6 +91,17 @@ export class StatusBeforeWork {
   }
 }
 
+@Reconciler({ for: Bucket })
+export class SwallowedError {
+  constructor(private readonly client: KubeClient) {}
+
+  async reconcile(bucket: StoredBucket): Promise<void> {
+    await this.client
+      .create(resources.configMaps, { metadata: { name: 'a' } }, { owner: bucket })
+      .catch(() => undefined);
+  }
+}
+
 /** Has no mistake. */
 @Reconciler({ for: Bucket, finalizer: 'example.com/cleanup' })
 export class WithFinalizer {

@@ -166,7 +166,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Runs a scenario once for each point at which the operator could crash, have a stale cache or miss an event. Each run begins with
+   * Runs a scenario once for each point at which the operator could crash, fail to write or miss an event. Each run begins with
    * the cluster as it is now. Rejects with `ExplorationError` if a run ends differently than one without faults.
    */
   async explore(scenario: Scenario): Promise<Exploration> {

@@ -139,7 +139,13 @@ class ClusterHost implements Host {
     this.whileRunning(() => {
       if (this.isExploring) throw new Error('this cluster runs another `explore`: await it, or start a second cluster');
       this.isExploring = true;
-      const parts = { ...this.parts, connection: this.access.connection, signal: this.stopping.signal, parse };
+      const parts = {
+        ...this.parts,
+        access: this.access,
+        connection: this.access.connection,
+        signal: this.stopping.signal,
+        parse,
+      };
       return explore(parts, scenario).finally(() => (this.isExploring = false));
     });
 

@@ -8,12 +8,12 @@ import { type HostModule } from './contract';
  * modules could not be loaded, and jest's fake timers would stop the cluster.
  */
 export function loadHost(): HostModule {
-  const file = join(__dirname, `host${extname(__filename)}`);
-  // In Nestor's own repository the source is TypeScript, which only the test runner can load.
+  // The command line calls this inside the bundle, whose modules have no files. In Nestor's own repository the source is TypeScript,
+  // which only the test runner can load.
   // eslint-disable-next-line @typescript-eslint/no-require-imports
-  if (extname(file) === '.ts') return require('./host') as HostModule;
+  if (typeof __filename === 'undefined' || extname(__filename) === '.ts') return require('./host') as HostModule;
   const load = runInThisContext(`(file) => process.getBuiltinModule('node:module').createRequire(file)(file)`) as (
     file: string,
   ) => HostModule;
-  return load(file);
+  return load(join(__dirname, 'host.js'));
 }

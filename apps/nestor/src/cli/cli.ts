@@ -15,6 +15,7 @@ import { addServerCommands, addServerDirectory } from '../server/server-commands
 import { addSnapshotCommands } from '../snapshot/snapshot-commands';
 import { addStoreCommands } from '../store/store-commands';
 import { addSupportCommands } from '../support/support-commands';
+import { addTestCommands } from '../test-cluster/test-commands';
 import { addTokenCommands } from '../token/token-commands';
 import { addUserCommands } from '../user/user-commands';
 import { addVolumeCommands } from '../volume/volume-commands';
@@ -53,6 +54,7 @@ export function program(): Command {
   addClusterCommands(root);
   addMonitoringCommands(root);
   addDiagnosisCommands(root);
+  addTestCommands(root);
   addServerCommands(root);
   addVolumeCommands(root.command('volume').description('the replicated volumes of a cluster of servers'));
   addTokenCommands(root.command('token').description('bootstrap tokens for joining nodes'));

@@ -1,6 +1,7 @@
-import { type Command, CommanderError } from 'commander';
+import { type Command } from 'commander';
 import { dataDir, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
+import { exitOnUsageError, list, repeated } from '../options/parsers';
 
 const exitCodes =
   '\nExit codes:\n  0  no cause was found\n  1  at least one cause was found\n  2  the command itself failed';
@@ -18,14 +19,6 @@ Examples:
   nestor check -f manifests/
   helm template shop ./chart | nestor check -f - -n shop
   nestor check -R -f deploy/ --storage-class fast-ssd --node-cpu 4 --node-memory 16Gi`;
-
-const repeated = (text: string, earlier: string[] = []): string[] => [...earlier, text];
-const list = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')];
-
-/** Exit code 1 means that there are causes, so a wrong command line gets another. */
-function exitOnUsageError({ exitCode, code, message }: CommanderError): never {
-  throw new CommanderError(exitCode === 0 ? 0 : 2, code, message);
-}
 
 export function addDiagnosisCommands(root: Command): void {
   root

@@ -1,4 +1,4 @@
-import { InvalidArgumentError } from 'commander';
+import { CommanderError, InvalidArgumentError } from 'commander';
 import { durationMs as parseMs } from '#machinery';
 
 /** A million days, which a `Date` can still add to the present. */
@@ -28,4 +28,12 @@ export function integer(min: number, max: number): (text: string) => number {
     }
     return value;
   };
+}
+
+export const repeated = (text: string, earlier: string[] = []): string[] => [...earlier, text];
+export const list = (text: string, earlier: string[] = []): string[] => [...earlier, ...text.split(',')];
+
+/** For commands whose exit code 1 means that they have found something. A wrong command line gets 2. */
+export function exitOnUsageError({ exitCode, code, message }: CommanderError): never {
+  throw new CommanderError(exitCode === 0 ? 0 : 2, code, message);
 }

@@ -4,11 +4,14 @@ import { restoreState, type SavedState, saveState } from '../snapshots';
 import { type ClusterState, compareStates, type StateDifference, StateReader } from './cluster-states';
 import { type FaultPlan, plansOf } from './fault-plans';
 import { type Judge, Run, type RunParts } from './run';
-import { type ExplorationOutcome, type Scenario } from './types';
+import { type ExplorationOutcome, faultKinds, type Scenario } from './types';
 
 type ExplorerParts = Omit<RunParts, 'scenario' | 'steps' | 'settleMs' | 'states'>;
 
-const OPTIONS = ['start', 'steps', 'reset', 'check', 'invariant', 'ignore', 'settleTime', 'replay'];
+const OPTIONS = [
+  ...['start', 'command', 'steps', 'reset', 'check', 'invariant', 'ignore'],
+  ...['settleTime', 'idleTime', 'replay', 'faults', 'onRun'],
+];
 const FIRST_STEP = '(start)';
 const TRACE_LINES_SHOWN = 60;
 const PROBLEMS_SHOWN = 10;
@@ -43,9 +46,12 @@ class Explorer {
     const unreached: string[] = [];
     let shortest: Run | undefined;
     let runs = 0;
-    for (const plan of this.chosen(await this.learn())) {
-      // A run that goes wrong in a later step is not shorter.
-      if (shortest !== undefined && plan.step > shortest.step) break;
+    const { scenario } = this.parts;
+    const plans = this.chosen(await this.learn());
+    for (const plan of plans) {
+      // A run that goes wrong in a later step is not shorter. The runs of a command take too long to search for a shorter one.
+      if (shortest !== undefined && (plan.step > shortest.step || scenario.command !== undefined)) break;
+      scenario.onRun?.(plan.id, runs + 1, plans.length);
       const run = await this.run(plan, judge, shortest?.step);
       runs++;
       if (!run.hasFaultBegun) unreached.push(plan.id);
@@ -54,8 +60,7 @@ class Explorer {
     if (shortest === undefined) return { runs, unreached };
     const replay = shortest.plan!.id;
     const headline = `the scenario goes wrong with a fault. The shortest such sequence in ${runs} runs:`;
-    const hint = `To run only this sequence, add the option\n  replay: ${JSON.stringify(replay)}`;
-    return { runs, unreached, failure: { report: `${reportOf(headline, shortest)}\n\n${hint}`, replay } };
+    return { runs, unreached, failure: { report: reportOf(headline, shortest), replay } };
   }
 
   /** Runs the scenario twice without faults. Resolves with the faults that are possible in it. */
@@ -66,7 +71,9 @@ class Explorer {
     });
     if (first.problems.length > 0) throw new Error(reportOf('the scenario fails even without faults:', first));
     if (first.moments.length === 0) {
-      const advice = 'apply its CRDs before `explore`, and pass the options of `start` on to `startOperator`';
+      const advice = this.parts.scenario.command
+        ? 'apply its CRDs first, and check that it watches the objects of the steps'
+        : 'apply its CRDs before `explore`, and pass the options of `start` on to `startOperator`';
       throw new Error(reportOf(`the operator has received no event and written nothing: ${advice}`, first));
     }
     this.written = first.written;
@@ -81,9 +88,11 @@ class Explorer {
   }
 
   private chosen(plans: readonly FaultPlan[]): readonly FaultPlan[] {
-    const { replay } = this.parts.scenario;
-    const chosen = plans.filter(({ id }) => replay === undefined || id === replay);
+    const { replay, faults = faultKinds } = this.parts.scenario;
+    const chosen = plans.filter(({ id, kind }) => (replay === undefined ? faults.includes(kind) : id === replay));
     if (chosen.length > 0) return chosen;
+    if (replay === undefined)
+      throw new Error(`this scenario and operator have no fault of the kinds ${faults.join(', ')}`);
     throw new Error(`this scenario and operator have no fault "${replay}": remove the option replay to run all`);
   }
 
@@ -110,19 +119,29 @@ class Explorer {
 
 function checkScenario(scenario: Scenario): void {
   checkOptions('explore', scenario, OPTIONS);
-  const { start, steps } = scenario;
-  if (typeof start !== 'function')
-    throw new TypeError('explore needs `start: (options) => startOperator(MyOperator, options)`');
+  const { start, command, idleTime, steps, faults = [] } = scenario;
+  if (
+    command === undefined ? typeof start !== 'function' : start !== undefined || !Array.isArray(command) || !command[0]
+  )
+    throw new TypeError(
+      "explore needs `start: (options) => startOperator(MyOperator, options)`, or else `command: ['./operator']`",
+    );
+  if (idleTime !== undefined && command === undefined)
+    throw new TypeError('idleTime has an effect only with `command`');
+  durationMs(idleTime ?? 0);
+  const unknown = faults.find((kind) => !faultKinds.includes(kind));
+  if (unknown !== undefined) throw new TypeError(`there is no fault "${unknown}", only ${faultKinds.join(', ')}`);
   const actions = Object.values(steps ?? {});
   if (actions.length === 0 || actions.some((action) => typeof action !== 'function'))
     throw new TypeError('explore needs functions by name in `steps`: { create: () => cluster.apply(…) }');
 }
 
-function reportOf(headline: string, { trace, problems }: Run): string {
+function reportOf(headline: string, { trace, problems, output }: Run): string {
   const indented = (lines: readonly string[], limit: number): string[] => [
     ...lines.slice(0, limit).map((line) => line.replace(/^/gm, '  ')),
     ...(lines.length > limit ? [`  … and ${lines.length - limit} more`] : []),
   ];
   const result = problems.length === 0 ? [] : ['', 'What is wrong:', ...indented(problems, PROBLEMS_SHOWN)];
-  return [headline, '', ...indented(trace, TRACE_LINES_SHOWN), ...result].join('\n');
+  const log = output.length === 0 ? [] : ['', "The end of the operator's output:", ...indented(output, Infinity)];
+  return [headline, '', ...indented(trace, TRACE_LINES_SHOWN), ...result, ...log].join('\n');
 }

@@ -1,20 +1,36 @@
 import { type Connection, type RawCall, type Reply, type WatchEvent } from '#client';
-import { ApiError, encodeJson, expired, formatKey, keyOf, type KubernetesObject, Semaphore } from '#machinery';
+import {
+  ApiError,
+  encodeJson,
+  expired,
+  formatKey,
+  genericServerResponse,
+  keyOf,
+  type KubernetesObject,
+  Semaphore,
+  type Status,
+} from '#machinery';
 import { type ClusterInMemory } from '../in-memory-cluster';
 import { requestInfoOf } from '../request-info';
 import { type StateReader } from './cluster-states';
+import { type FaultKind } from './types';
 
 export interface Write {
   /** `patch sites/status default/shop`. */
   readonly name: string;
   readonly plural: string;
+  /** Whether it names the resourceVersion that it expects. */
+  readonly isConditional: boolean;
 }
+
+type Send = (call: RawCall) => Promise<Reply>;
 
 /** Decides about the faults of a connection. */
 export interface Observer {
   /** Called for every request. */
   onRequest(): void;
-  beforeWrite(write: Write): void;
+  /** @returns the fault that the connection is to inject */
+  beforeWrite(write: Write): FaultKind | undefined;
   afterWrite(write: Write, reply: Reply, hasChanged: boolean): Promise<void>;
   /**
    * @param name `ADDED sites default/shop`; undefined for bookmarks and errors
@@ -31,7 +47,7 @@ export interface ConnectionParts extends Pick<ClusterInMemory, 'quiescence' | 'c
 }
 
 /** Writes that say nothing about an operator's work. */
-const UNOBSERVED = new Set(['events', 'leases']);
+export const UNOBSERVED = new Set(['events', 'leases']);
 
 /**
  * The connection of one process of an operator. Writes happen one at a time, and return when the cluster has reacted and the
@@ -55,10 +71,10 @@ export class ObservedConnection implements Connection {
     return this.closing.signal.aborted;
   }
 
-  call(call: RawCall): Promise<Reply> {
+  call(call: RawCall, send: Send = (same) => this.parts.connection.call(same)): Promise<Reply> {
     const isWrite = call.method !== 'GET' && !UNOBSERVED.has(requestInfoOf(call.method, call.path).plural);
     return this.request(async () => {
-      const reply = await (isWrite ? this.writes.run(() => this.write(call)) : this.parts.connection.call(call));
+      const reply = await (isWrite ? this.writes.run(() => this.write(call, send)) : send(call));
       this.closing.signal.throwIfAborted();
       return this.adopted(reply);
     });
@@ -77,7 +93,8 @@ export class ObservedConnection implements Connection {
     return Promise.resolve();
   }
 
-  private async request<T>(send: () => Promise<T>): Promise<T> {
+  /** Sends a request to which no fault applies, unless the operator has crashed. */
+  async request<T>(send: () => Promise<T>): Promise<T> {
     this.observer.onRequest();
     this.closing.signal.throwIfAborted();
     this.pending++;
@@ -88,17 +105,35 @@ export class ObservedConnection implements Connection {
     }
   }
 
-  private async write(call: RawCall): Promise<Reply> {
-    const { connection, changes, quiescence } = this.parts;
+  private async write(call: RawCall, send: Send): Promise<Reply> {
+    const { changes, quiescence } = this.parts;
     const write = this.describe(call);
     this.closing.signal.throwIfAborted();
-    this.observer.beforeWrite(write);
+    const fault = this.observer.beforeWrite(write);
     this.closing.signal.throwIfAborted();
+    if (fault === 'error at') return errorReply(500);
+    if (fault === 'conflict at') await this.changeVersion(call.path);
     const { revision } = changes;
-    const reply = await connection.call(call);
+    const reply = await send(call);
     await this.observer.afterWrite(write, reply, changes.revision > revision && isChange(call, reply, revision));
     await quiescence.settleWithClients();
-    return reply;
+    return fault === 'lost response to' ? errorReply(504) : reply;
+  }
+
+  /** Adds a label and removes it. A made-up 409 would lack the event of the other write, on which a correct operator may rely. */
+  private async changeVersion(url: string): Promise<void> {
+    const [whole = ''] = url.split('?');
+    const path = requestInfoOf('PUT', url).subresource === '' ? whole : whole.slice(0, whole.lastIndexOf('/'));
+    for (const value of ['true', null]) {
+      const body = { metadata: { labels: { 'nestor.dev/conflict': value } } };
+      const reply = await this.parts.connection.call({
+        method: 'PATCH',
+        path,
+        body,
+        contentType: 'application/merge-patch+json',
+      });
+      if (reply.status >= 300) throw new ApiError(reply.body as unknown as Status);
+    }
   }
 
   private describe({ method, path, body }: RawCall): Write {
@@ -107,13 +142,12 @@ export class ObservedConnection implements Connection {
     this.parts.states.learn(object);
     const key = formatKey(namespace, name || object.metadata?.name || `${object.metadata?.generateName ?? ''}*`);
     const resource = subresource === '' ? plural : `${plural}/${subresource}`;
-    return { plural, name: `${verb} ${resource} ${this.parts.states.mask(key)}` };
+    const isConditional = (method === 'PUT' || method === 'PATCH') && Boolean(object.metadata?.resourceVersion);
+    return { plural, isConditional, name: `${verb} ${resource} ${this.parts.states.mask(key)}` };
   }
 
-  private async *observe(
-    plural: string,
-    source: AsyncIterable<WatchEvent> | Iterable<WatchEvent>,
-  ): AsyncGenerator<WatchEvent> {
+  /** Passes on the events of a watch, as the faults allow. */
+  async *observe(plural: string, source: AsyncIterable<WatchEvent> | Iterable<WatchEvent>): AsyncGenerator<WatchEvent> {
     for await (const event of source) {
       if (this.isClosed) return;
       if ((await this.observer.beforeEvent(plural, this.nameOf(plural, event))) === 'lost') {
@@ -148,6 +182,10 @@ function isChange({ method }: RawCall, { status, body }: Reply, revision: number
 function asErrorEvent(error: unknown): WatchEvent[] {
   if (error instanceof ApiError) return [errorEvent(error)];
   throw error;
+}
+
+function errorReply(code: number): Reply {
+  return { status: code, body: genericServerResponse(code).status as unknown as Reply['body'] };
 }
 
 function errorEvent({ status }: ApiError): WatchEvent {

@@ -8,8 +8,22 @@ interface LogLine {
   readonly err?: { readonly message?: string };
 }
 
+/** In real time, for a reconciler that waits for something outside the cluster. */
+const BUSY_LIMIT_MS = 10_000;
+
 /** An operator from its start to its crash. */
-export class OperatorProcess {
+export interface OperatorInstance {
+  readonly connection: ObservedConnection;
+  readonly isIdle: boolean;
+  /** What is wrong if the operator has been busy for so long. Undefined: it may take longer. */
+  explainBusy(ms: number): string | undefined;
+  crash(): void;
+  /** Resolves when the operator has released everything, and none of its requests is under way. */
+  end(): Promise<void>;
+}
+
+/** An operator in the process of the test. */
+export class OperatorProcess implements OperatorInstance {
   private operator: ExploredOperator | undefined;
   private killed: Promise<void> | undefined;
 
@@ -34,7 +48,7 @@ export class OperatorProcess {
     const logger = createLogger('operator', { level: 'warn', destination: { write } });
     const environment = { connection, clock, random, logger };
     try {
-      this.operator = await scenario.start(environment);
+      this.operator = await scenario.start?.(environment);
     } catch (error) {
       if (connection.isClosed) return;
       throw error;
@@ -44,6 +58,11 @@ export class OperatorProcess {
     if (connection.isClosed) this.crash();
   }
 
+  explainBusy(ms: number): string | undefined {
+    if (ms <= BUSY_LIMIT_MS) return undefined;
+    return `a reconciler has not returned for ${BUSY_LIMIT_MS} ms: if it waits for the clock, raise settleTime`;
+  }
+
   crash(): void {
     void this.connection.close();
     this.killed ??= this.operator?.kill?.();
@@ -51,7 +70,6 @@ export class OperatorProcess {
     this.killed?.catch(() => undefined);
   }
 
-  /** Resolves when the operator has released everything, and none of its requests is under way. */
   async end(): Promise<void> {
     this.crash();
     await this.killed;

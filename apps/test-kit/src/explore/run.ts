@@ -1,15 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Reply } from '#client';
 import { errorMessage, type Status } from '#machinery';
+import { type ApiAccess } from '../api-access';
 import { type ClusterInMemory } from '../in-memory-cluster';
 import { readContents } from '../store-contents';
 import { type ClusterState } from './cluster-states';
-import { type FaultKind, type FaultPlan, type Moment } from './fault-plans';
+import { type FaultPlan, type Moment } from './fault-plans';
 import { type ConnectionParts, ObservedConnection, type Observer, type Write } from './observed-connection';
-import { OperatorProcess } from './operator-process';
-import { type Scenario } from './types';
+import { OperatorCommand } from './operator-command';
+import { type OperatorInstance, OperatorProcess } from './operator-process';
+import { type FaultKind, type Scenario } from './types';
 
 export interface RunParts extends ClusterInMemory, ConnectionParts {
+  readonly access: ApiAccess;
   readonly scenario: Scenario;
   /** The names of the steps. The first is the start of the operator. */
   readonly steps: readonly string[];
@@ -28,15 +31,25 @@ const MAX_WRITES_WHILE_STALE = 20;
 const MAX_REQUESTS_IN_STEP = 2000;
 /** A busy operator that sends no request for so long, in real time, probably waits for the clock. */
 const STALLED_MS = 50;
-/** In real time, for a reconciler that waits for something outside the cluster. */
-const BUSY_LIMIT_MS = 10_000;
+/** How often a run looks at an operator in another process, and how often it checks again what that has not yet put right. */
+const POLL_MS = 10;
+const RECHECK_MS = 200;
+const OUTPUT_LINES = 15;
 /** How often the clock advances for a step that waits, before its wait times out. */
 const MAX_ADVANCES_IN_STEP = 3;
+
+const WRITE_FAULTS = [
+  ['error at', 'is refused with 500'],
+  ['lost response to', 'takes effect, but the operator gets 504'],
+  ['conflict at', 'comes after the write of another client'],
+] as const;
 
 /** One run of a scenario, with one fault at most. */
 export class Run implements Observer {
   /** What has happened, for the report. */
   readonly trace: string[] = [];
+  /** The last lines that a command has printed. */
+  readonly output: string[] = [];
   readonly moments: Moment[] = [];
   /** The plurals of the resources that the operator has written. */
   readonly written = new Set<string>();
@@ -44,11 +57,12 @@ export class Run implements Observer {
   problems: readonly string[] = [];
   step = 0;
   hasFaultBegun = false;
-  private process!: OperatorProcess;
+  private process!: OperatorInstance;
   private hold: { plural: string; writes: number; ended: Promise<'delivered' | 'lost'>; end(): void } | undefined;
   private requests = 0;
   private requestedAt = 0;
   private draws = 0;
+  private hasExited = false;
 
   constructor(
     private readonly parts: RunParts,
@@ -72,16 +86,25 @@ export class Run implements Observer {
       this.fail(`the operator does not come to rest: it has sent ${this.requests} requests in this step`);
   }
 
-  beforeWrite({ name }: Write): void {
-    if (this.begins('crash before', this.numbered(name))) this.crash(`before it can ${name}`);
+  beforeWrite({ name }: Write): FaultKind | undefined {
+    const moment = this.numbered(name);
+    if (this.begins('crash before', moment)) this.crash(`before it can ${name}`);
+    const [kind, effect] = WRITE_FAULTS.find(([each]) => this.begins(each, moment)) ?? [];
+    if (kind !== undefined) this.note(`FAULT: ${name} ${effect}`);
+    return kind;
   }
 
-  async afterWrite({ name, plural }: Write, { status, body }: Reply, hasChanged: boolean): Promise<void> {
+  async afterWrite(
+    { name, plural, isConditional }: Write,
+    { status, body }: Reply,
+    hasChanged: boolean,
+  ): Promise<void> {
     if (status >= 300) this.noteOnce(`${name} fails with ${status} ${(body as Partial<Status>)?.reason ?? ''}`);
     if (hasChanged) {
       this.written.add(plural);
       this.note(name);
-      if (this.begins('crash after', this.record('write', name))) this.crash('before it gets the response');
+      if (this.begins('crash after', this.record(isConditional ? 'conditional write' : 'write', name)))
+        this.crash('before it gets the response');
       await this.verify('invariant', () => this.parts.scenario.invariant?.());
     }
     if (this.hold !== undefined && ++this.hold.writes >= MAX_WRITES_WHILE_STALE) this.releaseEvents();
@@ -99,12 +122,17 @@ export class Run implements Observer {
     return this.hold?.plural === plural ? this.hold.ended : undefined;
   }
 
+  /** The timers of another process do not follow the cluster's clock. */
+  private get isRealTime(): boolean {
+    return this.parts.scenario.command !== undefined;
+  }
+
   private get isFaulty(): boolean {
     return this.problems.length === 0 && (this.hold !== undefined || this.process.connection.isClosed);
   }
 
   private async performStep(step: number, judge: Judge): Promise<void> {
-    const { scenario, steps, store, nodes, states, settleMs } = this.parts;
+    const { scenario, steps, settleMs } = this.parts;
     const name = steps[step]!;
     [this.step, this.requests] = [step, 0];
     if (this.begins('down', undefined)) this.crash('between two steps');
@@ -119,8 +147,34 @@ export class Run implements Observer {
     // The fault may begin in a retry or a requeue.
     if (this.isFaulty && step < this.plan!.lastStep) return;
     if (await this.recover()) await this.advance(settleMs);
-    if (step > 0) await this.verify('check', () => scenario.check?.(name));
-    if (this.problems.length === 0) this.problems = judge(step, states.read(await readContents(store, nodes.names)));
+    await this.conclude(step, judge);
+  }
+
+  /** A command may be idle because it waits to retry. So a run without faults waits for all of `settleTime`, and others until all is right. */
+  private async conclude(step: number, judge: Judge): Promise<void> {
+    const deadline = performance.now() + (this.isRealTime ? this.parts.settleMs : 0);
+    while (this.problems.length === 0) {
+      const isLate = performance.now() >= deadline;
+      if (isLate || this.plan !== undefined) {
+        const found = await this.inspect(step, judge);
+        if (isLate && this.problems.length === 0) this.problems = found;
+        if (found.length === 0 || isLate) return;
+      }
+      await sleep(RECHECK_MS);
+      const hasRecovered = await this.recover();
+      await this.waitUntilIdle();
+      if (hasRecovered) return this.conclude(step, judge);
+    }
+  }
+
+  private async inspect(step: number, judge: Judge): Promise<readonly string[]> {
+    const { scenario, steps, store, nodes, states } = this.parts;
+    try {
+      if (step > 0) await scenario.check?.(steps[step]!);
+    } catch (error) {
+      return [`check fails: ${errorMessage(error)}`];
+    }
+    return judge(step, states.read(await readContents(store, nodes.names)));
   }
 
   /** Performs a step. If it waits for the cluster, the fault ends and time passes. */
@@ -137,6 +191,7 @@ export class Run implements Observer {
       if (isDone) break;
       if (!changes.isAwaited) await sleep(1);
       else if (this.isFaulty) await this.recover();
+      else if (this.isRealTime && this.problems.length === 0) await sleep(POLL_MS);
       else if (advances++ < MAX_ADVANCES_IN_STEP) await this.advance(settleMs);
       else changes.timeOut();
     }
@@ -148,6 +203,8 @@ export class Run implements Observer {
     if (!this.isFaulty) return false;
     if (this.hold !== undefined) {
       this.releaseEvents();
+      // The held events must arrive before the operator can count as idle.
+      if (this.isRealTime) await sleep(POLL_MS);
     } else {
       this.note('the operator starts again');
       await this.process.end();
@@ -165,10 +222,25 @@ export class Run implements Observer {
 
   private startOperator(): Promise<void> {
     const { scenario, clock } = this.parts;
+    const connection = new ObservedConnection(this.parts, this);
+    if (this.isRealTime) {
+      const command = (this.process = new OperatorCommand(connection, this.parts));
+      const onLine = (line: string): void => void (this.output.push(line) > OUTPUT_LINES && this.output.shift());
+      return command.start(onLine, (code) => this.onExit(code));
+    }
     // The same evenly spread numbers in each run, which do not repeat after a crash.
     const random = (): number => (++this.draws * Math.SQRT2) % 1;
-    this.process = new OperatorProcess(new ObservedConnection(this.parts, this));
-    return this.process.start(scenario, clock, random, (warning) => this.noteOnce(`the operator logs: ${warning}`));
+    const operator = (this.process = new OperatorProcess(connection));
+    return operator.start(scenario, clock, random, (warning) => this.noteOnce(`the operator logs: ${warning}`));
+  }
+
+  /** To exit is a valid response to a fault, because a kubelet would start the operator again. */
+  private onExit(code: number): void {
+    const line = `the operator exits with code ${code}`;
+    if (!this.hasFaultBegun || this.hasExited) return this.fail(line);
+    this.hasExited = true;
+    this.note(line);
+    this.process.crash();
   }
 
   private async advance(ms: number): Promise<void> {
@@ -180,14 +252,16 @@ export class Run implements Observer {
       if (changes.revision !== seen || !this.process.isIdle) await this.settle();
       seen = changes.revision;
     };
-    await clock.advance(ms, settle, 'each millisecond');
-    const deadline = performance.now() + BUSY_LIMIT_MS;
+    await clock.advance(this.isRealTime ? 0 : ms, settle, 'each millisecond');
+    await this.waitUntilIdle();
+  }
+
+  private async waitUntilIdle(): Promise<void> {
+    const start = performance.now();
     while (!this.process.isIdle) {
-      if (performance.now() > deadline)
-        return this.fail(
-          `a reconciler has not returned for ${BUSY_LIMIT_MS} ms: if it waits for the clock, raise settleTime`,
-        );
-      await sleep(1);
+      const problem = this.process.explainBusy(performance.now() - start);
+      if (problem !== undefined) return this.fail(problem);
+      await sleep(this.isRealTime ? POLL_MS : 1);
       await this.settle();
     }
   }
@@ -198,7 +272,7 @@ export class Run implements Observer {
     do {
       this.parts.signal.throwIfAborted();
       await this.parts.quiescence.settleWithClients();
-    } while (isWorking());
+    } while (!this.isRealTime && isWorking());
   }
 
   /** Whether the planned fault begins now. */

@@ -16,9 +16,26 @@ export interface ExploredOperator {
   kill(): Promise<void>;
 }
 
+export const faultKinds = [
+  'down',
+  'crash before',
+  'crash after',
+  'stale from',
+  'miss from',
+  'error at',
+  'lost response to',
+  'conflict at',
+] as const;
+export type FaultKind = (typeof faultKinds)[number];
+
+/** Needs either `start` or `command`. */
 export interface Scenario {
   /** Starts the operator, also after each crash: `(options) => startOperator(MyOperator, options)`. */
-  readonly start: (options: OperatorEnvironment) => Promise<ExploredOperator>;
+  readonly start?: (options: OperatorEnvironment) => Promise<ExploredOperator>;
+  /** A program and its arguments: an operator in any language, which finds the cluster through `KUBECONFIG`. */
+  readonly command?: readonly string[];
+  /** After how long without a request or an event `command` counts as idle. Default `'300ms'`. */
+  readonly idleTime?: number | string;
   /** What a user does, by name and in order. A step need not wait for its effects. */
   readonly steps: Readonly<Record<string, () => unknown>>;
   /** Called before each run, to reset what the operator changes outside the cluster. */
@@ -29,10 +46,14 @@ export interface Scenario {
   readonly invariant?: () => unknown;
   /** Differences to accept. Each is searched in texts such as `ConfigMap default/a` and `ConfigMap default/a .data.key`. */
   readonly ignore?: readonly (string | RegExp)[];
-  /** How far the clock advances after each step, for retries and requeues. Default `'5s'`. */
+  /** The time for retries and requeues after each step: by the cluster's clock, or real time for `command`. Default `'5s'`. */
   readonly settleTime?: number | string;
   /** Runs only the fault that a report has named. */
   readonly replay?: string;
+  /** The kinds of faults to try. Default: all. */
+  readonly faults?: readonly FaultKind[];
+  /** Called before each run with a fault. `number` counts from 1. */
+  readonly onRun?: (fault: string, number: number, total: number) => void;
 }
 
 export interface Exploration {
@@ -52,10 +73,11 @@ export class ExplorationError extends Error {
   override readonly name = 'ExplorationError';
 
   constructor(
-    message: string,
+    /** The message without the hint at `replay`. */
+    readonly report: string,
     /** For the option `replay`. */
     readonly replay: string,
   ) {
-    super(message);
+    super(`${report}\n\nTo run only this sequence, add the option\n  replay: ${JSON.stringify(replay)}`);
   }
 }

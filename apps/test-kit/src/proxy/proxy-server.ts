@@ -1,43 +1,28 @@
 import { once } from 'node:events';
 import { type IncomingMessage, type ServerResponse } from 'node:http';
-import { createServer, type Server } from 'node:https';
-import { type AddressInfo, type Socket } from 'node:net';
 import { finished, pipeline } from 'node:stream/promises';
 import { readWatchEvents } from '#client';
-import { type Clock, delay, encodeJson, errorMessage, expired, serviceUnavailable, type Status } from '#machinery';
+import { type Clock, delay, encodeJson, expired } from '#machinery';
 import { type RenewedKeyPair } from '#pki';
 import { type RequestInfo, requestInfoOf } from '../request-info';
 import { type ActiveFault, type Matcher } from './faults';
-import { type Upstream } from './upstream';
+import { Listener, respond } from './listener';
+import { plainJsonHeaders, type Upstream } from './upstream';
 
 /** The HTTPS server of a proxy. It applies faults in the order in which they were added. */
 export class ProxyServer {
-  private readonly server: Server;
+  readonly listener: Listener;
   private readonly faults = new Set<ActiveFault>();
   private readonly watches = new Map<ServerResponse, RequestInfo>();
-  private readonly sockets = new Set<Socket>();
 
   constructor(
-    { certificatePem: cert, keyPem: key }: RenewedKeyPair,
+    keyPair: RenewedKeyPair,
     private readonly upstream: Upstream,
     private readonly clock: Clock,
   ) {
-    this.server = createServer({ cert, key }, (request, response) => {
-      this.serve(request, response).catch((error: unknown) => {
-        if (response.headersSent) response.destroy();
-        else respond(response, serviceUnavailable(`the proxy cannot reach the API: ${errorMessage(error)}`).status);
-      });
-    });
-    this.server.on('upgrade', (request, socket, head) => upstream.tunnel(request, socket, head));
-    this.server.on('connection', (socket: Socket) => {
-      this.sockets.add(socket.on('close', () => this.sockets.delete(socket)));
-    });
-  }
-
-  /** Resolves with the URL. */
-  async listen(): Promise<string> {
-    await once(this.server.listen(0, '127.0.0.1'), 'listening');
-    return `https://127.0.0.1:${(this.server.address() as AddressInfo).port}`;
+    this.listener = new Listener(keyPair, upstream, (request, response, closed) =>
+      this.serve(request, response, closed),
+    );
   }
 
   add(fault: ActiveFault): void {
@@ -60,22 +45,17 @@ export class ProxyServer {
     return dropped.length;
   }
 
-  async close(): Promise<void> {
-    const closed = new Promise((resolve) => this.server.close(resolve));
-    for (const socket of this.sockets) socket.destroy();
+  close(): Promise<void> {
+    const closed = this.listener.close();
     this.clear();
-    this.upstream.close();
-    await closed;
+    return closed;
   }
 
-  private async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  private async serve(request: IncomingMessage, response: ServerResponse, closed: AbortSignal): Promise<void> {
     const info = requestInfoOf(request.method ?? '', request.url ?? '');
-    const closing = new AbortController();
-    response.on('close', () => closing.abort());
-    if (await this.injectFaults(info, request, response, closing.signal)) return;
+    if (await this.injectFaults(info, request, response, closed)) return;
     // Events are held back and inserted one by one, so they must be plain JSON.
-    const plain = { accept: withoutProtobuf(request.headers.accept), 'accept-encoding': 'identity' };
-    const reply = await this.upstream.forward(request, info.verb === 'watch' ? plain : {}, closing.signal);
+    const reply = await this.upstream.forward(request, info.verb === 'watch' ? plainJsonHeaders(request) : {}, closed);
     response.writeHead(reply.statusCode ?? 502, reply.headers);
     if (info.verb === 'watch' && reply.statusCode === 200) await this.relay(info, reply, response);
     else await pipeline(reply, response);
@@ -125,13 +105,4 @@ export class ProxyServer {
     }
     response.end();
   }
-}
-
-function respond(response: ServerResponse, status: Status): void {
-  response.writeHead(status.code, { 'content-type': 'application/json' }).end(encodeJson(status));
-}
-
-function withoutProtobuf(accept = ''): string {
-  const types = accept.split(',').filter((type) => type.includes('json'));
-  return types.join(',') || 'application/json';
 }

@@ -21,7 +21,7 @@ export async function startProxy(
   const adminToken = randomUUID();
   const token = serviceAccount === undefined ? adminToken : await access.tokenOf(serviceAccount);
   const server = new ProxyServer(pki.certificates.apiserver, new Upstream(access, adminToken), clock);
-  const url = await server.listen();
+  const url = await server.listener.listen();
   const add = async (effect: Effect, filter: RequestFilter): Promise<Fault> => {
     const fault = new ActiveFault(effect, await matcherOf(filter, discovery), filter.times);
     server.add(fault);

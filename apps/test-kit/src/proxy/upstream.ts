@@ -13,12 +13,25 @@ export class Upstream {
     private readonly adminToken: string,
   ) {}
 
-  /** Resolves when the response begins. @param replaced headers that replace the client's */
-  forward(request: IncomingMessage, replaced: OutgoingHttpHeaders, signal: AbortSignal): Promise<IncomingMessage> {
+  /**
+   * Resolves when the response begins.
+   * @param replaced headers that replace the client's
+   * @param body the request's body, if the caller has read it
+   */
+  forward(
+    request: IncomingMessage,
+    replaced: OutgoingHttpHeaders,
+    signal?: AbortSignal,
+    body?: Buffer,
+  ): Promise<IncomingMessage> {
     const { target, headers } = this.routeOf(request);
     const { method, url: path } = request;
     const options = { ...target, method, path, headers: { ...headers, ...replaced }, agent: this.agent, signal };
-    return new Promise((resolve, reject) => void request.pipe(send(options, resolve).on('error', reject)));
+    return new Promise((resolve, reject) => {
+      const outgoing = send(options, resolve).on('error', reject);
+      if (body === undefined) request.pipe(outgoing);
+      else outgoing.end(body);
+    });
   }
 
   /** Connects an upgraded connection, as of exec and port-forward, to the API server. */
@@ -43,4 +56,10 @@ export class Upstream {
     const target = { host: '127.0.0.1', port, ...(isAdmin ? tls : { ca: tls.ca }) };
     return { target, headers: isAdmin ? others : request.headers };
   }
+}
+
+/** Replacements for a client's headers that ask for the same response as uncompressed JSON. */
+export function plainJsonHeaders({ headers: { accept = '' } }: IncomingMessage): OutgoingHttpHeaders {
+  const types = accept.split(',').filter((type) => type.includes('json'));
+  return { accept: types.join(',') || 'application/json', 'accept-encoding': 'identity' };
 }
