@@ -90,10 +90,12 @@ export function describePods(get: () => Pods): void {
     ['is a directory', '/etc', 126, /exec: "\/etc": (is a directory|permission denied)/],
   ])('reports a command that %s', async (_, command, exitCode, message) => {
     const { id } = await run([command]);
+    await runtime.containerStatus(id);
     await expect(runtime.startContainer(id)).rejects.toMatchObject({
       code: 'start-failed',
       message: expect.stringMatching(message) as string,
     });
+    expect((await runtime.listContainers()).find((one) => one.id === id)?.state).toBe('exited');
     expect(await runtime.containerStatus(id)).toMatchObject({
       state: 'exited',
       exitCode,

@@ -217,7 +217,8 @@ export class DockerRuntime implements ContainerRuntime {
 
   async startContainer(id: string, _signal?: AbortSignal, attach?: () => Promise<void>): Promise<void> {
     await attach?.();
-    return this.start(id);
+    // A failed start causes no event, and the container is still listed as created.
+    return this.start(id).finally(() => this.inspections.forget({ containerId: id }));
   }
 
   async stopContainer(id: string, timeoutSeconds: number, signal?: string): Promise<void> {
