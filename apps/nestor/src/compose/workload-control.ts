@@ -75,13 +75,18 @@ async function detachPods(objects: ProjectObjects, deployment: LiveWorkload): Pr
   });
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'Deployment', name, uid, blockOwnerDeletion: true }];
   for (const pod of await listPods(objects, deployment)) await objects.patch(pod, { metadata: { ownerReferences } });
-  const listReplicaSets = async () =>
-    (await objects.list(resources.replicaSets)).filter(({ metadata }) => metadata?.ownerReferences?.[0]?.uid === uid);
-  for (const { metadata } of await listReplicaSets()) {
-    const key = { namespace, name: metadata?.name ?? '' };
-    await ignoring(client.delete(resources.replicaSets, key, { propagationPolicy: 'Orphan' }), 'NotFound');
+  // The empty ones go first. Without its active ReplicaSet, even a paused Deployment would scale up one of an old revision.
+  for (const onlyEmpty of [true, false]) {
+    const listReplicaSets = async () =>
+      (await objects.list(resources.replicaSets))
+        .filter(({ metadata }) => metadata?.ownerReferences?.[0]?.uid === uid)
+        .filter(({ spec }) => !onlyEmpty || spec?.replicas === 0);
+    for (const { metadata } of await listReplicaSets()) {
+      const key = { namespace, name: metadata?.name ?? '' };
+      await ignoring(client.delete(resources.replicaSets, key, { propagationPolicy: 'Orphan' }), 'NotFound');
+    }
+    await waitForState(shownName(deployment), 'paused', async () => (await listReplicaSets()).length === 0);
   }
-  await waitForState(shownName(deployment), 'paused', async () => (await listReplicaSets()).length === 0);
 }
 
 async function endPods(
