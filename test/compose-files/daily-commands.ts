@@ -59,7 +59,7 @@ export function describeDailyCommands(cluster: NestorCluster): void {
 
     it('prints ports and projects, and executes as another user', async () => {
       const script =
-        'compose up web >&2; compose port web 8080; compose ls --filter name=dai; compose exec -u other web id -g';
+        'compose --ansi never --progress plain up --quiet-pull web >&2; compose port web 8080; compose ls --filter name=dai; compose exec -u other web id -g';
       expect(await sh(script)).toMatch(/^127.0.0.1:28090\nNAME.*\ndaily +running\(1\) +daily\n9\n$/);
     }, 60_000);
 
@@ -85,6 +85,8 @@ export function describeDailyCommands(cluster: NestorCluster): void {
         await expectFiles('/app/deep/ä:one\n/tmp/at-start:old\n');
         await sh('echo ignored >src/a.log; mv src/deep src/moved; echo two >src/moved/ä');
         await expectFiles('/app/moved/ä:two\n/tmp/at-start:old\n');
+        expect(await sh('compose exec web stat -c %u:%g /app/moved /app/moved/ä')).toBe('7:7\n7:7\n');
+        await expect(sh('compose watch')).rejects.toThrow('already runs for web');
         await sh('echo new >saved; mv saved motd');
         await expectFiles('/app/moved/ä:two\n/tmp/at-start:new\n');
       } finally {

@@ -98,6 +98,7 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
       await perform({ crash: { service: 'web', code: 5 }, command: 'kill worker' });
       await perform({ command: 'restart web' });
       await perform({ command: 'kill -s HUP web' });
+      await perform({ edit: { webRestart: 'on-failure' }, command: 'up -d --no-deps web' });
       await perform({ command: 'up --exit-code-from check check' });
       await perform(drawStep(new Random(seed)));
     },

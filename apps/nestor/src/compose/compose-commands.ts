@@ -2,16 +2,15 @@ import { constants } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { durationMs } from '#machinery';
 import { dataDir } from '../options/common-options';
-import { integer, seconds } from '../options/parsers';
+import { integer, repeated, seconds } from '../options/parsers';
 import { type ClusterOptions } from './cluster';
 import { addEquivalents } from './equivalents';
-
-const repeated = (value: string, earlier: string[] = []): string[] => [...earlier, value];
 
 /** Adds `nestor compose`, whose commands and flags are those of `docker compose`. */
 export function addComposeCommands(root: Command): void {
   const compose = addProjectOptions(root.command('compose'))
     .description('run the services of a Compose file on a cluster')
+    .showHelpAfterError('(nestor compose COMMAND --help lists the flags)')
     // So that `logs -f` is not the `-f` of `compose`.
     .enablePositionalOptions()
     .addHelpText(
@@ -51,20 +50,25 @@ export function addComposeCommands(root: Command): void {
 }
 
 function addProjectOptions(command: Command): Command {
-  return command
-    .option(
-      `${['logs', 'rm'].includes(command.name()) ? '' : '-f, '}--file <file>`,
-      'a Compose file; may be repeated',
-      repeated,
-    )
-    .option(
-      `${command.name() === 'run' ? '' : '-p, '}--project-name <name>`,
-      "default: the file's key name, or the name of its directory",
-    )
-    .option('--project-directory <directory>', 'where relative paths start; default: at the first file')
-    .option('--env-file <file>', 'variables for the files, instead of .env; may be repeated', repeated)
-    .option('--profile <name>', 'also the services of this profile; may be repeated', repeated)
-    .option('--namespace <name>', "default: the project's name");
+  return (
+    command
+      .option(
+        `${['logs', 'rm'].includes(command.name()) ? '' : '-f, '}--file <file>`,
+        'a Compose file; may be repeated',
+        repeated,
+      )
+      .option(
+        `${command.name() === 'run' ? '' : '-p, '}--project-name <name>`,
+        "default: the file's key name, or the name of its directory",
+      )
+      .option('--project-directory <directory>', 'where relative paths start; default: at the first file')
+      .option('--env-file <file>', 'variables for the files, instead of .env; may be repeated', repeated)
+      .option('--profile <name>', 'also the services of this profile; may be repeated', repeated)
+      .option('--namespace <name>', "default: the project's name")
+      // Scripts ask Docker for what Nestor prints anyway.
+      .addOption(new Option('--ansi <when>').choices(['auto', 'never']).hideHelp())
+      .addOption(new Option('--progress <type>').choices(['auto', 'plain']).hideHelp())
+  );
 }
 
 function addUpAndDown(onCluster: (name: string) => Command): void {
@@ -76,6 +80,8 @@ function addUpAndDown(onCluster: (name: string) => Command): void {
     .addOption(waitTimeout())
     .option('--build', 'also build the images that exist')
     .option('--no-build', 'build no images')
+    .addOption(new Option('--quiet-pull').hideHelp())
+    .addOption(new Option('--no-color').hideHelp())
     .option('--force-recreate', 'also replace the containers that have not changed')
     .option('--no-deps', 'leave the services alone that the named ones depend on')
     .option('--scale <service=replicas>', 'override the number of replicas; may be repeated', replicaCounts)

@@ -1,9 +1,10 @@
-import { Readable, Writable } from 'node:stream';
+import { PassThrough, Readable, Writable } from 'node:stream';
 import { type ServerAccess } from '#client';
 import { execInPod } from '#client/streams';
 import { errorMessage } from '#machinery';
 import { terminalText, UserError } from '#terminal';
 import { commandOf, exitCodeOf } from './exec';
+import { type Owner } from './file-archive';
 import { type LivePod } from './pod-state';
 
 const MAX_ERROR_LENGTH = 2000;
@@ -26,6 +27,15 @@ export class ContainerFiles {
 
   async isDirectory(path: string): Promise<boolean> {
     return (await this.run(['sh', '-c', 'test -d "$0"', path], { highestExitCode: 1 })) === 0;
+  }
+
+  /** The user of the container's own processes. */
+  async readUser(): Promise<Owner> {
+    const stdout = new PassThrough();
+    const script = 'while read -r key id _; do case $key in [UG]id:) echo "$id";; esac; done </proc/self/status';
+    await new ContainerFiles(this.access, this.pod).run(['sh', '-c', script], { stdout });
+    const [uid = 0, gid = 0] = String(stdout.read()).match(/\d+/g)?.map(Number) ?? [];
+    return { uid, gid };
   }
 
   async extract(directory: string, archive: AsyncIterable<Buffer>): Promise<void> {

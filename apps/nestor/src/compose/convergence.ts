@@ -36,6 +36,19 @@ export class Convergence {
     return service.dependencies.some(({ name, restart }) => restart && this.recreated.has(name));
   }
 
+  /** The services that an older version has started, so that their next pods cannot inherit their addresses. */
+  withoutStableAddress(): string[] {
+    const lacksKey = (service: ServicePlan): boolean => {
+      const live = this.existingOf(service);
+      return (
+        live?.kind === 'Deployment' &&
+        !overlaps(live) &&
+        !live.spec?.template.metadata?.annotations?.[addressKeyAnnotation]
+      );
+    };
+    return this.request.services.filter(lacksKey).map(({ name }) => name);
+  }
+
   async apply(service: ServicePlan): Promise<Change | 'started'> {
     const { objects } = this;
     const { workload } = service;
@@ -68,6 +81,8 @@ export class Convergence {
     if (live === undefined) return false;
     const [before, now] = [live.metadata?.annotations?.[imagesAnnotation], this.imagesOf(service)];
     if (memberNames(service).some(this.request.isForced) || (before && now && before !== now)) return true;
+    const policy = live.spec?.template.metadata?.annotations?.[restartAnnotation];
+    if (policy !== undefined && policy !== service.restart) return true;
     return !isCurrent(live, service.workload) && plannedRevision(live) !== plannedRevision(service.workload);
   }
 
@@ -91,14 +106,17 @@ export function memberNames({ name, guests = [] }: ServicePlan): string[] {
   return [name, ...guests.map((guest) => guest.name)];
 }
 
+/** A pod that starts beside its predecessor cannot have the same address. */
+function overlaps(workload: object): boolean {
+  return Boolean((workload as Deployment).spec?.strategy?.rollingUpdate?.maxSurge);
+}
+
 function newPodAnnotations({ workload, restart }: ServicePlan): Record<string, string> {
-  // A pod that starts beside its predecessor cannot have the same address.
-  const overlaps = Boolean((workload as Deployment).spec?.strategy?.rollingUpdate?.maxSurge);
   // The Job controller decides about a pod that is never restarted.
   const hasPolicy = restart !== undefined && workload.spec?.template.spec?.restartPolicy !== 'Never';
   return {
     [revisionAnnotation]: `${plannedRevision(workload)}.${randomUUID()}`,
-    ...(!overlaps && { [addressKeyAnnotation]: workload.metadata.name }),
+    ...(!overlaps(workload) && { [addressKeyAnnotation]: workload.metadata.name }),
     ...(hasPolicy && { [restartAnnotation]: restart }),
   };
 }

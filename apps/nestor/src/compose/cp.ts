@@ -47,7 +47,10 @@ async function upload(container: ContainerFiles, source: string, target: string,
   if (!goesInside && isTree) await container.run(['mkdir', target]);
   const inside = basename(source) === '..' || !goesInside ? '.' : basename(source);
   const [directory, name] = goesInside || isTree ? [target, inside] : [posix.dirname(target), posix.basename(target)];
-  await container.extract(directory, packFiles(walkTree(name, file), options.archive));
+  await container.extract(
+    directory,
+    packFiles(walkTree(name, file), options.archive ? 'as on this machine' : undefined),
+  );
 }
 
 async function download(

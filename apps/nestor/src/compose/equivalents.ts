@@ -25,7 +25,7 @@ const commands = {
 const flags: Record<string, Record<string, string>> = {
   compose: {
     '--dry-run': 'nestor compose convert | kubectl diff -f -',
-    '--ansi --progress --parallel --compatibility': 'the command without it',
+    '--parallel --compatibility': 'the command without it',
   },
   build: {
     '--push': 'docker push',

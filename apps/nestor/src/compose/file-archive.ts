@@ -9,6 +9,11 @@ import { terminalText, UserError } from '#terminal';
 /** A path in the archive, and the path on this machine. */
 export type FileMapping = readonly [name: string, file: string];
 
+export interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
 export function* walkTree(name: string, file: string): Generator<FileMapping> {
   if (name !== '.') yield [name, file];
   if (lstatSync(file).isDirectory())
@@ -16,7 +21,10 @@ export function* walkTree(name: string, file: string): Generator<FileMapping> {
 }
 
 /** Leaves out special files, and files that have gone. A directory stands only for itself. */
-export async function* packFiles(files: Iterable<FileMapping>, keepsOwners = false): AsyncGenerator<Buffer> {
+export async function* packFiles(
+  files: Iterable<FileMapping>,
+  owner?: Owner | 'as on this machine',
+): AsyncGenerator<Buffer> {
   for (const [name, file] of files) {
     const stats = lstatSync(file, { throwIfNoEntry: false });
     if (stats === undefined) continue;
@@ -25,7 +33,7 @@ export async function* packFiles(files: Iterable<FileMapping>, keepsOwners = fal
       path: Buffer.from(name).toString('latin1'),
       mode: stats.mode & 0o777,
       mtime: Math.floor(stats.mtimeMs / 1000),
-      ...(keepsOwners && { uid, gid }),
+      ...(owner === 'as on this machine' ? { uid, gid } : owner),
     };
     if (stats.isDirectory()) yield encodeHeader({ ...header, type: 'directory' });
     if (stats.isSymbolicLink())

@@ -2,7 +2,8 @@ import { posix } from 'node:path';
 import { type Container, resources } from '#api';
 import { type DataDirectory } from '#cluster';
 import { isReplicated, labelValue, type Project, roleLabel, type ServicePlan, type Warn } from '#compose';
-import { type DeepReadonly, groupBy } from '#machinery';
+import { type DeepReadonly, errorMessage, groupBy } from '#machinery';
+import { UserError } from '#terminal';
 import { type ImageRuntime, inspectImage, isEngine, runtimeOf } from '../image/cluster-images';
 import { type VolumeCopier } from './copy-volumes';
 import { splitByService } from './pod-members';
@@ -66,9 +67,14 @@ export async function findImageVolumes(
     else if (!isReplicated(service)) found.claimed.set(name, paths);
     else warn(undefined, `${name} has replicas, so the data in VOLUME ${paths.join(', ')} ends with each container`);
   });
-  // Each search removes its pod before the first failure ends the command.
-  await Promise.allSettled(searches);
-  await Promise.all(searches);
+  const errors = (await Promise.allSettled(searches)).flatMap((one): unknown =>
+    one.status === 'rejected' ? one.reason : [],
+  );
+  for (const error of errors) if (!(error instanceof UserError)) throw error;
+  // All messages end with the same advice, which is printed once.
+  const paragraphs = errors.flatMap((error) => errorMessage(error).split('\n\n'));
+  if (errors.length > 0)
+    throw new UserError(paragraphs.filter((one, at) => paragraphs.lastIndexOf(one) === at).join('\n\n'));
   return found;
 }
 

@@ -1,6 +1,7 @@
 import { once, setMaxListeners } from 'node:events';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse, podUrl } from '#client/streams';
 import { delay, errorMessage, formatTime, systemClock } from '#machinery';
@@ -20,6 +21,7 @@ export interface LogsOptions extends ClusterOptions {
   readonly logPrefix: boolean;
 }
 
+const LAST_LINES_MS = 2000;
 const NEW_CONTAINERS_POLL_MS = 1000;
 
 /** Prints the logs of the services. With `--follow`, also of the containers that start later. */
@@ -43,15 +45,21 @@ export async function withLogs<T>(
   objects: ProjectObjects,
   { access }: Cluster,
   named: readonly string[],
-  work: () => Promise<T>,
+  work: (endOfLog: (replica: ReplicaPod) => Promise<void>) => Promise<T>,
 ): Promise<T> {
   const replicas = (await replicaPods(objects, named)).filter(containerIdOf);
   const printer = new LogPrinter(access, { follow: true, logPrefix: true }, replicas);
   const printed = replicas.map((replica) =>
     printer.print(replica, undefined).catch((error) => console.error(errorMessage(error))),
   );
+  // The log of a restarted container has no end yet.
+  const endOfLog = (replica: ReplicaPod) =>
+    Promise.race([
+      printed[replicas.map(nameOf).indexOf(nameOf(replica))],
+      sleep(LAST_LINES_MS, undefined, { ref: false }),
+    ]);
   try {
-    return (await Promise.all([work(), Promise.all(printed)]))[0];
+    return (await Promise.all([work(endOfLog), Promise.all(printed)]))[0];
   } finally {
     printer.stop();
   }

@@ -29,6 +29,7 @@ interface Publisher {
 interface Replica {
   /** The name of the pod. */
   readonly Name: string;
+  readonly Names: string;
   readonly ID: string;
   readonly Image: string;
   readonly Project: string;
@@ -37,6 +38,7 @@ interface Replica {
   readonly Health: string;
   readonly ExitCode: number;
   readonly Status: string;
+  readonly Ports: string;
   readonly Publishers: readonly Publisher[];
 }
 
@@ -77,8 +79,10 @@ export async function listReplicas(
     const shared = services
       .filter((one) => serviceOf(one) === service && one.spec?.ports?.[0]?.name !== 'domain')
       .flatMap((one) => sharedPortsOf(one, forwarders));
+    const publishers = state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared].map(onMachine);
     return {
       Name: pod.metadata?.name ?? '',
+      Names: pod.metadata?.name ?? '',
       ID: pod.metadata?.uid ?? '',
       Image: pod.spec?.containers[0]?.image ?? '',
       Project: objects.project,
@@ -87,21 +91,14 @@ export async function listReplicas(
       Health: state.health ?? '',
       ExitCode: state.exitCode ?? 0,
       Status: statusOf(state),
-      Publishers: state.state === 'exited' ? [] : [...ownPortsOf(pod), ...shared].map(onMachine),
+      Ports: publishers.map((one) => `${one.URL}:${one.PublishedPort}->${one.TargetPort}/${one.Protocol}`).join(', '),
+      Publishers: publishers,
     };
   });
 }
 
 export function formatReplicas(replicas: readonly Replica[]): string {
-  const shown = ({ URL, PublishedPort, TargetPort, Protocol }: Publisher): string =>
-    `${URL}:${PublishedPort}->${TargetPort}/${Protocol}`;
-  const rows = replicas.map((one) => [
-    one.Name,
-    one.Image,
-    one.Service,
-    one.Status,
-    one.Publishers.map(shown).join(', '),
-  ]);
+  const rows = replicas.map((one) => [one.Name, one.Image, one.Service, one.Status, one.Ports]);
   return alignColumns([['NAME', 'IMAGE', 'SERVICE', 'STATUS', 'PORTS'], ...rows]);
 }
 

@@ -79,6 +79,15 @@ export async function deploy(project: Project, cluster: Cluster, request: Reques
   const isForced = (name: string): boolean => isRecreated(name, request);
   const convergence = new Convergence(objects, { services, existing, imageIds: volumes?.imageIds, isForced });
   if (volumes !== undefined) protectContainerData(services, volumes, convergence, request);
+  const unstable = convergence
+    .withoutStableAddress()
+    .filter((name) => !isForced(name))
+    .join(', ');
+  if (unstable !== '')
+    warn(
+      undefined,
+      `an older version has started ${unstable}, whose addresses change with each new container; run up --force-recreate once, or restart clients such as nginx`,
+    );
   const selected = services.flatMap(memberNames);
   if (request.renewAnonVolumes === true) await removeWithAnonymousVolumes(objects, existing, selected.filter(isForced));
 

@@ -54,10 +54,13 @@ export async function runUntilExit(objects: ProjectObjects, cluster: Cluster, ru
   await run.start();
   const interruption = new AbortController();
   const removeHandlers = onStopSignal(() => interruption.abort());
-  const first = await withLogs(objects, cluster, attached, async () => {
+  const first = await withLogs(objects, cluster, attached, async (endOfLog) => {
     const { value: exit } = await watchExits(objects, await replicaPods(objects, watched), interruption.signal).next();
     removeHandlers();
-    if (exit) console.log(`${exit.service}-${exit.index} exited with code ${exit.code}\nAborting on container exit...`);
+    if (exit) {
+      await endOfLog(exit);
+      console.log(`${exit.service}-${exit.index} exited with code ${exit.code}\nAborting on container exit...`);
+    }
     await stopServices({ objects, cluster, owned: await objects.owned(), services: attached.map(labelValue) }, {});
     return exit;
   }).finally(removeHandlers);

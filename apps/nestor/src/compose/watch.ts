@@ -3,6 +3,7 @@ import { dirname, posix, relative, sep } from 'node:path';
 import { execInPod } from '#client/streams';
 import {
   ComposeError,
+  digestOf,
   findUnreadableFiles,
   loadProject,
   positionOf,
@@ -13,11 +14,12 @@ import {
   type WatchRule,
 } from '#compose';
 import { delay, errorMessage, systemClock } from '#machinery';
+import { holdHostMutex } from '#process';
 import { countOf, UserError } from '#terminal';
 import { type Cluster, type ClusterOptions, withCluster } from './cluster';
 import { ContainerFiles } from './container-files';
 import { commandOf, exitCodeOf, listRunningPods } from './exec';
-import { packFiles } from './file-archive';
+import { type Owner, packFiles } from './file-archive';
 import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 import { type LivePod } from './pod-state';
 import { ProjectObjects } from './project-objects';
@@ -33,6 +35,15 @@ const PATHS_PER_COMMAND = 20;
 
 type Request = UpOptions & { readonly warn: Warn };
 
+interface SyncedContainer {
+  readonly pod: LivePod;
+  readonly files: ContainerFiles;
+  /** As in Docker, synced files belong to the container's user. */
+  readonly user: Owner;
+  /** The paths that the container still lacks. */
+  readonly pending: Set<string>;
+}
+
 /** Starts the services, and applies the rules of `develop.watch` until the process is ended. The services then keep running. */
 export function watch(named: readonly string[], options: ClusterOptions & { readonly up: boolean }): Promise<void> {
   return withProjectErrors(() => {
@@ -42,11 +53,19 @@ export function watch(named: readonly string[], options: ClusterOptions & { read
     if (names.length === 0) throw new UserError('none of the selected services has rules under develop.watch');
     throwAll(names.flatMap((name) => [...checkRules(name, project.services[name] ?? {})]));
     return withCluster(options, async (cluster) => {
-      // Watching starts first, so that no change during the build is lost.
-      const watchers = names.map((name) => new ServiceWatcher(name, project, cluster, request));
-      if (options.up) await deploy(project, cluster, { ...request, named, build: true });
-      console.log('Watch enabled');
-      await Promise.all(watchers.map((watcher) => watcher.run()));
+      const lock = await holdHostMutex(
+        `compose-watch-${digestOf([cluster.access.server, namespaceOf(project.name, options), names])}`,
+      );
+      if (lock === undefined) throw new UserError(`another nestor compose watch already runs for ${names.join(', ')}`);
+      try {
+        // Watching starts first, so that no change during the build is lost.
+        const watchers = names.map((name) => new ServiceWatcher(name, project, cluster, request));
+        if (options.up) await deploy(project, cluster, { ...request, named, build: true });
+        console.log('Watch enabled');
+        await Promise.all(watchers.map((watcher) => watcher.run()));
+      } finally {
+        await lock.release();
+      }
     });
   });
 }
@@ -69,8 +88,8 @@ class ServiceWatcher {
   private readonly sources: WatchedFiles[];
   /** By path in the container: the file on this machine, or undefined for a deleted one. */
   private readonly synced = new Map<string, string | undefined>();
-  /** By container ID, with the paths that the container still lacks. */
-  private containers = new Map<string, { pod: LivePod; files: ContainerFiles; pending: Set<string> }>();
+  /** By container ID. */
+  private containers = new Map<string, SyncedContainer>();
   /** The rules whose action has yet to follow their change. */
   private readonly triggered = new Set<WatchedFiles>();
   private hasEvents = false;
@@ -168,21 +187,22 @@ class ServiceWatcher {
     await this.sync();
   }
 
+  private async open(pod: LivePod): Promise<SyncedContainer> {
+    const files = await ContainerFiles.open(this.cluster.access, pod);
+    const isSynced = this.sources.some(({ rule }) => rule.action.startsWith('sync'));
+    // An image that is only rebuilt need not have a shell.
+    const user = isSynced ? await files.readUser() : { uid: 0, gid: 0 };
+    return { pod, files, user, pending: new Set(this.synced.keys()) };
+  }
+
   private async sync(): Promise<void> {
     const current: typeof this.containers = new Map();
     for (const pod of await listRunningPods(this.objects, this.name)) {
       const id = pod.status?.containerStatuses?.[0]?.containerID ?? '';
-      current.set(
-        id,
-        this.containers.get(id) ?? {
-          pod,
-          files: await ContainerFiles.open(this.cluster.access, pod),
-          pending: new Set(this.synced.keys()),
-        },
-      );
+      current.set(id, this.containers.get(id) ?? (await this.open(pod)));
     }
     this.containers = current;
-    for (const { files, pending } of current.values()) {
+    for (const { files, user, pending } of current.values()) {
       // Writing to a bind mount would change the user's own files.
       const paths = [...pending].filter((path) => this.mountTypeAt(path) !== 'bind').sort();
       const holdsMount = (path: string) => this.service.volumes?.some(({ target }) => isWithin(target, path, '/'));
@@ -192,7 +212,7 @@ class ServiceWatcher {
       const written = paths
         .map((path) => [path.slice(1), this.synced.get(path) ?? ''] as const)
         .filter(([, file]) => file !== '');
-      if (written.length > 0) await files.extract('/', packFiles(written));
+      if (written.length > 0) await files.extract('/', packFiles(written, user));
       if (paths.length > 0) console.log(`Synced ${countOf(paths.length, 'change')} to service "${this.name}"`);
       pending.clear();
     }

@@ -50,7 +50,9 @@ export function convertProject(given: ProjectContext): Plan {
   const fileIds = (kind: 'configs' | 'secrets', objectKind: string): string[] =>
     Object.keys(project[kind]).map((key) => `${objectKind}/${fileObjectName(project, kind, key)}`);
   const externals = externalsOf(context);
-  if (!target.isManaged) for (const { error } of externals) context.warn(error.position, error.message);
+  const [first, ...others] = target.isManaged ? [] : externals;
+  const also = others.length === 0 ? '' : ` (also: ${others.map(({ kind, name }) => `${kind} ${name}`).join(', ')})`;
+  if (first !== undefined) context.warn(first.error.position, first.error.message + also);
   return {
     namespace: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: target.namespace, labels } },
     services,

@@ -84,7 +84,11 @@ function mountBind(context: ServiceContext, pod: PodMounts, mount: Mount): void 
   if (source === undefined) throw context.error('volumes', 'a bind mount needs a source', mount);
   if (context.target.local === undefined) {
     if (mountCopy(context, pod, mount))
-      return context.warn('volumes', `the container gets a read-only copy of ${source}, from a ConfigMap`, mount);
+      return context.warn(
+        'volumes',
+        "the container gets read-only copies of the project's files, from ConfigMaps",
+        mount,
+      );
     context.warn('volumes', `${source} is a path on the pod's node; use a named volume or a config`, mount);
   } else if (!(bind?.create_host_path ?? bind !== undefined) && !existsSync(source))
     throw context.error('volumes', `${source} does not exist; create it, or set bind.create_host_path`, mount);
