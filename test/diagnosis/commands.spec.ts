@@ -1,6 +1,9 @@
 import { execFile } from 'node:child_process';
-import { join } from 'node:path';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { Cluster } from 'nestor/testing';
+import { helmPath, kubectlPath } from '../tools/kubernetes-clients';
 import { deployment, job, object, service } from './manifests';
 
 const root = join(__dirname, '../..');
@@ -115,4 +118,67 @@ items:
       stdout: expect.stringContaining('No problems'),
     });
   }, 60_000);
+});
+
+describe('nestor check in CI', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'nestor-check-'));
+  const check = (flags: string) =>
+    nestor(`check -R -f ${folder} ${flags}`, '', { PATH: folder, GITHUB_WORKSPACE: folder });
+  const files = {
+    'chart/Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0',
+    'chart/values.yaml': 'app: web',
+    'chart/templates/service.yaml':
+      'apiVersion: v1\nkind: Service\nmetadata: { name: front }\nspec:\n  ports: [{ port: 9090 }]\n  selector: { app: {{ .Values.app }} }',
+    'base/kustomization.yaml': 'resources: [web.json]',
+    'base/web.json': JSON.stringify(
+      deployment('web', {
+        ports: [{ containerPort: 8080 }],
+        envFrom: [{ configMapRef: { name: 'generated' } }, { secretRef: { name: 'storefront' } }],
+      }),
+    ),
+    'prod/kustomization.yaml':
+      'resources: [../base]\nnamePrefix: prod-\npatches: [{ path: patch.yaml }]\nconfigMapGenerator: [{ name: generated }]',
+    'prod/patch.yaml':
+      '{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web, annotations: { suppress.nestor.dev/secret-missing: from Vault } } }',
+    'tls.json': JSON.stringify(
+      object('cert-manager.io/v1', 'Certificate', 'storefront', { spec: { secretName: 'tls' } }),
+    ),
+  };
+  beforeAll(async () => {
+    for (const [name, content] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
+      writeFileSync(join(folder, name), content);
+    }
+    symlinkSync(await helmPath(), join(folder, 'helm'));
+    symlinkSync(await kubectlPath('v32'), join(folder, 'kubectl'));
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('renders charts and overlays, and writes SARIF in which a Certificate hides nothing', async () => {
+    const { code, stdout } = await check('--set app=storefront -o sarif');
+    const at = (uri: string, startLine: number) => [
+      { physicalLocation: { artifactLocation: { uri }, region: { startLine } } },
+    ];
+    expect(JSON.parse(stdout).runs[0].results).toMatchObject([
+      { ruleId: 'selector-matches-nothing', level: 'error', locations: at('chart/templates/service.yaml', 6) },
+      { ruleId: 'secret-missing', locations: at('base/web.json', 1), suppressions: [{ justification: 'from Vault' }] },
+    ]);
+    expect(code).toBe(1);
+  }, 60_000);
+
+  it('annotates a guess as a warning, which is below the threshold', async () => {
+    const annotation = /^::warning file=chart\/templates\/service.yaml,line=5,title=target-port-mismatch::.*\n$/;
+    expect(await check('--fail-on critical -o github')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(annotation),
+    });
+  }, 60_000);
+
+  it.each([
+    ['--suppress secret-missing=', 'needs a reason'],
+    ['--suppress secret-mising=later', 'did you mean "secret-missing"'],
+    ['--values none.yaml', 'helm cannot render'],
+  ])('refuses %s', async (flags, message) => {
+    expect(await check(flags)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });
+  });
 });

@@ -68,6 +68,53 @@ const missingKinds: Partial<Record<CauseId, string>> = {
   'storage-class-missing': 'StorageClass',
 };
 
+/** What the API server, the scheduler or a kubelet would refuse, whatever the images contain. */
+const certain: ReadonlySet<CauseId> = new Set([
+  ...provided,
+  ...(Object.keys(missingKinds) as CauseId[]).filter((id) => id !== 'host-unknown'),
+  'configmap-key-missing',
+  'secret-key-missing',
+  'ingress-class-missing',
+  'service-port-missing',
+  'role-missing',
+  'subject-missing',
+  'autoscaler-target-missing',
+  'autoscaler-without-requests',
+  'quota-exceeded',
+  'quota-needs-resources',
+  'limit-range-violated',
+  'default-limit-too-low',
+  'pod-security-violated',
+  'admission-policy-denied',
+  'pods-rejected',
+  'volume-taken',
+  'volume-in-use',
+  'request-too-large',
+  'image-name-invalid',
+  'pull-secret-wrong-type',
+  'memory-unit-wrong',
+  'selector-matches-nothing',
+  'target-port-name-unknown',
+  'probe-port-name-unknown',
+  'route-conflict',
+  'reference-not-permitted',
+  'certificate-invalid',
+  'certificate-expired',
+  'certificate-wrong-host',
+]);
+
+/** Custom resources that only configure traffic, monitoring or policies. */
+const passiveKinds =
+  /(Monitor|Rule|Route(TCP|UDP)?|Policy|Issuer|Store|Middleware|VirtualService|Authentication|Dashboard|ScaledObject)$/;
+/** Custom resources that yield a Secret and nothing else. */
+const secretKinds = /(Secret|Certificate)$/;
+
+/** No image has run, so a cause that depends on what a program does is only a warning. */
+export function withProvenSeverity<T extends Cause>(cause: T): T {
+  const isFromSettings = cause.id === 'service-port-missing' && cause.field?.includes('containers');
+  return certain.has(cause.id) && !isFromSettings ? cause : { ...cause, severity: 'warning' };
+}
+
 /** Tells the mistakes in manifests from what is only missing in the simulation. */
 export function judge(applied: Applied, target: TargetCluster): (cause: Cause) => Verdict {
   const objects = applied.accepted.map(({ manifest }) => manifest.object);
@@ -76,16 +123,17 @@ export function judge(applied: Applied, target: TargetCluster): (cause: Cause) =
     .filter(({ manifest }) => !stored.has(manifest))
     .map(({ manifest }) => manifest.object);
   const customResources = [...applied.unchecked.map(({ object }) => object), ...objects].filter(mayCreateObjects);
-  const creators = encodeJson([customResources, objects.filter(({ kind }) => kind === 'Job').flatMap(argumentsOf)]);
-  const mayCreatePods = customResources.length > 0 || grantsCreate(objects, ['pods', 'deployments', 'statefulsets']);
+  const general = customResources.filter(({ kind = '' }) => !secretKinds.test(kind));
+  const creators = encodeJson([general, objects.filter(({ kind }) => kind === 'Job').flatMap(argumentsOf)]);
+  const secretCreators = creators + encodeJson(customResources.map(secretNameOf));
   const createdAtRunTime: Partial<Record<CauseId, boolean>> = {
-    'selector-matches-nothing': mayCreatePods,
+    'selector-matches-nothing': grantsCreate(objects, ['pods', 'deployments', 'statefulsets']),
     'secret-missing': grantsCreate(objects, ['secrets']),
   };
   const hasVolumes = objects.some(({ kind }) => kind === 'PersistentVolume');
 
-  return ({ id, params, suggestion }) => {
-    const name = String(params['name'] ?? params['host']);
+  return ({ id, object: { namespace }, params, suggestion }) => {
+    const name = String(params['name'] ?? String(params['host']).split('.')[0]);
     const kind = missingKinds[id] ?? String(params['kind']);
     if (noise.has(id) || target.existing?.includes(formatRef({ kind, name }))) return 'noise';
     if (
@@ -99,9 +147,18 @@ export function judge(applied: Applied, target: TargetCluster): (cause: Cause) =
     if (id === 'storage-class-missing') return classVerdict(name, target.storageClass, wellKnownStorage);
     if (id === 'ingress-class-missing') return classVerdict(name, target.ingressClass, wellKnownIngress);
     if (id === 'no-matching-volume' && hasVolumes) return 'finding';
-    if (id in missingKinds && new RegExp(`["=/ ]${name.replaceAll(/[^\w-]/g, '.')}["\\s]`).test(creators))
+    if (
+      id in missingKinds &&
+      new RegExp(`["=/ ]${name.replaceAll(/[^\w-]/g, '.')}["\\s]`).test(kind === 'Secret' ? secretCreators : creators)
+    )
       return 'assumption';
     if (suggestion !== undefined) return 'finding';
+    // Monitoring charts have Services for the pods of the control plane.
+    if (
+      id === 'selector-matches-nothing' &&
+      (namespace === 'kube-system' || general.some((one) => mayHavePods(one, String(params['selector']))))
+    )
+      return 'assumption';
     return provided.has(id) || createdAtRunTime[id] ? 'assumption' : 'finding';
   };
 }
@@ -113,7 +170,24 @@ function classVerdict(name: string, given: readonly string[] | undefined, wellKn
 
 /** An operator may create Secrets, Services and pods for a custom resource. */
 function mayCreateObjects({ apiVersion = '', kind = '' }: KubernetesObject): boolean {
-  return /\..*\//.test(apiVersion) && !apiVersion.includes('.k8s.io/') && !/Monitor$|Rule$|Route$/.test(kind);
+  return /\..*\//.test(apiVersion) && !apiVersion.includes('.k8s.io/') && !passiveKinds.test(kind);
+}
+
+/** The Secret of cert-manager's Certificate, an ExternalSecret, a SealedSecret and their like. */
+function secretNameOf({ metadata, ...rest }: KubernetesObject): unknown {
+  const { spec } = rest as {
+    spec?: { secretName?: string; target?: { name?: string }; destination?: { name?: string } };
+  };
+  return spec?.secretName ?? (spec?.target ?? spec?.destination)?.name ?? metadata?.name;
+}
+
+/** Operators label pods with the name of their custom resource, or with labels from its spec. */
+function mayHavePods({ metadata, ...rest }: KubernetesObject, selector: string): boolean {
+  return (
+    `${selector},`.includes(`=${metadata?.name},`) ||
+    selector.includes(`=${metadata?.name}-`) ||
+    hasLabelsOf(rest, selector)
+  );
 }
 
 /** Controllers such as those of KEDA and MetalLB create their own Secrets and pods. Their roles show that. */

@@ -2,7 +2,7 @@ import { type Cause, diagnose, finding, type ObjectRef, refKey, refOf, type Snap
 import { gather } from '#diagnosis/gather';
 import { isObject, type KubernetesObject } from '#machinery';
 import { startInMemory, stopInMemory } from '../../../test-kit/src/in-memory-cluster';
-import { judge, type TargetCluster } from './assumptions';
+import { judge, type TargetCluster, withProvenSeverity } from './assumptions';
 import { type Location, type Manifest, type ManifestSet } from './manifests';
 import { type Applied, Simulation } from './simulation';
 
@@ -55,7 +55,7 @@ export async function checkManifests(
     })),
   ];
   return {
-    causes: [...rejected, ...found.filter((cause) => verdictOf(cause) === 'finding')],
+    causes: [...rejected, ...found.filter((cause) => verdictOf(cause) === 'finding').map(withProvenSeverity)],
     assumptions: found.filter((cause) => verdictOf(cause) === 'assumption'),
     unchecked: applied.unchecked.map((manifest) => ({ ...refOf(manifest.object), ...manifest.locate() })),
   };

@@ -1,25 +1,46 @@
-import { formatCauses } from '#diagnosis';
 import { isDns1123Label, parseQuantity, QuantityError } from '#machinery';
-import { countOf, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
+import { printJson, terminalText, UserError } from '#terminal';
+import { type CheckReport, githubLines, textLines, toSarif } from './check-formats';
 import { checkManifests, type CheckResult, type CheckSettings } from './check-manifests';
 import { exitByCauses } from './exit-code';
-import { type Location, readManifestSet } from './manifests';
+import { readManifestSet, type ReadOptions } from './read-manifests';
+import { covers, readSuppressions, type Suppression } from './suppressions';
 
-interface CheckOptions extends CheckSettings, OutputOptions {
+interface CheckOptions extends CheckSettings, ReadOptions {
   readonly filename: readonly string[];
-  readonly recursive?: boolean;
+  readonly suppress?: readonly string[];
+  readonly failOn: 'warning' | 'critical';
+  readonly output?: 'json' | 'sarif' | 'github';
 }
 
 /** Prints what would go wrong if the manifests were applied. Needs no cluster, and changes none. */
 export function check(options: CheckOptions): Promise<void> {
   return exitByCauses(async () => {
+    const { output, failOn } = options;
     validate(options);
-    const set = await readManifestSet(options.filename, options.recursive === true);
-    const result = await checkManifests(set, options);
-    if (options.output === 'json') printJson(result);
-    else printResult(result, set.manifests.length);
-    return result.causes.length;
+    const set = await readManifestSet(options.filename, options);
+    const suppressions = readSuppressions(options.suppress ?? [], set.manifests, options.namespace);
+    const report = suppress(await checkManifests(set, options), suppressions);
+    if (output === 'json' || output === 'sarif') printJson(output === 'json' ? report : toSarif(report));
+    else
+      for (const line of output === 'github' ? githubLines(report) : textLines(report, set.manifests.length))
+        console.log(line);
+    return report.causes.filter(({ severity }) => failOn === 'warning' || severity === failOn).length;
   });
+}
+
+function suppress(result: CheckResult, suppressions: readonly Suppression[]): CheckReport {
+  for (const { id, source } of suppressions.filter((one) => !result.causes.some((cause) => covers(one, cause))))
+    console.error(`${terminalText(source)}: note: the suppression of ${id} matches no finding.`);
+  const judged = result.causes.map((cause) => ({
+    cause,
+    reason: suppressions.find((one) => covers(one, cause))?.reason,
+  }));
+  return {
+    ...result,
+    causes: judged.flatMap(({ cause, reason }) => (reason === undefined ? cause : [])),
+    suppressed: judged.flatMap(({ cause, reason }) => (reason === undefined ? [] : { ...cause, reason })),
+  };
 }
 
 function validate({ namespace, nodeCpu, nodeMemory, existing = [] }: CheckOptions): void {
@@ -41,24 +62,4 @@ function isPositive(quantity: string): boolean {
     if (error instanceof QuantityError) return false;
     throw error;
   }
-}
-
-const at = ({ file, line }: Location): string => `${terminalText(file)}:${line}:`;
-
-function printResult({ causes, assumptions, unchecked }: CheckResult, objects: number): void {
-  // The simulated pods have names that the real ones will not have.
-  for (const cause of causes)
-    console.log(
-      `${at(cause)} ${formatCauses([{ ...cause, affected: cause.affected.filter(({ kind }) => kind !== 'Pod') }])}\n`,
-    );
-  for (const cause of assumptions)
-    console.log(`${at(cause)} note: depends on your cluster. In the simulation: ${terminalText(cause.summary)}`);
-  const firstOfEachKind = unchecked.filter((object) => object === unchecked.find(({ kind }) => kind === object.kind));
-  for (const object of firstOfEachKind)
-    console.log(
-      `${at(object)} note: ${terminalText(object.kind)} is not validated, because its CRD is not among the manifests.`,
-    );
-  console.log(
-    `${causes.length === 0 ? 'No problems' : countOf(causes.length, 'cause')} found in ${countOf(objects, 'object')}.`,
-  );
 }

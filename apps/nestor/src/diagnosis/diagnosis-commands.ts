@@ -1,4 +1,4 @@
-import { type Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { dataDir, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { exitOnUsageError, list, repeated } from '../options/parsers';
@@ -17,7 +17,7 @@ Examples:
 const checkExamples = `
 Examples:
   nestor check -f manifests/
-  helm template shop ./chart | nestor check -f - -n shop
+  nestor check -f ./chart --values prod.yaml -n shop --fail-on critical -o github
   nestor check -R -f deploy/ --storage-class fast-ssd --node-cpu 4 --node-memory 16Gi`;
 
 export function addDiagnosisCommands(root: Command): void {
@@ -39,7 +39,11 @@ export function addDiagnosisCommands(root: Command): void {
   root
     .command('check')
     .description('apply manifests to a simulated cluster, and say what would go wrong, with file and line')
-    .requiredOption('-f, --filename <path>', 'a file, a directory, or - for standard input; can be repeated', repeated)
+    .requiredOption(
+      '-f, --filename <path>',
+      'a file, directory, chart or kustomization, or - for standard input; can be repeated',
+      repeated,
+    )
     .option('-R, --recursive', 'also read subdirectories')
     .option('-n, --namespace <name>', 'namespace of the objects that name none', 'default')
     .option('--storage-class <names>', 'the StorageClasses of your cluster; default: well-known ones', list)
@@ -47,7 +51,17 @@ export function addDiagnosisCommands(root: Command): void {
     .option('--existing <objects>', 'objects that your cluster already has: secret/db,configmap/settings', list)
     .option('--node-cpu <quantity>', 'CPUs of your largest node', '32')
     .option('--node-memory <quantity>', 'memory of your largest node', '256Gi')
-    .addOption(outputOption())
+    .option('--values <file>', 'values for the chart; can be repeated', repeated)
+    .option('--set <key=value>', 'a value for the chart; can be repeated', repeated)
+    .option('--release <name>', "the chart's release name; default: release-name")
+    .option('--no-render', 'read charts and kustomizations as plain files, without Helm and kubectl')
+    .option('--suppress <cause=reason>', 'accept a cause, or cause:kind/name; can be repeated', repeated)
+    .addOption(
+      new Option('--fail-on <severity>', 'the lowest severity that gives exit code 1')
+        .choices(['warning', 'critical'])
+        .default('warning'),
+    )
+    .addOption(outputOption('sarif', 'github'))
     .addHelpText('after', `${checkExamples}\n${exitCodes}`)
     .exitOverride(exitOnUsageError)
     .action(lazyCommand(async () => (await import('./check.js')).check));

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readManifestSet } from './manifests';
+import { readManifestSet } from './read-manifests';
 
 const document = 'apiVersion: v1\nkind: ConfigMap\n';
 
@@ -14,7 +14,7 @@ it.each([
   const directory = await mkdtemp(join(tmpdir(), 'manifests-'));
   try {
     await writeFile(join(directory, 'a.yaml'), text);
-    const { manifests } = await readManifestSet([directory], false);
+    const { manifests } = await readManifestSet([directory], { namespace: 'default' });
     expect(manifests.map((manifest) => manifest.locate(['kind']).line)).toEqual(lines);
   } finally {
     await rm(directory, { recursive: true });

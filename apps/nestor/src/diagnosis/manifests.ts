@@ -1,15 +1,8 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
 import { isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import { type Field } from '#diagnosis';
-import { errorMessage, isObject, type KubernetesObject, parseYamlDocuments, readAtMost } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, isObject, type KubernetesObject, parseYamlDocuments } from '#machinery';
 
-const largestInput = 64 * 1024 * 1024;
-const extensions = /\.(ya?ml|json)$/;
-/** Files that are often beside manifests, and are none. */
-const otherFiles =
-  /(^|\/)(node_modules\/|((kustomization|(docker-)?compose)\.ya?ml|package(-lock)?\.json|tsconfig\.json)$)/;
+export const largestInput = 64 * 1024 * 1024;
 
 export interface Location {
   readonly file: string;
@@ -32,34 +25,8 @@ export interface ManifestSet {
   readonly unparsed: Unparsed[];
 }
 
-/** Reads files, directories and standard input (`-`) as `kubectl apply -f` does. @throws UserError */
-export async function readManifestSet(paths: readonly string[], isRecursive: boolean): Promise<ManifestSet> {
+export function parseManifests(file: string, text: string): ManifestSet {
   const set: ManifestSet = { manifests: [], unparsed: [] };
-  try {
-    const files = (await Promise.all(paths.map((path) => filesAt(path, isRecursive)))).flat();
-    for (const file of new Set(files)) addFile(set, file === '-' ? '<stdin>' : file, await textOf(file));
-  } catch (error) {
-    throw new UserError(`cannot read the manifests: ${errorMessage(error)}`, { cause: error });
-  }
-  if (set.manifests.length + set.unparsed.length > 0) return set;
-  throw new UserError(`no manifests in ${paths.join(', ')}${isRecursive ? '' : '; -R also reads subdirectories'}`);
-}
-
-async function filesAt(path: string, recursive: boolean): Promise<string[]> {
-  if (path === '-' || !(await stat(path)).isDirectory()) return [path];
-  const names = await readdir(path, { recursive });
-  return names
-    .filter((name) => extensions.test(name) && !otherFiles.test(name))
-    .sort()
-    .map((name) => join(path, name));
-}
-
-async function textOf(file: string): Promise<string> {
-  if (file !== '-') return readFile(file, 'utf8');
-  return (await readAtMost(process.stdin, largestInput, () => new Error('the input has more than 64 MiB'))).toString();
-}
-
-function addFile(set: ManifestSet, file: string, text: string): void {
   const add = (value: unknown, document: number, base: Field): void => {
     const locate = (field: Field = []): Location => ({ file, line: lineOf(document, [...base, ...field]) });
     if (!isObject(value) || typeof value['kind'] !== 'string' || typeof value['apiVersion'] !== 'string') {
@@ -79,6 +46,7 @@ function addFile(set: ManifestSet, file: string, text: string): void {
   }
   const lineOf = lineFinder(text, values.length);
   for (const [document, value] of values.entries()) if (value !== null) add(value, document, []);
+  return set;
 }
 
 /** The text of each document with the number of lines above it, if the markers `---` alone separate the documents. */

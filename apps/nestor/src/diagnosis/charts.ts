@@ -1,0 +1,59 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { type Field } from '#diagnosis';
+import { kubernetesVersion } from '#machinery';
+import { type Location, type ManifestSet, parseManifests } from './manifests';
+import { runRenderer } from './renderer';
+
+export const chartFile = /(^|\/)Chart\.yaml$|\.tgz$/;
+
+export interface ChartOptions {
+  readonly namespace: string;
+  readonly release?: string;
+  readonly values?: readonly string[];
+  readonly set?: readonly string[];
+}
+
+/** Renders a chart, and locates its objects in their templates. @param file Chart.yaml, or a packaged chart */
+export async function renderChart(
+  file: string,
+  { namespace, release = 'release-name', values = [], set = [] }: ChartOptions,
+): Promise<ManifestSet> {
+  const chart = file.endsWith('.tgz') ? file : dirname(file);
+  const text = await runRenderer(file, 'helm', [
+    ...[
+      'template',
+      '--include-crds',
+      '--skip-tests',
+      `--namespace=${namespace}`,
+      `--kube-version=${kubernetesVersion}`,
+    ],
+    ...values.map((path) => `--values=${path}`),
+    ...set.map((assignment) => `--set=${assignment}`),
+    ...['--', release, resolve(chart)],
+  ]);
+  const lines = text.split('\n');
+  const locate = ({ line }: Location, field: Field = []): Location => {
+    // Helm begins each document with `# Source: CHART/templates/FILE`. The templates of a packaged chart are no files.
+    const comment = lines.slice(0, line).findLast((one) => one.startsWith('# Source: '));
+    const template = comment && join(chart, comment.slice(comment.indexOf('/')).trim());
+    return template && existsSync(template) ? { file: template, line: guessLine(template, field) } : { file, line: 1 };
+  };
+  const { manifests, unparsed } = parseManifests(file, text);
+  return {
+    manifests: manifests.map((one) => ({ object: one.object, locate: (field) => locate(one.locate(), field) })),
+    unparsed: unparsed.map((one) => ({ ...one, ...locate(one) })),
+  };
+}
+
+/** A template is no YAML, so this looks for the keys of the field, each below the one before. */
+function guessLine(template: string, field: Field): number {
+  const lines = readFileSync(template, 'utf8').split('\n');
+  let line = 0;
+  for (const key of field.filter((step) => typeof step === 'string')) {
+    const found = lines.findIndex((text, index) => index >= line && text.replace(/^[\s-]+/, '').startsWith(`${key}:`));
+    if (found < 0) break;
+    line = found + 1;
+  }
+  return Math.max(1, line);
+}

@@ -1,0 +1,68 @@
+import { relative, sep } from 'node:path';
+import { version } from '#cluster';
+import { formatCauses, formatRef } from '#diagnosis';
+import { countOf, terminalText } from '#terminal';
+import { type CheckResult, type LocatedCause } from './check-manifests';
+import { type Location } from './manifests';
+
+export interface CheckReport extends CheckResult {
+  readonly suppressed: readonly (LocatedCause & { readonly reason: string })[];
+}
+
+const levels = { critical: 'error', warning: 'warning' } as const;
+const at = ({ file, line }: Location): string => `${terminalText(file)}:${line}:`;
+const messageOf = ({ object, summary, nextStep }: LocatedCause): string =>
+  `${formatRef(object)}: ${summary}\n${nextStep}`;
+
+export function* textLines(
+  { causes, assumptions, unchecked, suppressed }: CheckReport,
+  objects: number,
+): Iterable<string> {
+  for (const cause of causes) {
+    // The simulated pods have names that the real ones will not have.
+    const affected = cause.affected.filter(({ kind }) => kind !== 'Pod');
+    yield `${at(cause)} ${formatCauses([{ ...cause, affected }])}\n  id:      ${cause.id}\n`;
+  }
+  for (const cause of suppressed) yield `${at(cause)} note: ${cause.id} is suppressed: ${terminalText(cause.reason)}`;
+  for (const cause of assumptions)
+    yield `${at(cause)} note: depends on your cluster. In the simulation: ${terminalText(cause.summary)}`;
+  for (const object of unchecked.filter((one) => one === unchecked.find(({ kind }) => kind === one.kind)))
+    yield `${at(object)} note: ${terminalText(object.kind)} is not validated, because its CRD is not among the manifests.`;
+  yield `${causes.length === 0 ? 'No problems' : countOf(causes.length, 'cause')} found in ${countOf(objects, 'object')}.`;
+}
+
+/** Workflow commands of GitHub Actions. A line break in a manifest's text must not begin another command. */
+export function githubLines({ causes }: CheckReport): string[] {
+  return causes.map((cause) => {
+    const file = repositoryPath(cause).replace(/[%:,\p{Cc}]/gu, encodeURIComponent);
+    const message = messageOf(cause).replace(/[%\p{Cc}]/gu, encodeURIComponent);
+    return `::${levels[cause.severity]} file=${file},line=${cause.line},title=${cause.id}::${message}`;
+  });
+}
+
+/** A log in SARIF 2.1.0. */
+export function toSarif({ causes, suppressed }: CheckReport): object {
+  const toResult = (cause: LocatedCause): object => {
+    const uri = repositoryPath(cause).split(sep).map(encodeURIComponent).join('/');
+    return {
+      ruleId: cause.id,
+      level: levels[cause.severity],
+      // Square brackets would make a link.
+      message: { text: messageOf(cause).replace(/[[\]]/g, '\\$&') },
+      locations: [{ physicalLocation: { artifactLocation: { uri }, region: { startLine: cause.line } } }],
+    };
+  };
+  const rules = [...new Set([...causes, ...suppressed].map(({ id }) => id))].map((id) => ({ id }));
+  const results = [
+    ...causes.map((cause) => ({ ...toResult(cause), suppressions: [] })),
+    ...suppressed.map((cause) => ({
+      ...toResult(cause),
+      suppressions: [{ kind: 'external', justification: cause.reason }],
+    })),
+  ];
+  return { version: '2.1.0', runs: [{ tool: { driver: { name: 'nestor check', version, rules } }, results }] };
+}
+
+function repositoryPath({ file }: Location): string {
+  return relative(process.env['GITHUB_WORKSPACE'] ?? process.cwd(), file);
+}

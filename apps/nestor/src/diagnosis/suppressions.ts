@@ -1,0 +1,68 @@
+import { type Cause, english, formatRef, likelyName } from '#diagnosis';
+import { isObject } from '#machinery';
+import { terminalText, UserError } from '#terminal';
+import { type Manifest } from './manifests';
+
+const annotationPrefix = 'suppress.nestor.dev/';
+
+/** Accepts a kind of cause, for a stated reason. */
+export interface Suppression {
+  readonly id: string;
+  readonly reason: string;
+  /** `service/web`. Absent: all objects. */
+  readonly object?: string;
+  readonly namespace?: string;
+  /** Where it is written, for messages. */
+  readonly source: string;
+}
+
+/** @param flags values of `--suppress` @throws UserError */
+export function readSuppressions(
+  flags: readonly string[],
+  manifests: readonly Manifest[],
+  defaultNamespace: string,
+): Suppression[] {
+  const all = [...flags.map(parseFlag), ...manifests.flatMap((manifest) => annotationsOf(manifest, defaultNamespace))];
+  const ids = Object.keys(english.causes);
+  for (const { id, reason, source } of all) {
+    const meant = ids.includes(id) ? id : likelyName(id, ids);
+    if (meant !== id)
+      throw new UserError(
+        terminalText(`${source}: there is no cause "${id}"${meant ? `; did you mean "${meant}"?` : ''}`),
+      );
+    if (reason.trim() === '') throw new UserError(terminalText(`${source}: the suppression of ${id} needs a reason`));
+  }
+  return all;
+}
+
+export function covers({ id, object, namespace }: Suppression, cause: Cause): boolean {
+  // The claims of a StatefulSet have no manifest of their own.
+  const subjects = [cause.object, ...(cause.object.kind === 'PersistentVolumeClaim' ? cause.affected : [])];
+  const isMeant = subjects.some(
+    (ref) => formatRef(ref) === object && (!namespace || !ref.namespace || ref.namespace === namespace),
+  );
+  return id === cause.id && (object === undefined || isMeant);
+}
+
+function parseFlag(text: string): Suppression {
+  const [, id, object, reason = ''] = /^([^:=]+)(?::([a-z]+\/[^=]+))?=(.*)$/s.exec(text) ?? [];
+  if (id !== undefined) return { id, object, reason, source: '--suppress' };
+  throw new UserError(`--suppress needs CAUSE=REASON or CAUSE:kind/name=REASON, not "${text}"`);
+}
+
+function annotationsOf(manifest: Manifest, defaultNamespace: string): Suppression[] {
+  const { kind = '', metadata } = manifest.object;
+  const annotations = Object.entries(isObject(metadata?.annotations) ? metadata.annotations : {});
+  return annotations
+    .filter(([key]) => key.startsWith(annotationPrefix))
+    .map(([key, reason]) => {
+      const { file, line } = manifest.locate(['metadata', 'annotations', key]);
+      return {
+        id: key.slice(annotationPrefix.length),
+        reason: typeof reason === 'string' ? reason : '',
+        object: formatRef({ kind, name: metadata?.name ?? '' }),
+        namespace: metadata?.namespace || defaultNamespace,
+        source: `${file}:${line}`,
+      };
+    });
+}
