@@ -49,7 +49,7 @@ describe('nestor test', () => {
   );
 
   it('leaves no process and no file after SIGKILL', async () => {
-    const running = start('test', '--', 'sh', '-c', 'sleep 600 & echo started; wait');
+    const running = start('test', '--', 'sh', '-c', 'sleep 600 & $KUBECTL get --raw /version; wait');
     await once(running.child.stdout!, 'data');
     running.child.kill('SIGKILL');
     // The promise settles only when `sleep` has closed the output, too.
@@ -68,7 +68,7 @@ describe('nestor test', () => {
 describe('nestor explore', () => {
   const operator = [process.execPath, join(__dirname, 'operator.mjs')];
   const explore = (mistake: string, ...flags: string[]) =>
-    nestor('explore', '--steps=steps', '--nodes=0', '--settle-time=2s', ...flags, '--', ...operator, mistake);
+    nestor('explore', '--steps=steps', '--nodes=0', ...flags, '--', ...operator, mistake);
 
   it(
     'finds a mistake in a separate process, after faults that it survives',

@@ -59,8 +59,8 @@ export class ClientProcess {
         detached: true,
         env: { ...process.env, ...NOT_IN_CLUSTER, ...paths, ...env },
       });
+      if (child.pid !== undefined) reaper.stdin.write(`${child.pid}\n`);
       await once(child, 'spawn');
-      reaper.stdin.write(`${child.pid}\n`);
       const exited = once(child, 'exit') as Promise<[number | null, NodeJS.Signals]>;
       return new ClientProcess(
         child,
