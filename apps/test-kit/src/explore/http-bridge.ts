@@ -70,9 +70,7 @@ export class HttpBridge {
 function parseBody(bytes: Buffer, contentType = ''): RawCall['body'] {
   if (!contentType.includes('protobuf')) {
     if (bytes.length === 0 || !/json|yaml/.test(contentType)) return undefined;
-    return contentType.includes('yaml')
-      ? (parseYamlDocuments(bytes.toString())[0] as object)
-      : decodeJson(bytes.toString());
+    return contentType.includes('yaml') ? parseYamlDocuments(bytes.toString())[0] : decodeJson(bytes.toString());
   }
   const metadata = bytesField(openProtobufEnvelope(bytes).message, 1);
   const fields = Object.entries(METADATA_FIELDS).map(
