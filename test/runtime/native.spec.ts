@@ -67,7 +67,8 @@ class NativeLab {
       images: { directory: imageHome, mutex: withHostMutex },
       node: 'n1',
       programs: this.programs,
-      ...(this.cni === undefined ? {} : { cni: this.cni }),
+      // The machine's own /etc/cni/net.d may have a network, and containerd makes it readable only for root.
+      cni: this.cni ?? { plugins: [] },
       clock: systemClock,
       random: Math.random,
       logger: silentLogger(),
