@@ -138,6 +138,20 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
   );
 
   onlyInLongRun(() => {
+    it(
+      'keeps the oldest container when it scales down',
+      async () => {
+        await nestor.run('up -d worker');
+        const hostname = async () => (await nestor.run('exec -T worker hostname -i')).stdout;
+        const first = await hostname();
+        expect(first).toMatch(/^\d/);
+        await nestor.run('up -d --no-deps --scale worker=4 worker');
+        await nestor.run('up -d --no-deps worker');
+        expect(await hostname()).toBe(first);
+      },
+      SLOW_MS,
+    );
+
     it.each(Array.from({ length: SEQUENCES }, (_, index) => seed + index))(
       'agrees on the sequence of seed %d',
       async (own) => {

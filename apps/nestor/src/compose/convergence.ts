@@ -4,7 +4,7 @@ import { objectId, type ServicePlan } from '#compose';
 import { addressKeyAnnotation, restartAnnotation } from '#pods';
 import { type Change, isCurrent, type LiveObject, type ProjectObjects } from './project-objects';
 import { type LiveWorkload, revisionAnnotation } from './service-state';
-import { isStopped, listPods, startWorkload } from './workload-control';
+import { isStopped, keepOldestPods, listPods, startWorkload } from './workload-control';
 
 /** On a workload: the IDs that its images had on this machine at the last `up`. */
 const imagesAnnotation = 'compose.nestor.dev/local-image-ids';
@@ -63,6 +63,7 @@ export class Convergence {
       return 'started';
     }
     const isStarted = await startWorkload(objects, live);
+    await keepOldestPods(objects, live, (workload as Deployment).spec?.replicas ?? 1);
     // With the annotations that the pods have, a new number of replicas replaces none of them.
     const scaled = this.annotate(service, live.spec?.template.metadata?.annotations);
     const change = await objects.apply(workload, isCurrent(live, workload) ? undefined : scaled);

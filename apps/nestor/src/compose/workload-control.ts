@@ -26,6 +26,16 @@ export async function listPods(objects: ProjectObjects, workload: LiveWorkload):
   return selectPods(workload, await objects.list(resources.pods)).map((pod) => ({ ...pod, kind: 'Pod' }));
 }
 
+/** Docker removes the newest containers, so clients keep the addresses that they know. A ReplicaSet compares ages only roughly. */
+export async function keepOldestPods(objects: ProjectObjects, workload: LiveWorkload, count: number): Promise<void> {
+  if (count >= ((workload.spec as Deployment['spec'])?.replicas ?? 0)) return;
+  const createdAt = ({ metadata }: LivePod): number => Date.parse(metadata?.creationTimestamp ?? '');
+  const pods = (await listPods(objects, workload)).filter(({ metadata }) => !metadata?.deletionTimestamp);
+  const annotations = { 'controller.kubernetes.io/pod-deletion-cost': '-1' };
+  for (const pod of pods.sort((a, b) => createdAt(a) - createdAt(b)).slice(count))
+    await ignoring(objects.patch(pod, { metadata: { annotations } }), 'NotFound');
+}
+
 export function hasExited(pod: LivePod): boolean {
   return podStateOf(pod, systemClock.now()).state === 'exited';
 }
