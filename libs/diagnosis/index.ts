@@ -19,3 +19,14 @@ export { finding } from './src/finding';
 export { likelyName } from './src/near-names';
 export { toCause } from './src/root-causes';
 export { traceUrl } from './src/url';
+export {
+  type HttpOutcome,
+  type HttpRequest,
+  type Inspection,
+  type InspectionRequest,
+  inspectorAgent,
+  isSuccess,
+  type ListeningSocket,
+  type Unread,
+} from './src/inspections';
+export { type Hop } from './src/url-hops';

@@ -193,3 +193,4 @@ export { PeriodicTask } from './src/periodic-task';
 export { inBatches } from './src/batches';
 export { LengthPrefixedReader } from './src/length-prefixed-reader';
 export { binarySearch } from './src/binary-search';
+export { differences, type FieldChange } from './src/difference';

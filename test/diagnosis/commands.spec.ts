@@ -34,7 +34,11 @@ describe('nestor why', () => {
   });
 
   it('exits with 0 for a healthy object', async () => {
-    expect(await why('deploy web')).toEqual({ code: 0, stdout: 'No problems found.\n', stderr: '' });
+    expect(await why('deploy web')).toEqual({
+      code: 0,
+      stdout: expect.stringMatching(/^No problems found.\nChecked: \d+ objects.* 0 GET requests/) as string,
+      stderr: '',
+    });
   });
 
   it('exits with 2 for a misspelled name', async () => {

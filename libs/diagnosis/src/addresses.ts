@@ -1,6 +1,6 @@
 import { type Field } from './cause';
 import { type ClusterView } from './cluster-view';
-import { type ContainerOfWorkload, expand, mountedFiles, type Setting, variablesOf } from './settings';
+import { type ContainerOfWorkload, expand, mountedFiles, type Setting, variablesOf, wordsOf } from './settings';
 import { type Of } from './snapshot';
 
 /** A host to which a container connects. */
@@ -71,6 +71,24 @@ export function configuredAddresses(view: ClusterView, subject: ContainerOfWorkl
       .filter(({ name }) => name.endsWith('.conf'))
       .flatMap(({ value, field }) => at(field, nginxBackendsIn(value))),
   ];
+}
+
+/** The addresses inside the cluster that a log, or any setting of a container, mentions in any form. */
+export function mentionedAddresses(
+  view: ClusterView,
+  subject: ContainerOfWorkload,
+  lines: readonly string[],
+): Address[] {
+  const { namespace } = subject.workload;
+  const settings = [...variablesOf(view, subject), ...mountedFiles(view, subject)].map(({ value = '' }) => value);
+  const words = [...lines, ...settings, ...wordsOf(subject.container)].flatMap((text) => text.split(/[^\w.:-]+/));
+  return [...new Set(words)].flatMap((word) => {
+    const [, host = '', port] = hostAndPort.exec(word.replace(/[.:]$/, '')) ?? [];
+    const service = serviceNamed(view, namespace, host.replace(/^[^.]+-\d+\./, ''));
+    const isAddress =
+      (port !== undefined || host.includes('.')) && service && view.find('Service', service.namespace, service.name);
+    return isAddress ? { host, port: Number(port) || undefined } : [];
+  });
 }
 
 /** The Service that a host name stands for in a pod of the namespace. Undefined for names outside the cluster. */

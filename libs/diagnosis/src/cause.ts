@@ -20,7 +20,7 @@ export type Field = readonly (string | number)[];
 
 /** A quotation from the cluster. It is not translated, and may hold any text that a container printed. */
 export interface Evidence {
-  readonly source: 'event' | 'log' | 'status' | 'spec';
+  readonly source: 'event' | 'log' | 'status' | 'spec' | 'request' | 'listens' | 'change';
   readonly text: string;
 }
 

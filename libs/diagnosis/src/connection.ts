@@ -5,6 +5,7 @@ import { type Context, contextOf } from './context';
 import { causesIn } from './diagnose';
 import { type Finding, finding } from './finding';
 import { hintsFor } from './near-names';
+import { closedPortFinding, endpointOf, inspectingOnly } from './observations';
 import { type Direction, type Peer, peerOf } from './policies';
 import { declaredPorts, findServicePort, hasNoClusterIp, type ServicePort, targetPortIn } from './ports';
 import { toCause } from './root-causes';
@@ -53,10 +54,11 @@ function failed(name: Step['name'], ...reasons: readonly [Finding] | readonly Ca
   return { name, result: 'failed', detail: causes[0]?.summary ?? '', causes };
 }
 
-/** Walks the way of a connection through the objects of a cluster. It sends no packet. */
+/** Walks the way of a connection through the objects of a cluster, to the sockets of its destination. */
 export function traceConnection(snapshot: Snapshot, query: ConnectionQuery): ConnectionTrace {
   const steps: Step[] = [];
-  for (const { causes, ...step } of new Walk(contextOf(snapshot), query).steps()) {
+  const context = contextOf(inspectingOnly(snapshot, [query.to.namespace]));
+  for (const { causes, ...step } of new Walk(context, query).steps()) {
     steps.push(step);
     if (causes !== undefined) return { steps, causes };
   }
@@ -109,7 +111,12 @@ class Walk {
       yield unknown('port', 'the endpoints are not known pods');
       return;
     }
-    for (const port of ports) yield* this.toPort(client, servers, port);
+    for (const port of ports) {
+      const endpoint = ports.length === 1 ? endpointOf(this.context, service, port) : undefined;
+      const closed = endpoint && closedPortFinding(view, endpoint);
+      if (closed !== undefined) yield failed('port', closed);
+      yield* this.toPort(client, servers, port);
+    }
   }
 
   private *toPod(client: End): Iterable<Outcome> {

@@ -1,4 +1,5 @@
 import { type Cause } from './cause';
+import { withLastChange } from './changes';
 import { type Context, contextOf } from './context';
 import { type Finding } from './finding';
 import { rootCauses } from './root-causes';
@@ -10,6 +11,7 @@ import { policyFindings } from './rules/network-policies';
 import { nodeFindings } from './rules/nodes';
 import { pathPrefixFindings } from './rules/path-prefixes';
 import { rbacFindings } from './rules/rbac';
+import { responseFindings } from './rules/responses';
 import { routeFindings } from './rules/routes';
 import { serviceFindings } from './rules/services';
 import { storageFindings } from './rules/storage';
@@ -21,6 +23,7 @@ const rules: readonly ((context: Context) => Iterable<Finding>)[] = [
   workloadFindings,
   storageFindings,
   serviceFindings,
+  responseFindings,
   listenerFindings,
   routeFindings,
   pathPrefixFindings,
@@ -40,5 +43,5 @@ export function causesIn(context: Context): Cause[] {
   return rootCauses(
     rules.flatMap((rule) => [...rule(context)]),
     context,
-  );
+  ).map((cause) => withLastChange(context, cause));
 }

@@ -111,6 +111,7 @@ const unexplained: ReadonlySet<CauseId> = new Set([
   'init-container-fails',
   'init-container-stuck',
   'readiness-probe-fails',
+  'request-fails',
   'connection-fails',
   'file-missing',
 ]);

@@ -1,5 +1,6 @@
 import type * as api from '#api';
 import { type DeepReadonly, type KubernetesObject } from '#machinery';
+import { type Inspection, type InspectionRequest } from './inspections';
 
 /** What is known about a cluster at one moment. */
 export interface Snapshot {
@@ -10,6 +11,8 @@ export interface Snapshot {
   /** The logs that `wantedLogs` asks for. */
   readonly logs?: readonly ContainerLog[];
   readonly certificates?: readonly TlsCertificate[];
+  /** Returns undefined if the request has not been carried out. `investigate` then does so, and runs the rules again. */
+  readonly inspect?: (request: InspectionRequest) => Inspection | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
   /** No container really runs, so a ready pod proves nothing about its probes. */
@@ -71,6 +74,7 @@ interface Gateway extends KubernetesObject {
     gatewayClassName: string;
     listeners?: { hostname?: string; tls?: { certificateRefs?: Reference[] } }[];
   };
+  status?: { addresses?: { value: string }[] };
 }
 
 interface Kinds {

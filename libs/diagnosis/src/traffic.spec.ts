@@ -195,3 +195,42 @@ describe('a failed ACME order', () => {
     expect(idsFor({ hosts: ['*.shop.example'], secretName: 'tls' })).not.toContain('tls-secret-unnamed');
   });
 });
+
+it("names Docker's resolver, although a later line blames the host", () => {
+  const lines = [
+    '[error] send() failed (111: Connection refused), resolver: 127.0.0.11:53',
+    '[error] api could not be resolved',
+  ];
+  expect(idsOf(diagnose(snapshot([pod('web')], log('web', lines))))).toEqual(['docker-resolver']);
+});
+
+it.each([
+  [false, 'peers-unpublished'],
+  [true, 'readiness-probe-fails'],
+])('explains unready peers with publishNotReadyAddresses %s as %s', (publishNotReadyAddresses, id) => {
+  const status = {
+    phase: 'Running',
+    containerStatuses: [{ name: 'main', ready: false, state: { running: { startedAt: ago(600) } } }],
+  };
+  const peer = {
+    ...pod('web', { args: ['--join=web-1.web:80'], readinessProbe: { tcpSocket: { port: 80 } } }),
+    status,
+  };
+  const objects = [peer, service({ clusterIP: 'None', publishNotReadyAddresses })];
+  expect(idsOf(diagnose(snapshot(objects, log('web', ['waiting for a quorum']))))).toEqual([id]);
+});
+
+it.each([
+  ['dedicated', ['taint-not-tolerated']],
+  ['node.kubernetes.io/unschedulable', []],
+])('explains a DaemonSet without pods by the taint %s: %s', (key, ids) => {
+  const node = object('Node', 'node', {
+    spec: { taints: [{ key, effect: 'NoSchedule' }] },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  });
+  const agent = object('DaemonSet', 'agent', {
+    spec: { template: { spec: { containers: [] } } },
+    status: { desiredNumberScheduled: 0 },
+  });
+  expect(idsOf(diagnose(snapshot([node, agent])))).toEqual(ids);
+});

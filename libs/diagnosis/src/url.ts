@@ -1,17 +1,21 @@
 import { type Backend, backendsOf, matchesHost, type Route } from './backends';
-import { type Cause, causesOf, formatRef, type ObjectRef, refKey, refOf } from './cause';
+import { type Cause, type CauseId, causesOf, formatRef, type ObjectRef, refKey, refOf } from './cause';
+import { withLastChange } from './changes';
 import { type ClusterView } from './cluster-view';
-import { contextOf } from './context';
+import { type Context, contextOf } from './context';
 import { causesIn } from './diagnose';
 import { type Finding, finding, quote } from './finding';
+import { inspectingOnly } from './observations';
 import { nearName } from './near-names';
 import { toCause } from './root-causes';
 import { hasReadyEndpoints } from './rules/services';
 import { type Of, type Snapshot } from './snapshot';
+import { type Hop, traceHops } from './url-hops';
 
 export interface UrlTrace {
   /** The Ingress or HTTPRoute and the Service that serve the URL. Empty if nothing does. */
   readonly route: readonly ObjectRef[];
+  readonly hops: readonly Hop[];
   readonly causes: readonly Cause[];
 }
 
@@ -20,6 +24,13 @@ interface Candidate {
   readonly backend: Backend;
 }
 
+const symptoms: ReadonlySet<CauseId> = new Set([
+  'request-fails',
+  'connection-fails',
+  'url-unreachable',
+  'route-fails',
+  'url-fails',
+]);
 const tlsCauses = /^(tls-|certificate-)/;
 
 /** Follows a URL to the rule and the Service that serve it, and returns the causes on that way. */
@@ -33,7 +44,7 @@ export function traceUrl(snapshot: Snapshot, url: URL): UrlTrace {
   const [chosen] = ofHost
     .filter(({ backend }) => matchesPath(backend, url.pathname))
     .sort((a, b) => hostScore(b, url.hostname) - hostScore(a, url.hostname) || pathScore(b) - pathScore(a));
-  if (chosen === undefined) return { route: [], causes: [toCause(unrouted(url, all, ofHost))] };
+  if (chosen === undefined) return { route: [], hops: [], causes: [toCause(unrouted(url, all, ofHost))] };
 
   const route = refOf(chosen.route);
   const service = {
@@ -42,13 +53,35 @@ export function traceUrl(snapshot: Snapshot, url: URL): UrlTrace {
     namespace: chosen.backend.namespace,
     name: chosen.backend.service,
   };
-  const causes = causesIn(context);
-  const ofService = causesOf(causes, service);
+  const { hops, found: atHop } = traceHops(context, url, chosen.route, chosen.backend);
+  const causes = causesIn(contextOf(inspectingOnly(snapshot, [service.namespace])));
+  const ofService = causesOf(causes, service).filter((cause) => !isInOtherService(context, cause, service));
   const onTheWay = causesOf(causes, route).filter(
     (cause) => ofService.includes(cause) || isInFront(cause, chosen, url),
   );
   const more = [missingTls(chosen.route, url), ofService.length === 0 ? emptyService(view, service) : undefined];
-  return { route: [route, service], causes: [...onTheWay, ...more.flatMap((found) => (found ? toCause(found) : []))] };
+  const known = [...onTheWay, ...more.flatMap((found) => (found ? toCause(found) : []))];
+  // The rules have asked the pod for `/`, which says nothing about this URL.
+  const relevant = known.filter(({ id }) => id !== 'request-fails');
+  return { route: [route, service], hops, causes: atHop ? withFailedHop(context, atHop, relevant, causes) : relevant };
+}
+
+/** Whether a cause is a wrong port of another Service in front of the same pods. */
+function isInOtherService({ view, workloads }: Context, { id, object }: Cause, service: ObjectRef): boolean {
+  if (!/^(target-port-|listens-on-other-port)/.test(id) || refKey(object) === refKey(service)) return false;
+  const [own = [], others = []] = [service, object].map(({ namespace = '', name }) =>
+    workloads.selectedBy(namespace, view.find('Service', namespace, name)?.spec?.selector),
+  );
+  return own.some((workload) => others.includes(workload));
+}
+
+/** A failed request is the cause only if nothing on its way, or behind its pod, explains it. */
+function withFailedHop(context: Context, found: Finding, onTheWay: readonly Cause[], all: readonly Cause[]): Cause[] {
+  const behind = found.symptomOf?.kind === 'Service' ? causesOf(all, found.symptomOf) : [];
+  const others = [...new Set([...onTheWay, ...behind])].filter(({ id }) => id !== found.id);
+  const own = withLastChange(context, toCause(found));
+  if (!symptoms.has(found.id)) return [own, ...others];
+  return others.some(({ severity }) => severity === 'critical') ? others : [...others, own];
 }
 
 /** Whether a cause in a route or its Gateway concerns this URL, and not only another rule. */

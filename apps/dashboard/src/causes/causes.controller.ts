@@ -1,17 +1,16 @@
 import { Controller, Get, Query } from '@nestjs/common';
 import { type Catalogue, type Cause, causesOf, english, textOf } from '#diagnosis';
-import { type Unread } from '#diagnosis/gather';
+import { type Coverage } from '#diagnosis/gather';
 import { badRequest } from '#machinery';
 import { type Session } from '../sessions/session';
 import { CurrentSession } from '../sessions/session.guard';
 import { chinese } from './chinese';
 import { Diagnoses } from './diagnoses';
 
-interface CauseList {
+interface CauseList extends Coverage {
   /** `affected` has the first objects only. */
   readonly items: readonly (Cause & { readonly affectedCount: number })[];
   readonly count: number;
-  readonly unread: readonly Unread[];
   /** Earlier requests get the same response. */
   readonly refreshAfterMs: number;
 }
@@ -39,13 +38,10 @@ export class CausesController {
     if (catalogue === undefined) throw badRequest(`language must be one of: ${[...catalogues.keys()].join(', ')}`);
     if ((kind === undefined) !== (name === undefined)) throw badRequest('kind and name must be given together');
 
-    const { causes, unread, refreshAfterMs } = await this.diagnoses.of(
-      session,
-      kind === 'Namespace' ? name : namespace,
-    );
+    const { causes, ...rest } = await this.diagnoses.of(session, kind === 'Namespace' ? name : namespace);
     const found = kind === undefined || name === undefined ? causes : causesOf(causes, { kind, namespace, name });
     const items = found.slice(0, MAX_CAUSES).map((cause) => itemOf(cause, catalogue));
-    return { items, count: found.length, unread, refreshAfterMs };
+    return { items, count: found.length, ...rest };
   }
 }
 

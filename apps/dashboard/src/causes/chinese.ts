@@ -308,6 +308,10 @@ export const chinese: Catalogue = {
       summary: '集群的 DNS Service 没有就绪的端点。',
       nextStep: '请检查命名空间 kube-system 中的 DNS Pod。',
     },
+    'docker-resolver': {
+      summary: '容器“{container}”使用 Docker 的 DNS 解析器 127.0.0.11，而 Pod 中没有该解析器。',
+      nextStep: '请使用 /etc/resolv.conf 中的域名服务器。nginx 还需要完整名称，例如 api.shop.svc.cluster.local。',
+    },
     'dns-policy-wrong': {
       summary: 'Pod 使用所在节点的 DNS 服务器，该服务器无法解析 Service。',
       nextStep: '请将 dnsPolicy 设为 ClusterFirst；使用 hostNetwork 时设为 ClusterFirstWithHostNet。',
@@ -319,6 +323,10 @@ export const chinese: Catalogue = {
     'statefulset-service-missing': {
       summary: 'serviceName 中的 Service“{name}”不存在，因此 Pod 没有 DNS 名称。',
       nextStep: '请将 serviceName 设为这些 Pod 的无头 Service。',
+    },
+    'peers-unpublished': {
+      summary: '这些 Pod 通过此无头 Service 互相查找，但它们的名称只有在就绪后才能解析。',
+      nextStep: '请设置 publishNotReadyAddresses: true。StatefulSet 可能还需要 podManagementPolicy: Parallel。',
     },
     'pod-name-unresolved': {
       summary: 'Pod 域名 {host} 无法解析：“{service}”不是该 Pod 的无头 Service。',
@@ -339,6 +347,22 @@ export const chinese: Catalogue = {
     'route-conflict': {
       summary: 'Ingress {other} 已将 {route} 路由到另一个后端。',
       nextStep: '请删除两条规则之一，或更改其主机或路径。',
+    },
+    'backend-protocol-wrong': {
+      summary: 'Ingress 向 Service“{name}”发送 {used}，但其 Pod 使用 {needed}。',
+      nextStep: '请将注解 nginx.ingress.kubernetes.io/backend-protocol 设为 {needed}，或使用其他端口。',
+    },
+    'host-rejected': {
+      summary: '容器“{container}”拒绝主机 {host} 的请求。',
+      nextStep: '请将 {host} 加入程序允许的主机或服务器名称。',
+    },
+    'redirect-loop': {
+      summary: '{host} 的重定向形成了循环。',
+      nextStep: '如果 TLS 在入口处终止，请让程序信任 X-Forwarded-Proto，或关闭其 HTTPS 重定向。否则请检查重写规则。',
+    },
+    'host-leads-elsewhere': {
+      summary: '位于 {address} 的入口可以提供该 URL，但对 {host} 的请求失败。',
+      nextStep: '请将 {host} 的 DNS 记录指向 {address}，或检查其前面的负载均衡器。',
     },
     'path-not-rewritten': {
       summary: 'Service“{name}”收到带有前缀 {path} 的请求，并全部以 404 响应。',
@@ -570,6 +594,14 @@ export const chinese: Catalogue = {
       summary: '容器“{container}”的 {probe} 使用了容器未声明的端口名称“{port}”。',
       nextStep: '请用该名称命名容器端口，或改用端口号。',
     },
+    'probe-host-rejected': {
+      summary: '容器“{container}”的 {probe} 失败：程序拒绝其 Host 头（默认为 Pod 的地址）。',
+      nextStep: '请在探针的 httpHeaders 中加入允许的 Host。',
+    },
+    'probe-unauthenticated': {
+      summary: '容器“{container}”的 {probe} 失败：其命令没有发送密码，或密码错误。',
+      nextStep: '请为该命令提供凭据。如果凭据位于来自 Secret 的变量中，请通过 sh -c 运行。',
+    },
     'probe-wrong-port': {
       summary: '容器“{container}”的 {probe} 在端口 {port} 上失败；容器使用的是 {declared}。',
       nextStep: '请探测容器监听的端口。',
@@ -630,6 +662,26 @@ export const chinese: Catalogue = {
     'connection-fails': {
       summary: '容器“{container}”无法连接 {address}。',
       nextStep: '请检查该地址，以及服务器是否在 0.0.0.0 的该端口上监听。',
+    },
+    'request-fails': {
+      summary: '容器“{container}”已就绪，但直接发给它的请求失败。',
+      nextStep: '问题在程序或其设置中，而不在路由中。请查看响应和日志。',
+    },
+    'path-not-served': {
+      summary: '容器“{container}”本身对 {path} 返回状态 404。',
+      nextStep: '请检查程序的基础路径和文件，以及路由是否指向正确的 Service。',
+    },
+    'url-unreachable': {
+      summary: '本机无法连接到 {host}。',
+      nextStep: '请检查入口控制器是否在运行并使用该端口，以及防火墙是否将其拦截。',
+    },
+    'route-fails': {
+      summary: 'Pod 可以处理该请求，但 {host} 的入口不能。',
+      nextStep: '请检查路由的注解、事件和 TLS 设置，以及入口与 Pod 之间的 NetworkPolicy。',
+    },
+    'url-fails': {
+      summary: '对 {host} 的请求失败，且无法在 Pod 上重复该请求。',
+      nextStep: '请检查路由的重写规则和后端协议，以及其 Pod 的日志。',
     },
     'init-container-stuck': {
       summary: 'Init 容器“{container}”一直未结束，因此 Pod 无法启动。',

@@ -1,6 +1,9 @@
 import { Injectable } from '@nestjs/common';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
-import { Semaphore, serviceUnavailable, tooManyRequests } from '#machinery';
+import { type Inspection, type InspectionRequest } from '#diagnosis';
+import { type Inspector } from '#diagnosis/gather';
+import { inspect, type OpenStream } from '#inspection';
+import { RecentValues, Semaphore, serviceUnavailable, tooManyRequests } from '#machinery';
 import { ApiServers } from '../cluster/api-servers';
 import { OwnNamespaces } from '../namespaces/own-namespaces';
 import { type Session } from '../sessions/session';
@@ -28,11 +31,17 @@ const TIMEOUT_MS = 60_000;
 const MAX_RUNNING = 2;
 const MAX_OF_SESSION = 20;
 const MAX_OF_ALL = 500;
+/** An open page asks every few seconds, which pods should not feel. */
+const INSPECTION_REUSE_MS = 60_000;
+const MAX_INSPECTIONS = 2000;
 
 /** Reads the cluster with the credentials of a session, and finds the causes. Sessions share no results, since their rights differ. */
 @Injectable()
 export class Diagnoses {
   private readonly entries = new Map<string, Entry>();
+  private readonly inspections = new RecentValues<string, { result: Promise<Inspection>; expiresAt: number }>(
+    MAX_INSPECTIONS,
+  );
   private readonly running = new Semaphore(MAX_RUNNING);
 
   constructor(
@@ -73,6 +82,16 @@ export class Diagnoses {
     throw tooManyRequests('too many namespaces are being diagnosed: try again in a few seconds', MIN_REUSE_MS / 1000);
   }
 
+  private inspectAs({ id, credentials }: Session, request: InspectionRequest, timeoutMs: number): Promise<Inspection> {
+    const [key, now] = [JSON.stringify([id, request]), this.dependencies.clock.monotonic()];
+    const known = this.inspections.get(key);
+    if (known !== undefined && known.expiresAt > now) return known.result;
+    const open: OpenStream = (...stream) => this.apiServers.openWebSocket(credentials, ...stream);
+    const result = inspect(open, request, timeoutMs);
+    this.inspections.set(key, { result, expiresAt: now + INSPECTION_REUSE_MS });
+    return result;
+  }
+
   private async run(session: Session, namespace: string | undefined): Promise<Diagnosis> {
     const { clock } = this.dependencies;
     const start = clock.monotonic();
@@ -82,9 +101,12 @@ export class Diagnoses {
         : { namespaces: [namespace] };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     const read = (path: string) => this.apiServers.fetchText(session.credentials, { method: 'GET', path, signal });
-    const found = await this.threads.run({ ...scope, now: clock.now() }, read, signal).catch((error: unknown) => {
-      throw signal.aborted ? serviceUnavailable(`the diagnosis timed out after ${TIMEOUT_MS / 1000} s`) : error;
-    });
+    const inspector: Inspector = (request, timeoutMs) => this.inspectAs(session, request, timeoutMs);
+    const found = await this.threads
+      .run({ ...scope, now: clock.now() }, { read, inspect: inspector }, signal)
+      .catch((error: unknown) => {
+        throw signal.aborted ? serviceUnavailable(`the diagnosis timed out after ${TIMEOUT_MS / 1000} s`) : error;
+      });
     const reuseMs = Math.ceil((clock.monotonic() - start) * REUSE_FACTOR);
     return { ...found, refreshAfterMs: Math.min(MAX_REUSE_MS, Math.max(MIN_REUSE_MS, reuseMs)) };
   }

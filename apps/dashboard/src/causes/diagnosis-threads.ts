@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads';
 import { type GatherOptions } from '#diagnosis/gather';
 import { ApiError, errorMessage, serviceUnavailable } from '#machinery';
 import { type ReadRequest, type ReadResponse, type ThreadMessage } from './diagnosis-thread';
-import { findCauses, type FoundCauses, type ReadText } from './find-causes';
+import { type ClusterAccess, findCauses, type FoundCauses } from './find-causes';
 
 const MEMORY_LIMIT_MB = 1024;
 /** Longer than an open page waits between its requests in a small cluster. */
@@ -27,12 +27,12 @@ export class DiagnosisThreads implements BeforeApplicationShutdown {
   }
 
   /** @param signal stops the thread, even in the middle of a computation */
-  async run(options: GatherOptions, read: ReadText, signal: AbortSignal): Promise<FoundCauses> {
+  async run(options: GatherOptions, access: ClusterAccess, signal: AbortSignal): Promise<FoundCauses> {
     // Unit tests run the TypeScript sources, which a thread cannot load.
-    if (!existsSync(program)) return findCauses(options, read);
+    if (!existsSync(program)) return findCauses(options, access);
     const worker = this.take();
     try {
-      const found = await serve(worker, options, read, signal);
+      const found = await serve(worker, options, access, signal);
       this.idle.set(worker, setTimeout(() => void this.end(worker), IDLE_MS).unref());
       return found;
     } catch (error) {
@@ -67,7 +67,7 @@ export class DiagnosisThreads implements BeforeApplicationShutdown {
 async function serve(
   worker: Worker,
   options: GatherOptions,
-  read: ReadText,
+  access: ClusterAccess,
   signal: AbortSignal,
 ): Promise<FoundCauses> {
   const messages = on(worker, 'message', { signal, close: ['exit'] }) as AsyncIterable<[ThreadMessage]>;
@@ -75,13 +75,17 @@ async function serve(
   for await (const [message] of messages) {
     if ('found' in message) return message.found;
     if ('failure' in message) throw new ApiError(message.failure);
-    void respond(message, read);
+    void respond(message, access);
   }
   throw serviceUnavailable('the dashboard is shutting down');
 }
 
-async function respond({ path, port }: ReadRequest, read: ReadText): Promise<void> {
-  const response = await read(path).then(
+async function respond({ target, port }: ReadRequest, access: ClusterAccess): Promise<void> {
+  const reading =
+    typeof target === 'string'
+      ? access.read(target)
+      : access.inspect(...target).then((result) => JSON.stringify(result));
+  const response = await reading.then(
     (body): ReadResponse => ({ body }),
     (error: unknown): ReadResponse => ({
       failure: (error instanceof ApiError ? error : serviceUnavailable(`API server: ${errorMessage(error)}`)).status,

@@ -1,21 +1,23 @@
 import { type Cause, causesOf, diagnose } from '#diagnosis';
-import { gather, type GatherOptions, type Unread } from '#diagnosis/gather';
+import { type Coverage, gather, type GatherOptions, type Inspector, investigate } from '#diagnosis/gather';
 import { type JsonValue } from '#machinery';
 import { parseBody } from '../cluster/parse-body';
 
-export interface FoundCauses {
+export interface FoundCauses extends Coverage {
   readonly causes: readonly Cause[];
-  readonly unread: readonly Unread[];
 }
 
-/** Returns the body of a GET request. @throws ApiError */
-export type ReadText = (path: string) => Promise<string>;
+export interface ClusterAccess {
+  /** Returns the body of a GET request. @throws ApiError */
+  readonly read: (path: string) => Promise<string>;
+  readonly inspect: Inspector;
+}
 
 /** Reads the cluster, or the one namespace of `options`, and diagnoses it. @throws ApiError */
-export async function findCauses(options: GatherOptions, read: ReadText): Promise<FoundCauses> {
+export async function findCauses(options: GatherOptions, { read, inspect }: ClusterAccess): Promise<FoundCauses> {
   const raw = async ({ path }: { readonly path: string }) => parseBody(await read(path)) as JsonValue;
   const snapshot = await gather({ raw }, options);
-  const all = diagnose(snapshot);
+  const { all, ...coverage } = await investigate({ raw }, snapshot, (known) => ({ all: diagnose(known) }), inspect);
   const [name] = options.namespaces ?? [];
-  return { causes: name === undefined ? all : causesOf(all, { kind: 'Namespace', name }), unread: snapshot.unread };
+  return { causes: name === undefined ? all : causesOf(all, { kind: 'Namespace', name }), ...coverage };
 }

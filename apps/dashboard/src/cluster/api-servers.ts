@@ -129,10 +129,10 @@ export class ApiServers implements BeforeApplicationShutdown {
    * Opens a WebSocket to the server that responded last. It is paused, so that the caller misses no message.
    * @throws ApiError with the Status of the API, or ServiceUnavailable
    */
-  openWebSocket(credentials: Credentials, path: string, protocol: string): Promise<WebSocket> {
+  openWebSocket(credentials: Credentials, path: string, protocol: string, signal?: AbortSignal): Promise<WebSocket> {
     const server = this.servers[this.current]!;
     const { ca, cert, key, headers } = this.optionsFor(server, credentials, { method: 'GET', path });
-    const options = { ca, cert, key, headers, handshakeTimeout: HANDSHAKE_MS, perMessageDeflate: false };
+    const options = { ca, cert, key, headers, signal, handshakeTimeout: HANDSHAKE_MS, perMessageDeflate: false };
     return openWebSocket(`wss://${server.host}${path}`, protocol, options, errorOf).catch((error: Error) => {
       throw error instanceof ApiError ? error : serviceUnavailable(`API server: ${error.message}`);
     });

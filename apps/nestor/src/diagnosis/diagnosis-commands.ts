@@ -29,6 +29,7 @@ export function addDiagnosisCommands(root: Command): void {
     .option('-A, --all-namespaces', 'all namespaces, also to look for an object')
     .option('--from <object>', 'trace a connection from this pod or workload: [namespace/]pod/a')
     .option('--to <object>', '… to this Service, pod or workload: [namespace/]service/b[:port]')
+    .option('--no-inspect', 'read only objects and logs: send no GET to URLs and pods, and list no sockets')
     .option('--kubeconfig <file>', 'default: KUBECONFIG, ~/.kube/config, or that in the data directory')
     .option('--context <name>', 'context of the kubeconfig')
     .addOption(dataDir())

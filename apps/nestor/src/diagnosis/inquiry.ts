@@ -5,26 +5,28 @@ import {
   type ConnectionTrace,
   diagnose,
   formatRef,
+  type Hop,
   likelyName,
   neededResources,
   type ObjectRef,
   refOf,
+  type Snapshot,
   traceConnection,
   traceUrl,
 } from '#diagnosis';
-import { gather, type Gathered, type Unread } from '#diagnosis/gather';
+import { type Coverage, gather, type Gathered, type Inspector, investigate } from '#diagnosis/gather';
 import { controllerOf, type DeepReadonly, ignoring, type KubernetesObject } from '#machinery';
 import { UserError } from '#terminal';
 import { type Target, TargetResolver } from './targets';
 
 /** What `nestor why` prints, also as JSON. */
-export interface Report {
+export interface Report extends Coverage {
   readonly causes: readonly Cause[];
   /** For a URL: the objects that serve it. */
   readonly route?: readonly ObjectRef[];
+  readonly hops?: readonly Hop[];
   /** For a connection. */
   readonly steps?: ConnectionTrace['steps'];
-  readonly unread: readonly Unread[];
 }
 
 export interface Scope {
@@ -44,6 +46,7 @@ export class Inquiry {
   constructor(
     private readonly client: ObjectClient,
     private readonly scope: Scope,
+    private readonly inspector?: Inspector,
   ) {
     this.targets = new TargetResolver(client, scope.namespace ?? scope.home);
   }
@@ -51,24 +54,24 @@ export class Inquiry {
   async everything(): Promise<Report> {
     const { namespace: name } = this.scope;
     const snapshot = await this.read(name === undefined ? undefined : [name]);
-    const causes = diagnose(snapshot);
+    const { causes, ...coverage } = await this.analyze(snapshot, (known) => ({ causes: diagnose(known) }));
     return {
       causes: name === undefined ? causes : causesOf(causes, { kind: 'Namespace', name }),
-      unread: snapshot.unread,
+      ...coverage,
     };
   }
 
   async url(url: URL): Promise<Report> {
     const { namespace } = this.scope;
     const snapshot = await this.read(namespace === undefined ? undefined : [namespace]);
-    const trace = traceUrl(snapshot, url);
+    const trace = await this.analyze(snapshot, (known) => traceUrl(known, url));
     const hidden = snapshot.unread.find(({ resource }) => resource === 'ingresses');
     if (trace.route.length === 0 && hidden !== undefined) {
       throw new UserError(
         `nothing that you can read serves ${url.href}; name its namespace with -n: ${hidden.message}`,
       );
     }
-    return { ...trace, unread: snapshot.unread };
+    return trace;
   }
 
   async objects(names: readonly string[]): Promise<Report> {
@@ -80,9 +83,10 @@ export class Inquiry {
     const snapshot = await this.read(namespaces.every((each) => each !== undefined) ? namespaces : undefined);
     // An object of another kind may still wait for a finalizer.
     const others = objects.filter(({ kind }) => !neededResources.some((resource) => resource.kind === kind));
-    const causes = diagnose({ ...snapshot, objects: [...snapshot.objects, ...others] });
+    const whole = { ...snapshot, objects: [...snapshot.objects, ...others] };
+    const { causes, ...coverage } = await this.analyze(whole, (known) => ({ causes: diagnose(known) }));
     const relevant = new Set(objects.flatMap((object) => causesOf(causes, subjectOf(object))));
-    return { causes: causes.filter((cause) => relevant.has(cause)), unread: snapshot.unread };
+    return { causes: causes.filter((cause) => relevant.has(cause)), ...coverage };
   }
 
   async connection(fromName: string, toName: string): Promise<Report> {
@@ -96,7 +100,11 @@ export class Inquiry {
     const namespaces = [from.namespace ?? '', to.namespace ?? ''];
     const snapshot = await this.read([...namespaces, 'kube-system']);
     const unread = snapshot.unread.filter(({ namespace }) => namespace === undefined || namespaces.includes(namespace));
-    return { ...traceConnection(snapshot, { from, to, port }), unread };
+    return this.analyze({ ...snapshot, unread }, (known) => traceConnection(known, { from, to, port }));
+  }
+
+  private analyze<T>(snapshot: Gathered, analysis: (known: Snapshot) => T): Promise<T & Coverage> {
+    return investigate(this.client, snapshot, analysis, this.inspector);
   }
 
   /** @throws UserError if a namespace does not exist, or if the user may read no pods, so that "no problems" would mean nothing */

@@ -1,9 +1,12 @@
+import { text } from 'node:stream/consumers';
 import { type Command } from 'commander';
-import { createHttpClient } from '#client';
+import { createHttpClient, type ServerAccess, streamOptionsOf } from '#client';
+import { messageOfResponse, openWebSocket } from '#client/streams';
 import { type AdministratorOptions } from '#cluster';
-import { formatCauses, formatRef } from '#diagnosis';
-import { type Unread } from '#diagnosis/gather';
-import { groupBy, hasReason, systemClock } from '#machinery';
+import { formatCauses, formatRef, type Unread } from '#diagnosis';
+import { type Inspector } from '#diagnosis/gather';
+import { inspect, type OpenStream } from '#inspection';
+import { genericServerResponse, groupBy, hasReason, systemClock } from '#machinery';
 import { alignColumns, countOf, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
 import { callerAccess } from '../options/caller';
 import { exitByCauses } from './exit-code';
@@ -15,6 +18,7 @@ interface WhyOptions extends AdministratorOptions, OutputOptions {
   readonly allNamespaces?: boolean;
   readonly from?: string;
   readonly to?: string;
+  readonly inspect: boolean;
 }
 
 /** Prints the causes of what is wrong in a cluster, a namespace, an object, a URL or a connection. */
@@ -31,7 +35,7 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       home: access.namespace ?? 'default',
     };
     try {
-      const report = await ask(new Inquiry(client, scope));
+      const report = await ask(new Inquiry(client, scope, options.inspect ? inspectorFor(access) : undefined));
       if (options.output === 'json') printJson(report);
       else printReport(report);
       return report.causes.length;
@@ -45,6 +49,18 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       await client.close();
     }
   });
+}
+
+function inspectorFor(access: ServerAccess): Inspector {
+  const open: OpenStream = async (path, protocol, signal) =>
+    openWebSocket(
+      access.server.replace(/\/$/, '') + path,
+      protocol,
+      { ...(await streamOptionsOf(access)), signal },
+      async (response) =>
+        response.statusCode === 403 ? genericServerResponse(403) : new Error(messageOfResponse(await text(response))),
+    );
+  return (request, timeoutMs) => inspect(open, request, timeoutMs);
 }
 
 function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquiry: Inquiry) => Promise<Report> {
@@ -64,17 +80,24 @@ function questionOf(words: readonly string[], { from, to }: WhyOptions): (inquir
   return (inquiry) => inquiry.objects(names);
 }
 
-function printReport({ causes, route = [], steps, unread }: Report): void {
+function printReport({ causes, route = [], hops = [], steps = [], checked, unread }: Report): void {
   if (route.length > 0) console.log(`Served by ${route.map(formatRef).join(' → ')} in ${route[0]?.namespace}\n`);
-  if (steps !== undefined)
-    console.log(`${alignColumns(steps.map(({ name, result, detail }) => [name, result, terminalText(detail)]))}\n`);
+  const rows = [...hops, ...steps];
+  if (rows.length > 0)
+    console.log(`${alignColumns(rows.map(({ name, result, detail }) => [name, result, terminalText(detail)]))}\n`);
   if (causes.length > 0) console.log(`${formatCauses(causes)}\n`);
-  const last = steps?.at(-1);
+  const last = steps.at(-1);
   if (last?.result === 'failed') console.log(`The connection stops at: ${last.name}.`);
-  else if (steps?.some(({ result }) => result === 'unknown'))
+  else if (causes.length === 0 && rows.some(({ result }) => result !== 'ok'))
     console.log('No problems found in the steps that could be checked.');
   else console.log(causes.length === 0 ? 'No problems found.' : `${countOf(causes.length, 'cause')} found.`);
+  if (causes.length === 0) console.log(formatChecked(checked));
   for (const line of unreadLines(unread)) console.error(terminalText(line));
+}
+
+function formatChecked({ objects, logs, sockets, requests }: Report['checked']): string {
+  const done = `${countOf(objects, 'object')}, ${countOf(logs, 'log')}, the sockets of ${countOf(sockets, 'pod')} and ${countOf(requests, 'GET request')}`;
+  return `Checked: ${done}.\nNot checked: other requests, and whether responses have the right content.`;
 }
 
 function unreadLines(unread: readonly Unread[]): string[] {

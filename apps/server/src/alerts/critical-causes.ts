@@ -1,6 +1,5 @@
 import { nestorProgram, type ServerDirectory } from '#cluster';
-import { type Cause, type CauseId } from '#diagnosis';
-import { type Unread } from '#diagnosis/gather';
+import { type Cause, type CauseId, type Unread } from '#diagnosis';
 import { errorMessage } from '#machinery';
 import { tryProgram } from '#process/host';
 import { type Findings, type Problem } from '../health/problems';

@@ -1,12 +1,14 @@
 import { type ObjectClient, type ObjectList, withQuery } from '#client';
 import {
   type ContainerLog,
+  inspectorAgent,
   type ListScope,
   type LogRequest,
   type NeededResource,
   neededResources,
   type Snapshot,
   type TlsCertificate,
+  type Unread,
   wantedLogs,
 } from '#diagnosis';
 import { ApiError, type KubernetesObject, Semaphore } from '#machinery';
@@ -15,7 +17,7 @@ import { certificateOf, redact } from './redact';
 const maximumLogs = 50;
 
 /** Only GET requests are sent. Failures must be `ApiError`s. */
-type Client = Pick<ObjectClient, 'raw'>;
+export type Client = Pick<ObjectClient, 'raw'>;
 
 export interface GatherOptions {
   /** Default: the whole cluster. */
@@ -24,16 +26,6 @@ export interface GatherOptions {
   readonly fallbackNamespaces?: readonly string[];
   /** Milliseconds since the epoch. */
   readonly now: number;
-}
-
-/** What could not be read, so that causes in it may be missing. */
-export interface Unread {
-  /** `secrets`, `pods/log` */
-  readonly resource: string;
-  /** Absent: the whole cluster. */
-  readonly namespace?: string;
-  readonly isForbidden: boolean;
-  readonly message: string;
 }
 
 export interface Gathered extends Snapshot {
@@ -47,6 +39,8 @@ const fieldSelectors: Readonly<Record<string, string>> = { Secret: 'type!=helm.s
 const pageSize = 1000;
 const parallelReads = 8;
 const logQuery = { tailLines: 30, limitBytes: 32_768, timestamps: 'true' };
+/** An inspection in an access log: a GET, or a TLS handshake with a port for plain HTTP. */
+const ownRequest = new RegExp(String.raw`"${inspectorAgent}"|^127\.0\.0\.1 .*"\\x16\\x03`);
 const timestamp = /^\d{4}-\d\d-\d\dT\S+(?: |$)/;
 
 /**
@@ -67,11 +61,11 @@ function parseLog(text: string): Pick<ContainerLog, 'lines' | 'times'> {
   const entries = text
     .split(/\r?\n/)
     .map((entry) => ({ line: entry.replace(timestamp, ''), time: Date.parse(timestamp.exec(entry)?.[0].trim() ?? '') }))
-    .filter(({ line }) => line.trim() !== '');
+    .filter(({ line }) => line.trim() !== '' && !ownRequest.test(line));
   return { lines: entries.map(({ line }) => line), times: entries.map(({ time }) => time) };
 }
 
-class SnapshotReader {
+export class SnapshotReader {
   readonly objects: KubernetesObject[] = [];
   readonly listed: ListScope[] = [];
   readonly certificates: TlsCertificate[] = [];

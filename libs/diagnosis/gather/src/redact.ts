@@ -10,7 +10,7 @@ type Item = KubernetesObject & { data?: Values; binaryData?: Values };
 const longestSetting = 256;
 
 const mostNetworkLines = 50;
-const networkDirective = /(^|[\s{;])(listen|bind|port|listen_addresses|upstream|server|\w+_pass)\s/;
+const networkDirective = /(^|[\s{;])(listen|bind|port|listen_addresses|upstream|resolver|server|\w+_pass)\s/;
 
 /** Of a file, its `#!` line remains, and the directives that say where a server listens and to whom it forwards. */
 function reduceSetting(value: string): string {
@@ -28,7 +28,11 @@ function reduceSecretValue(encoded: string): string {
 
 /** An item of a list with its kind, and without what is secret or large. */
 export function redact({ apiVersion, kind }: NeededResource, item: Item): KubernetesObject {
-  const { managedFields: _managedFields, ...metadata } = item.metadata ?? {};
+  const writers = kind === 'Pod' || kind === 'Event' ? undefined : item.metadata?.managedFields;
+  const managedFields = writers
+    ?.filter(({ subresource }) => !subresource)
+    .map(({ manager, time }) => ({ manager, time }));
+  const metadata = { ...item.metadata, managedFields };
   const object = { ...item, apiVersion, kind, metadata };
   if (kind !== 'Secret' && kind !== 'ConfigMap') return object;
   const reduce = kind === 'Secret' ? reduceSecretValue : reduceSetting;

@@ -41,7 +41,11 @@ export function behindProbeFailure(
   failure: Problem,
 ): Problem {
   if (!generalProbeFailures.has(failure.id)) return failure;
-  const last = lastWords(lines);
+  // A health endpoint often says what it lacks.
+  const responses = (failure.evidence ?? []).flatMap(
+    ({ source, text }) => (source === 'request' && /→ 5\d\d[^:]*: (.*)/.exec(text)?.[1]) || [],
+  );
+  const last = [...lastWords(lines), ...responses];
   const logged = problemInLog(context.view, last, subject)?.found;
   const isSilent = networkFailureIn(last) === undefined;
   // Without a word in the log, a probe that kills or times out is the likelier cause.

@@ -1,10 +1,12 @@
-import { type Address, configuredAddresses, serviceAt, serviceNamed } from '../addresses';
+import { isPodReady } from '#pods';
+import { type Address, configuredAddresses, mentionedAddresses, serviceAt, serviceNamed } from '../addresses';
 import { formatRef, refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Context } from '../context';
 import { type Finding, finding, type Problem, problem, quote } from '../finding';
 import { likelyName, nearName } from '../near-names';
 import { type NetworkFailure, networkFailureIn } from '../network-failures';
+import { closedPortFinding, endpointOf } from '../observations';
 import { blockingPolicies, type Connection, type Direction, likeliestCulprit, peerOf } from '../policies';
 import { declaredPorts, findServicePort, formatServicePorts, hasNoClusterIp, targetPortIn } from '../ports';
 import { type Of } from '../snapshot';
@@ -148,6 +150,21 @@ function podNameProblem(view: ClusterView, home: string, host: string): Problem 
   return problem('pod-name-unresolved', { host, service: subdomain }, { evidence });
 }
 
+/** Pods that become ready only after they have found each other, through a Service that publishes only ready pods. */
+function unpublishedPeersFinding(
+  context: Context,
+  { workload, container }: ContainerInPod,
+  host: string,
+): Finding | undefined {
+  const service = serviceAt(context.view, workload.namespace, host.replace(/^[^.]+-\d+\./, ''));
+  if (service?.spec?.clusterIP !== 'None' || service.spec.publishNotReadyAddresses) return undefined;
+  const waitsForProbe =
+    (container.readinessProbe ?? container.startupProbe) !== undefined && !workload.pods.some(isPodReady);
+  if (!waitsForProbe || !serversOf(context, service).includes(workload)) return undefined;
+  const details = { field: ['spec', 'publishNotReadyAddresses'], evidence: quote('spec', `the pods use ${host}`) };
+  return finding('peers-unpublished', refOf(service), {}, details);
+}
+
 /** A name that does not resolve, and has not the form of a Service's name. It may be one with a wrong namespace or domain. */
 function unresolvedProblem(view: ClusterView, container: string, host: string): Problem {
   const [first = '', ...rest] = host.split('.');
@@ -169,7 +186,7 @@ function addressProblem(
   if (isLocalhost(ownHost)) return localhostProblem(context, subject, { host: ownHost, port });
   const alias = serviceNamed(view, workload.namespace, ownHost);
   const host = (alias && view.find('Service', alias.namespace, alias.name)?.spec?.externalName) ?? ownHost;
-  const ofPodName = podNameProblem(view, workload.namespace, host);
+  const ofPodName = podNameProblem(view, workload.namespace, host) ?? unpublishedPeersFinding(context, subject, host);
   if (ofPodName !== undefined) return ofPodName;
   const target = serviceNamed(view, workload.namespace, host);
   if (target !== undefined && view.isMissing('Service', target.namespace, target.name)) {
@@ -179,7 +196,13 @@ function addressProblem(
   const service = serviceAt(view, workload.namespace, host);
   if (service === undefined) return undefined;
   if (staysEmpty(context, service)) return finding('service-without-endpoints', refOf(service), {});
-  return obstacleTo(context, workload, service, port) ?? { ...symptom, symptomOf: refOf(service) };
+  const ports = service.spec?.ports ?? [];
+  const used = port === undefined && ports.length === 1 ? ports[0] : findServicePort(service, port ?? 0);
+  const endpoint = used && endpointOf(context, service, used);
+  return (
+    obstacleTo(context, workload, service, port) ??
+    (endpoint && closedPortFinding(view, endpoint)) ?? { ...symptom, symptomOf: refOf(service) }
+  );
 }
 
 function isLocalhost(host: string): boolean {
@@ -218,7 +241,9 @@ export function loggedDependencyProblem(
   const failure = networkFailureIn(lines);
   const isSilent = view.hasLog(pod, container.name) && decisiveLine(lines) === undefined;
   if (failure === undefined && !isSilent) return symptom;
-  const suspects = configuredAddresses(view, subject).filter(({ host }) => failure !== undefined || !isLocalhost(host));
+  const suspects = [...configuredAddresses(view, subject), ...mentionedAddresses(view, subject, lines)].filter(
+    ({ host }) => failure !== undefined || !isLocalhost(host),
+  );
   if (failure === undefined && suspects.length === 0) return symptom;
   const blocked = hasDnsOnNodes(view) ? undefined : dnsBlockedFinding(context, peerOf(workload, pod));
   // The rules for policies skip a workload that has ended, such as a failed Job, so its cause is reported here.

@@ -5,6 +5,7 @@ import { namespaceOf } from '../cluster-view';
 import { type Context } from '../context';
 import { type Finding, finding, quote } from '../finding';
 import { type Listener, listenersOf, loopbackEvidence } from '../listening';
+import { closedPortFinding, type Endpoint, endpointOf, hasStarted, socketsOf } from '../observations';
 import { hasNoClusterIp, mentionsPort, targetPortIn, webPorts } from '../ports';
 import { ongoingRefusals, type Refusal } from '../refusals';
 import { wordsOf } from '../settings';
@@ -48,15 +49,35 @@ function* unprobedServers({ view, workloads }: Context): Iterable<UnprobedServer
   }
 }
 
-/** Compares where servers listen according to their logs and settings with where their Services send. */
+/** The node reaches the pod on this port, so its sockets need no inspection. */
+function isProbed({ container: { readinessProbe, ports }, port }: Endpoint): boolean {
+  const probed = (readinessProbe?.httpGet ?? readinessProbe?.tcpSocket ?? readinessProbe?.grpc)?.port;
+  return probed !== undefined && (ports?.find(({ name }) => name === probed)?.containerPort ?? probed) === port;
+}
+
+/** Services often have unused ports, and stand in front of workers that serve nothing. Neither is reported. */
+function* socketFindings(context: Context): Iterable<Finding> {
+  for (const service of context.view.live('Service')) {
+    const endpoints = (service.spec?.ports ?? []).flatMap((port) => endpointOf(context, service, port) ?? []);
+    if (hasNoClusterIp(service) || endpoints.some(isProbed)) continue;
+    const closed = endpoints.map((endpoint) => closedPortFinding(context.view, endpoint));
+    const [first] = closed;
+    if (first !== undefined && first.id !== 'target-port-closed' && closed.every(Boolean)) yield first;
+  }
+}
+
+/** Compares where servers listen with where their Services send. Without their sockets, their logs and settings have to tell. */
 export function* listenerFindings(context: Context): Iterable<Finding> {
+  yield* socketFindings(context);
   const refusals = ongoingRefusals(context);
   for (const server of unprobedServers(context)) {
+    const isInspected = !hasNoClusterIp(server.service) && hasStarted(context.view, server);
+    if (isInspected && socketsOf(context.view, server)?.length) continue;
     const log = context.view.logOf(server.pod, server.container.name);
     const found =
       loopbackFinding(context, server, log) ??
       otherPortFinding(context, server, log) ??
-      closedPortFinding(server, log, refusals);
+      refusedPortFinding(server, log, refusals);
     if (found !== undefined) yield found;
   }
 }
@@ -100,7 +121,7 @@ function otherPortFinding({ view }: Context, server: UnprobedServer, log: readon
 }
 
 /** A server that does not say where it listens, and that has refused a client long after its start. */
-function closedPortFinding(
+function refusedPortFinding(
   { service, workload, pod, container }: UnprobedServer,
   log: readonly string[],
   refusals: readonly Refusal[],

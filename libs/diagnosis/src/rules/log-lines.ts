@@ -125,6 +125,9 @@ export function problemInLog(
   lines: readonly string[],
   subject: ContainerInPod,
 ): LoggedProblem | undefined {
+  const ofDocker = lines.findLast((line) => /\b127\.0\.0\.11\b/.test(line) && networkFailureIn([line]));
+  if (ofDocker !== undefined)
+    return { found: problem('docker-resolver', { container: subject.container.name }), line: ofDocker };
   for (const line of lines.toReversed()) {
     if (remark.test(line) && !/\b(error|fatal|bind)\b/i.test(line)) continue;
     if (networkFailureIn([line])?.address !== undefined) return undefined;

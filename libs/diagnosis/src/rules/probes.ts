@@ -1,8 +1,12 @@
+import { backendsOf } from '../backends';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
 import { type Problem, problem, quote } from '../finding';
+import { type ListeningSocket } from '../inspections';
 import { listenersOf, loopbackEvidence } from '../listening';
 import { likelyName } from '../near-names';
+import { type Exchange, exchangeWith, socketEvidence, socketsOf } from '../observations';
 import { configuredPorts, mentionsPort, webPorts } from '../ports';
+import { mountedFiles, variablesOf } from '../settings';
 import { type Container, containersOf, type Workload } from '../workloads';
 import { containerEvents, type ContainerInPod, logCommand } from './container-in-pod';
 
@@ -14,6 +18,8 @@ type Probe = NonNullable<Container[ProbeName]>;
 const certainMistakes = new Set([
   'probe-wrong-path',
   'probe-wrong-scheme',
+  'probe-host-rejected',
+  'probe-unauthenticated',
   'probe-command-missing',
   'listens-on-localhost',
 ]);
@@ -65,17 +71,70 @@ export function* probeMistakes(view: ClusterView, { spec }: Workload): Iterable<
   }
 }
 
-/** The mistake that the message of a failed probe points to. */
+function portNumberOf(container: Container, name: ProbeName): number | undefined {
+  const { port } = portOf(container[name] ?? {});
+  return (
+    container.ports?.find((each) => port !== undefined && each.name === port)?.containerPort ??
+    (Number(port) || undefined)
+  );
+}
+
+/** The names for which a web server is probably configured. */
+function likelyHosts(view: ClusterView, subject: ContainerInPod): string[] {
+  const routed = view
+    .within('Ingress', subject.workload.namespace)
+    .flatMap(backendsOf)
+    .flatMap(({ hosts }) => hosts);
+  const allowed = variablesOf(view, subject).filter(({ name }) => /(ALLOWED|TRUSTED)_(HOST|DOMAIN)/.test(name));
+  const served = mountedFiles(view, subject).flatMap(({ value }) => [...value.matchAll(/server_name\s+([\w.-]{2,})/g)]);
+  const hosts = [
+    ...allowed.map(({ value = '' }) => /[\w.-]+/.exec(value)?.[0]),
+    ...served.map(([, host]) => host),
+    ...routed,
+  ];
+  return hosts.flatMap((host) => host ?? []).slice(0, 2);
+}
+
+/** Sends the request of an HTTP probe again, since its event has only the status. */
+function repeatProbe(view: ClusterView, subject: ContainerInPod, name: ProbeName): Exchange | undefined {
+  const { httpGet } = subject.container[name] ?? {};
+  const port = portNumberOf(subject.container, name);
+  if (httpGet === undefined || httpGet.host || port === undefined) return undefined;
+  const own = Object.fromEntries(
+    (httpGet.httpHeaders ?? []).map((header) => [header.name.toLowerCase(), header.value]),
+  );
+  const headers = { host: `${subject.pod.status?.podIP}:${port}`, ...own };
+  const request = { port, isTls: httpGet.scheme === 'HTTPS', path: (httpGet.path ?? '').replace(/^\/?/, '/'), headers };
+  return exchangeWith(view, subject, request, likelyHosts(view, subject));
+}
+
+/** What the node has reported about a failed probe, and what an inspection of the pod has added. */
+interface ProbeFailure {
+  readonly message: string;
+  readonly exchange?: Exchange;
+  readonly sockets?: readonly ListeningSocket[];
+}
+
+/** The mistake that a failed probe points to. */
 function explainFailure(
   view: ClusterView,
   subject: ContainerInPod,
   name: ProbeName,
-  message: string,
+  { message, exchange, sockets }: ProbeFailure,
 ): Problem | undefined {
   const { container } = subject;
   const probe = container[name] ?? {};
   const params = { probe: name, container: container.name };
   const at = (...field: string[]) => ({ field: [...subject.field, name, ...field] });
+  if (exchange?.remedy === 'host') return problem('probe-host-rejected', params, at('httpGet', 'httpHeaders'));
+  if (exchange?.remedy === 'scheme') return problem('probe-wrong-scheme', params, at('httpGet', 'scheme'));
+  if (
+    probe.exec &&
+    /NOAUTH|WRONGPASS|authentication (failed|required)|requires authentication|access denied|no password|unauthorized/i.test(
+      message,
+    )
+  )
+    return problem('probe-unauthenticated', params, at('exec', 'command'));
   const status = /statuscode: (40[1345])/.exec(message)?.[1];
   if (status !== undefined)
     return problem('probe-wrong-path', { ...params, path: probe.httpGet?.path ?? '/', status }, at('httpGet', 'path'));
@@ -90,22 +149,30 @@ function explainFailure(
   if (/Client\.Timeout|deadline exceeded|timed out|i\/o timeout/.test(message)) {
     return problem('probe-times-out', { ...params, seconds: probe.timeoutSeconds ?? 1 }, at('timeoutSeconds'));
   }
-  return /refused/i.test(message) ? refusalProblem(view, subject, name) : undefined;
+  return /refused/i.test(message) ? refusalProblem(view, subject, name, sockets) : undefined;
 }
 
 /** Why nothing accepts the connections of a probe. */
-function refusalProblem(view: ClusterView, subject: ContainerInPod, name: ProbeName): Problem | undefined {
+function refusalProblem(
+  view: ClusterView,
+  subject: ContainerInPod,
+  name: ProbeName,
+  sockets: ProbeFailure['sockets'],
+): Problem | undefined {
   const { container, pod } = subject;
-  const { port: named, field } = portOf(container[name] ?? {});
-  const port = container.ports?.find((each) => each.name === named)?.containerPort ?? named;
-  if (typeof port !== 'number') return undefined;
+  const { field } = portOf(container[name] ?? {});
+  const port = portNumberOf(container, name);
+  if (port === undefined) return undefined;
   const log = view.logOf(pod, container.name);
   const link = log.find((line) => /listen|running|serving/i.test(line) && line.includes(`localhost:${port}`));
   const evidence = link ? quote('log', link) : loopbackEvidence(view, subject, log, port);
-  if (evidence !== undefined)
+  const onPort = sockets?.filter((each) => each.port === port);
+  if (onPort ? onPort.length > 0 && onPort.every(({ isLoopback }) => isLoopback) : evidence !== undefined)
     return problem('listens-on-localhost', { container: container.name, address: `127.0.0.1:${port}` }, { evidence });
   const listeners = listenersOf(view, subject, log);
-  const actual = listeners.length > 0 ? [...new Set(listeners.map((each) => each.port))] : listeningPorts(container);
+  // The sockets may also belong to other containers of the pod, or to the node.
+  const known = sockets?.length && pod.spec?.containers.length === 1 && !pod.spec.hostNetwork ? sockets : listeners;
+  const actual = known.length > 0 ? [...new Set(known.map((each) => each.port))] : listeningPorts(container);
   if (actual.length === 0 || actual.includes(port)) return undefined;
   return problem(
     'probe-wrong-port',
@@ -119,13 +186,20 @@ function failureOf(view: ClusterView, subject: ContainerInPod, name: ProbeName, 
   const event = containerEvents(view, subject, 'Unhealthy').find(({ message = '' }) =>
     message.toLowerCase().startsWith(prefix),
   );
-  const explained = explainFailure(view, subject, name, event?.message ?? '') ?? otherwise;
+  const { message = '' } = event ?? {};
+  // One replica stands for all: the one whose log was read.
+  const isInspected = event !== undefined && view.hasLog(subject.pod, subject.container.name);
+  const sockets = isInspected ? socketsOf(view, subject) : undefined;
+  const exchange = isInspected && !/refused/i.test(message) ? repeatProbe(view, subject, name) : undefined;
+  const explained = explainFailure(view, subject, name, { message, exchange, sockets }) ?? otherwise;
   return {
     field: [...subject.field, name],
     ...explained,
     evidence: [
       ...quote('event', event?.message),
       ...(explained.evidence ?? []).filter(({ source }) => source !== 'log'),
+      ...(exchange?.evidence ?? []),
+      ...socketEvidence(sockets),
     ],
     since: event && timeOfEvent(event),
   };

@@ -15,6 +15,7 @@ const ownFailures: ReadonlySet<CauseId> = new Set([
   'read-only-filesystem',
   'volume-permission-denied',
   'disk-full',
+  'docker-resolver',
 ]);
 /** A server logs these, too, about the mistakes of its clients. */
 const clientFailures: ReadonlySet<CauseId> = new Set([

@@ -1,11 +1,11 @@
 import { findCondition } from '#machinery';
-import { isPodReady } from '#pods';
+import { isPodReady, requiredNodeAffinity, withDaemonTolerations } from '#pods';
 import { type ClusterView, nameOf } from '../cluster-view';
 import { fromCondition, type Problem, problem } from '../finding';
 import { likelyName, nearName } from '../near-names';
 import { type Of } from '../snapshot';
 import { isKind, type Workload } from '../workloads';
-import { unmatchedSelector } from './scheduling';
+import { blockingTaint, unmatchedSelector } from './scheduling';
 
 /** Problems of the controller itself, rather than of its pods. */
 export function* controllerProblems(view: ClusterView, workload: Workload): Iterable<Problem> {
@@ -32,10 +32,15 @@ export function* controllerProblems(view: ClusterView, workload: Workload): Iter
         { name },
         { severity: 'warning', field: ['spec', 'serviceName'], suggestion },
       );
-  } else if (isKind(controller, 'DaemonSet') && controller.status?.desiredNumberScheduled === 0 && spec.nodeSelector) {
+  } else if (isKind(controller, 'DaemonSet') && controller.status?.desiredNumberScheduled === 0) {
     // Charts ship DaemonSets for nodes that a cluster may not have, such as Windows nodes.
-    const unmatched = unmatchedSelector(view, spec);
-    if (unmatched.suggestion) yield { ...unmatched, field: [...specField, 'nodeSelector'] };
+    const nodes = view.all('Node').filter(requiredNodeAffinity(spec) ?? (() => true));
+    const unmatched = nodes.length === 0 && spec.nodeSelector ? unmatchedSelector(view, spec) : undefined;
+    if (unmatched?.suggestion) yield { ...unmatched, field: [...specField, 'nodeSelector'] };
+    const taints = nodes.map((node) => blockingTaint(withDaemonTolerations(spec), node));
+    const [taint] = taints;
+    if (taint !== undefined && taints.every(Boolean))
+      yield problem('taint-not-tolerated', { taint }, { field: [...specField, 'tolerations'] });
   }
 }
 

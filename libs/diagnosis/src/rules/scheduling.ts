@@ -104,17 +104,20 @@ function explainExcludedNodes({ view, spec, message }: Pending): Problem {
     node.spec?.taints?.some(({ key }) => /^node\.kubernetes\.io\/(?!unschedulable)/.test(key)),
   );
   if (down === undefined && message.includes('were unschedulable')) return problem('nodes-cordoned', {});
-  const [taint] = (down ? [down] : matching).flatMap(
-    (node) => untoleratedTaint(spec.tolerations, node.spec?.taints, ['NoSchedule', 'NoExecute']) ?? [],
+  const [text = /taint \{(.*?)\}/.exec(message)?.[1]] = (down ? [down] : matching).flatMap(
+    (node) => blockingTaint(spec, node) ?? [],
   );
-  const text = taint
-    ? `${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`
-    : /taint \{(.*?)\}/.exec(message)?.[1];
   return problem(
     'taint-not-tolerated',
     { taint: text ?? 'of a node' },
     { field: ['tolerations'], symptomOf: down && refOf(down) },
   );
+}
+
+/** A taint that keeps the pod off a node, as kubectl writes it. */
+export function blockingTaint({ tolerations }: Spec, node: Of<'Node'>): string | undefined {
+  const taint = untoleratedTaint(tolerations, node.spec?.taints, ['NoSchedule', 'NoExecute']);
+  return taint && `${taint.key}${taint.value ? `=${taint.value}` : ''}:${taint.effect}`;
 }
 
 export function unmatchedSelector(view: ClusterView, { nodeSelector, affinity }: Spec): Problem {

@@ -42,7 +42,7 @@ export function* workloadFindings(context: Context): Iterable<Finding> {
 }
 
 /** Places a problem whose field is relative to the pod spec. A problem that names another object stays there. */
-function inWorkload(
+export function inWorkload(
   { ref, specField }: Workload,
   found: Problem & Partial<Finding>,
   pods: readonly ObjectRef[] = [],

@@ -346,6 +346,11 @@ export const englishCauses = {
     summary: 'The DNS Service of the cluster has no ready endpoints.',
     nextStep: 'Check the DNS pods in namespace kube-system.',
   },
+  'docker-resolver': {
+    summary: 'Container "{container}" asks the DNS resolver of Docker, 127.0.0.11, which pods do not have.',
+    nextStep:
+      'Use the nameserver in /etc/resolv.conf. nginx also needs full names, such as api.shop.svc.cluster.local.',
+  },
   'dns-policy-wrong': {
     summary: 'The pod uses the DNS server of its node, which does not know Services.',
     nextStep: 'Set dnsPolicy to ClusterFirst, or to ClusterFirstWithHostNet with hostNetwork.',
@@ -357,6 +362,11 @@ export const englishCauses = {
   'statefulset-service-missing': {
     summary: 'Service "{name}" in serviceName does not exist, so the pods have no DNS names.',
     nextStep: 'Set serviceName to the headless Service of the pods.',
+  },
+  'peers-unpublished': {
+    summary:
+      'The pods look for each other through this headless Service, but their names resolve only once they are ready.',
+    nextStep: 'Set publishNotReadyAddresses: true. A StatefulSet may also need podManagementPolicy: Parallel.',
   },
   'pod-name-unresolved': {
     summary: 'The pod name {host} does not resolve: "{service}" is not the headless Service of that pod.',
@@ -379,6 +389,23 @@ export const englishCauses = {
   'route-conflict': {
     summary: 'Ingress {other} already routes {route} to another backend.',
     nextStep: 'Remove one of the two rules, or change its host or path.',
+  },
+  'backend-protocol-wrong': {
+    summary: 'The Ingress sends {used} to Service "{name}", whose pods speak {needed}.',
+    nextStep: 'Set the annotation nginx.ingress.kubernetes.io/backend-protocol to {needed}, or use another port.',
+  },
+  'host-rejected': {
+    summary: 'Container "{container}" rejects requests for the host {host}.',
+    nextStep: 'Add {host} to the allowed hosts or server names of the program.',
+  },
+  'redirect-loop': {
+    summary: 'The redirects of {host} form a loop.',
+    nextStep:
+      'If TLS ends at the ingress, make the program trust X-Forwarded-Proto, or turn off its redirect to HTTPS. Otherwise check rewrites.',
+  },
+  'host-leads-elsewhere': {
+    summary: 'The ingress at {address} serves the URL, but the request to {host} fails.',
+    nextStep: 'Point the DNS record of {host} to {address}, or check the load balancer in front of it.',
   },
   'path-not-rewritten': {
     summary: 'Service "{name}" gets requests with the prefix {path}, and responds to all of them with 404.',
@@ -625,6 +652,15 @@ export const englishCauses = {
       'The {probe} of container "{container}" uses the port name "{port}", which the container does not declare.',
     nextStep: 'Name the container port so, or use its number.',
   },
+  'probe-host-rejected': {
+    summary:
+      'The {probe} of container "{container}" fails: the program rejects its Host header, by default the address of the pod.',
+    nextStep: 'Add an allowed Host to httpHeaders of the probe.',
+  },
+  'probe-unauthenticated': {
+    summary: 'The {probe} of container "{container}" fails: its command sends no password, or a wrong one.',
+    nextStep: 'Give the command the credentials. Run it through sh -c if they are in variables from a Secret.',
+  },
   'probe-wrong-port': {
     summary: 'The {probe} of container "{container}" fails on port {port}; the container uses {declared}.',
     nextStep: 'Probe the port on which the container listens.',
@@ -690,6 +726,27 @@ export const englishCauses = {
   'connection-fails': {
     summary: 'Container "{container}" cannot connect to {address}.',
     nextStep: 'Check the address, and that the server listens on that port on 0.0.0.0.',
+  },
+  'request-fails': {
+    summary: 'Container "{container}" is ready, but fails a request that is sent to it directly.',
+    nextStep: 'The failure is in the program or its settings, not in the route. Read the response and the log.',
+  },
+  'path-not-served': {
+    summary: 'Container "{container}" itself responds to {path} with status 404.',
+    nextStep: 'Check the base path and the files of the program, and that the route leads to the right Service.',
+  },
+  'url-unreachable': {
+    summary: 'This machine cannot connect to {host}.',
+    nextStep: 'Check that the ingress controller runs and has this port, and that no firewall blocks it.',
+  },
+  'route-fails': {
+    summary: 'The pod serves the request, but the ingress of {host} does not.',
+    nextStep:
+      'Check the annotations and events of the route, its TLS settings, and NetworkPolicies between the ingress and the pod.',
+  },
+  'url-fails': {
+    summary: 'The request to {host} fails, and it could not be repeated at a pod.',
+    nextStep: 'Check the rewrites and the backend protocol of the route, and the log of its pods.',
   },
   'init-container-stuck': {
     summary: 'Init container "{container}" does not finish, so the pod does not start.',

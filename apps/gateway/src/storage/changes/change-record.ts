@@ -1,6 +1,12 @@
-import { type DeepReadonly, encodeJson, isObject, type KubernetesObject } from '#machinery';
+import {
+  differences,
+  type FieldChange,
+  type DeepReadonly,
+  encodeJson,
+  isObject,
+  type KubernetesObject,
+} from '#machinery';
 import { type WriteContext } from '../../core/request/write-context';
-import { type FieldChange, differences } from './difference';
 
 /** One write of an object: its author and the changed fields. */
 export interface ChangeRecord {

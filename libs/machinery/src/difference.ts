@@ -1,4 +1,4 @@
-import { isObject, jsonEquals } from '#machinery';
+import { isObject, jsonEquals } from './json-tree';
 
 /** A field that differs between two states of an object. */
 export interface FieldChange {

@@ -1,0 +1,155 @@
+import { type ContainerStatus } from '#api';
+import { type DeepReadonly } from '#machinery';
+import { isPodReady } from '#pods';
+import { type Evidence, refOf } from './cause';
+import { type ClusterView, nameOf, namespaceOf } from './cluster-view';
+import { type Context } from './context';
+import { type Finding, finding, quote } from './finding';
+import { type ContainerName, type HttpOutcome, isSuccess, type ListeningSocket, type PodRequest } from './inspections';
+import { type ServicePort, targetPortIn } from './ports';
+import { type Of, type Snapshot } from './snapshot';
+import { byAge, type Container, hasLabels, type Workload } from './workloads';
+
+interface PodContainer {
+  readonly pod: Of<'Pod'>;
+  readonly container: Container;
+}
+
+/** Where one port of a Service leads. */
+export interface Endpoint extends PodContainer {
+  readonly service: Of<'Service'>;
+  readonly workload: Workload;
+  readonly port: number;
+}
+
+/** The response of a pod, and the change of the request with which the pod accepts it. */
+export interface Exchange {
+  readonly response: HttpOutcome;
+  readonly remedy?: 'scheme' | 'host';
+  readonly evidence: readonly Evidence[];
+}
+
+/** Without a probe, a pod is ready before its program listens. */
+const startSeconds = 10;
+const meshProxy = /^(istio|linkerd)-proxy$|envoy|^kuma-sidecar$|^consul-dataplane$/;
+
+function statusOf({ pod, container }: PodContainer): DeepReadonly<ContainerStatus> | undefined {
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  return [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container.name);
+}
+
+export function hasStarted(view: ClusterView, subject: PodContainer): boolean {
+  return view.isOlderThan(statusOf(subject)?.state?.running?.startedAt, startSeconds);
+}
+
+/** Leaves the pods of other namespaces alone. */
+export function inspectingOnly(snapshot: Snapshot, namespaces: readonly (string | undefined)[]): Snapshot {
+  return {
+    ...snapshot,
+    inspect: (request) =>
+      'namespace' in request && namespaces.includes(request.namespace) ? snapshot.inspect?.(request) : undefined,
+  };
+}
+
+/** Undefined unless a real process runs in the container. */
+export function runningContainer(subject: PodContainer): ContainerName | undefined {
+  const { state, containerID = '' } = statusOf(subject) ?? {};
+  if (state?.running === undefined || containerID.startsWith('fake://')) return undefined;
+  return { namespace: namespaceOf(subject.pod), pod: nameOf(subject.pod), container: subject.container.name };
+}
+
+/** The TCP sockets on which the whole pod listens. Undefined if they were not inspected. */
+export function socketsOf(view: ClusterView, subject: PodContainer): readonly ListeningSocket[] | undefined {
+  const name = runningContainer(subject);
+  return name && view.snapshot.inspect?.({ kind: 'sockets', ...name })?.sockets;
+}
+
+export function socketEvidence(sockets: readonly ListeningSocket[] | undefined): Evidence[] {
+  const addresses = [...new Set(sockets?.map(({ address, port }) => `${address}:${port}`))];
+  return quote('listens', sockets && (addresses.join(', ') || 'on no TCP port'));
+}
+
+export function responseOf(view: ClusterView, subject: PodContainer, request: PodRequest): HttpOutcome | undefined {
+  const name = runningContainer(subject);
+  return name && view.snapshot.inspect?.({ kind: 'pod', ...name, ...request })?.response;
+}
+
+export function responseEvidence({ isTls, port, path, headers }: PodRequest, response?: HttpOutcome): Evidence[] {
+  const target = `${isTls ? 'HTTPS' : 'HTTP'} to port ${port}, Host ${headers['host']}`;
+  return quote('request', response && `GET ${path} (${target}) → ${response.text}`);
+}
+
+/** Sends a request. If the pod rejects it, the other scheme and other hosts are tried. */
+export function exchangeWith(
+  view: ClusterView,
+  subject: PodContainer,
+  request: PodRequest,
+  otherHosts: readonly string[] = [],
+): Exchange | undefined {
+  const response = responseOf(view, subject, request);
+  if (response === undefined) return undefined;
+  const { status = 0, failure, text } = response;
+  const evidence = responseEvidence(request, response);
+  const attempt = (change: Partial<PodRequest>) => {
+    const other = responseOf(view, subject, { ...request, ...change });
+    return { other, evidence: [...evidence, ...responseEvidence({ ...request, ...change }, other)] };
+  };
+  const byScheme =
+    failure === 'protocol' || (status === 400 && !request.isTls) ? attempt({ isTls: !request.isTls }) : undefined;
+  const mayBeHost = [400, 403, 404, 421].includes(status);
+  const byHost = (mayBeHost ? [...otherHosts, 'localhost'] : [])
+    .map((host) => attempt({ headers: { ...request.headers, host } }))
+    .find(({ other }) => isSuccess(other));
+  if ((byScheme?.other?.status ?? 400) !== 400)
+    return { response, remedy: 'scheme', evidence: byScheme?.evidence ?? [] };
+  const namesHost =
+    mayBeHost &&
+    /host header|(disallowed|invalid|blocked|untrusted) ?(http_)?(host|domain)|host.{0,60}not allowed/i.test(text);
+  return { response, remedy: byHost || namesHost ? 'host' : undefined, evidence: byHost?.evidence ?? evidence };
+}
+
+/** The newest ready pod behind a TCP port of a Service. */
+export function endpointOf(
+  { workloads }: Context,
+  service: Of<'Service'>,
+  servicePort: ServicePort,
+): Endpoint | undefined {
+  const { selector = {}, type } = service.spec ?? {};
+  if (type === 'ExternalName' || (servicePort.protocol ?? 'TCP') !== 'TCP') return undefined;
+  for (const workload of workloads.selectedBy(namespaceOf(service), selector)) {
+    const pod = workload.pods
+      .filter(
+        (each) => isPodReady(each) && !each.metadata?.deletionTimestamp && hasLabels(each.metadata?.labels, selector),
+      )
+      .sort(byAge)
+      .at(-1);
+    const port = pod?.spec && targetPortIn(pod.spec, servicePort);
+    const { containers = [] } = pod?.spec ?? {};
+    const container =
+      containers.find(({ ports }) => ports?.some((each) => each.containerPort === port)) ?? containers[0];
+    if (pod && port && container) return { service, workload, pod, container, port };
+  }
+  return undefined;
+}
+
+/** Why the sockets of a pod accept no connection from its Service. Undefined if they do, or if that is unknown. */
+export function closedPortFinding(view: ClusterView, endpoint: Endpoint): Finding | undefined {
+  const { service, workload, pod, container, port } = endpoint;
+  if (!hasStarted(view, endpoint)) return undefined;
+  // A service mesh redirects connections to its proxy.
+  const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+  const sockets = all.some(({ name }) => meshProxy.test(name)) ? undefined : socketsOf(view, endpoint);
+  if (sockets === undefined) return undefined;
+  const open = [...new Set(sockets.filter(({ isLoopback }) => !isLoopback).map((each) => each.port))];
+  if (open.includes(port)) return undefined;
+  const evidence = socketEvidence(sockets);
+  if (sockets.some((each) => each.port === port)) {
+    const params = { container: container.name, address: `127.0.0.1:${port}` };
+    return finding('listens-on-localhost', workload.ref, params, { evidence, affected: [refOf(pod)] });
+  }
+  const params = { port: String(port), container: container.name };
+  const details = { field: ['spec', 'ports'], evidence, affected: [workload.ref], symptomOf: refOf(service) };
+  return open.length === 0 || pod.spec?.hostNetwork
+    ? finding('target-port-closed', refOf(service), params, details)
+    : finding('listens-on-other-port', refOf(service), { ...params, actual: open.join(', ') }, details);
+}

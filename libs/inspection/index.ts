@@ -1,0 +1,1 @@
+export { inspect, type OpenStream } from './src/inspect';

@@ -1,0 +1,17 @@
+import { parseSockets } from './sockets';
+
+it('reads the listening sockets of both families, without connections and the resolver of Docker', () => {
+  const table = `  sl  local_address rem_address   st tx_queue
+   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000
+   1: 0B00007F:A001 00000000:0000 0A 00000000:00000000
+   2: 0200F40A:0050 0100F40A:D431 01 00000000:00000000
+   0: 00000000000000000000000000000000:01BB 00000000000000000000000000000000:0000 0A 00000000:00000000
+   1: 00000000000000000000000001000000:0016 00000000000000000000000000000000:0000 0A 00000000:00000000
+   2: 0000000000000000FFFF00000100007F:0019 00000000000000000000000000000000:0000 0A 00000000:00000000`;
+  expect(parseSockets(table)).toEqual([
+    { address: '127.0.0.1', port: 8080, isLoopback: true },
+    { address: '[::]', port: 443, isLoopback: false },
+    { address: '[::1]', port: 22, isLoopback: true },
+    { address: '127.0.0.1', port: 25, isLoopback: true },
+  ]);
+});

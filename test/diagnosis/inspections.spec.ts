@@ -1,0 +1,110 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Cause, type Hop, type Unread } from '#diagnosis';
+import { eventually } from '../tools/eventually';
+import { NestorCluster } from '../tools/nestor';
+import { describeWith } from '../tools/requirements';
+import { podRuntimeNeeds } from '../tools/run-settings';
+import { deployment, object, service } from './manifests';
+
+/** It logs nothing, and its settings show no port, so only an inspection can tell what it does. */
+const program = `
+  require('http').createServer(({ url, headers }, response) => {
+    if (!headers.host.includes('localhost')) response.writeHead(400).end('<h1>Go away</h1>');
+    else if (url === '/loop') response.writeHead(302, { location: '/loop' }).end();
+    else if (url === '/orders') response.writeHead(500).end('connect ECONNREFUSED private:' + 80);
+    else if (url === '/crash') response.writeHead(500).end('division by zero');
+    else if (url !== '/hang') response.writeHead(url === '/' ? 200 : 404).end();
+  })['listen'](8 * 1010, process.argv[1]);`;
+
+function server(name: string, address: string, container: object = {}): object {
+  const command = ['node', '-e', program, address];
+  return deployment(
+    name,
+    { image: 'nestor.local/node', imagePullPolicy: 'Never', command, ...container },
+    { terminationGracePeriodSeconds: 0 },
+  );
+}
+
+function route(host: string, path: string, annotations: object = {}): object {
+  const paths = [{ path, pathType: 'Prefix', backend: { service: { name: 'web', port: { number: 80 } } } }];
+  return object('networking.k8s.io/v1', 'Ingress', host, {
+    metadata: { name: host, annotations },
+    spec: { rules: [{ host, http: { paths } }] },
+  });
+}
+
+const probe = { periodSeconds: 1, timeoutSeconds: 5, httpGet: { port: 8080 } };
+const ports = [{ port: 80, targetPort: 8080 }];
+
+describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
+  const cluster = new NestorCluster({ ingress: true });
+  let port = '';
+  const apply = (...items: object[]) =>
+    cluster.kubectlWith(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }), 'apply', '-f', '-');
+
+  async function why(...args: string[]): Promise<{ causes: Cause[]; hops: Hop[]; unread: Unread[] }> {
+    const { stdout } = await cluster
+      .nestor('why', '-o', 'json', '--kubeconfig', cluster.kubeconfig, ...args)
+      .catch((error: Error & { code: number; stdout: string }) => (error.code === 1 ? error : Promise.reject(error)));
+    return JSON.parse(stdout);
+  }
+  const evidenceOf = (causes: Cause[], id: string) =>
+    causes
+      .find((cause) => cause.id === id)
+      ?.evidence.map(({ source, text }) => `${source}: ${text}`)
+      .join('\n');
+
+  beforeAll(async () => {
+    port = /^Ingress +ports (\d+)/m.exec((await cluster.up()).stdout)?.[1] ?? '';
+    await apply(
+      ...[server('web', '0.0.0.0'), server('private', '127.0.0.1'), server('probed', '0.0.0.0')],
+      ...[service('web', { ports }), service('private', { ports }), service('wrong', { selector: { app: 'web' } })],
+      ...[route('shop.localhost', '/'), route('prefix.localhost', '/shop')],
+      route('tls.localhost', '/', { 'nginx.ingress.kubernetes.io/backend-protocol': 'HTTPS' }),
+      route('office.localhost', '/', { 'nginx.ingress.kubernetes.io/whitelist-source-range': '192.0.2.0/24' }),
+    );
+    await cluster.kubectl('wait', '--for=condition=Available', 'deployment', '--all', '--timeout=90s');
+    await apply(server('probed', '0.0.0.0', { readinessProbe: probe, env: [{ name: 'TOKEN', value: 'hunter2' }] }));
+    await eventually(async () => expect((await why()).causes).toHaveLength(4), 60_000);
+  });
+  afterAll(() => cluster.purge());
+
+  it('shows sockets, responses and the last change', async () => {
+    const { causes } = await why();
+    expect(evidenceOf(causes, 'listens-on-localhost')).toBe('listens: 127.0.0.1:8080');
+    expect(evidenceOf(causes, 'listens-on-other-port')).toBe('listens: 0.0.0.0:8080');
+    expect(evidenceOf(causes, 'backend-protocol-wrong')).toMatch(/HTTPS to port 8080.*\n.*HTTP to port 8080.* 200 OK/);
+    const ofProbe = evidenceOf(causes, 'probe-host-rejected');
+    expect(ofProbe).toMatch(
+      /400 Bad Request: Go away\n.*Host \S*localhost.* 200 OK\nlistens: 0.0.0.0:8080\nchange: .*revision 2: .*readinessProbe added/,
+    );
+    expect(ofProbe).not.toContain('hunter2');
+  });
+
+  it.each([
+    ['shop', '/', undefined, 'url ok'],
+    ['shop', '/crash', 'request-fails', 'pod failed'],
+    ['shop', '/hang', 'request-fails', 'pod failed'],
+    ['shop', '/orders', 'listens-on-localhost', 'pod failed'],
+    ['shop', '/loop', 'redirect-loop', 'pod ok'],
+    ['shop', '/nothing', 'path-not-served', 'pod failed'],
+    ['prefix', '/shop', 'path-not-rewritten', 'pod failed'],
+    ['office', '/', 'route-fails', 'pod ok'],
+  ])('finds the hop at which %s%s fails: %s', async (host, path, id, lastHop) => {
+    const { causes, hops } = await why(`http://${host}.localhost:${port}${path}`);
+    expect([causes[0]?.id, hops.map(({ name, result }) => `${name} ${result}`).at(-1)]).toEqual([id, lastHop]);
+  });
+
+  it('does not inspect without the rights, or with --no-inspect', async () => {
+    await cluster.kubectl('create', 'rolebinding', 'reader', '--clusterrole=view', '--user=reader');
+    const config = JSON.parse(await cluster.kubectl('config', 'view', '--raw', '--flatten', '--minify', '-o', 'json'));
+    config.users[0].user.as = 'reader';
+    const file = join(cluster.home, 'reader.json');
+    writeFileSync(file, JSON.stringify(config));
+    const denied = await why('service/private', '--kubeconfig', file);
+    expect(denied.unread).toContainEqual(expect.objectContaining({ resource: 'pods/exec', isForbidden: true }));
+    for (const report of [denied, await why('service/private', '--no-inspect')])
+      expect(report).toMatchObject({ causes: [], checked: { sockets: 0, requests: 0 } });
+  });
+});
