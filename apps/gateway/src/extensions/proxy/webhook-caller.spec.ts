@@ -81,6 +81,13 @@ describe('WebhookCaller', () => {
     expect(sockets).toHaveLength(1);
   });
 
+  it('removes repeated and trailing slashes from the path', async () => {
+    const ca = await issue(undefined, [isCa]);
+    await serve(await issue(ca, [names]), ({ url }, response) => response.end(url));
+    const config = { url: `https://127.0.0.1:${port()}//validate/`, caBundle: btoa(ca.cert) };
+    expect(await caller.post(config, '{}', { timeoutSeconds: 30, maximumBytes: 100 })).toBe('/validate?timeout=30s');
+  });
+
   it('trusts a bundle that has an intermediate CA, or the certificate itself', async () => {
     const root = await issue(undefined, [isCa], { subject: 'CN=root', issuer: 'CN=root' });
     const intermediate = await issue(root, [isCa], { subject: 'CN=intermediate', issuer: 'CN=root' });

@@ -116,6 +116,8 @@ export class WebhookCaller implements OnApplicationShutdown {
 function targetOf(config: DeepReadonly<ClientConfig>): Target {
   const { path = '' } = config.service ?? {};
   const url = new URL(config.url ?? `${originOf(config)}${path.startsWith('/') ? '' : '/'}${path}`);
+  // client-go cleans the path. envtest relies on that: its URLs have two slashes, which Go's servers would redirect.
+  url.pathname = url.pathname.replace(/\/+/g, '/').replace(/\/$/, '');
   const serverName = url.hostname.replace(/^\[|\]$/g, '');
   const ca = Buffer.from(config.caBundle ?? '', 'base64').toString('utf8');
   return { url, serverName, ca: ca.trim() === '' ? undefined : ca, trust: `${serverName} ${hash('sha256', ca)}` };
