@@ -37,6 +37,12 @@ export const component = electedComponent({
       absent: 'these Secrets stay empty',
       help: 'private key that signs the tokens of service-account-token Secrets',
     },
+    DISABLED_CONTROLLERS: {
+      kind: 'list',
+      optional: true,
+      absent: 'all run',
+      help: 'controllers to leave out: disruption-controller, pod-garbage-collector',
+    },
     TERMINATED_POD_THRESHOLD: {
       kind: 'integer',
       default: '12500',
@@ -44,7 +50,8 @@ export const component = electedComponent({
     },
   },
   async create(settings, dependencies) {
-    const { ResourceControllerModule: module } = await import('./index.js');
+    const { ResourceControllerModule } = await import('./index.js');
+    const module = ResourceControllerModule.without(settings.DISABLED_CONTROLLERS ?? []);
     const { clientAs, recorderAs } = dependencies;
     const { TLS_CA_FILE: rootCa, SERVICE_ACCOUNT_KEY_FILE: keyPem } = settings;
     const { TERMINATED_POD_THRESHOLD: terminatedPodThreshold } = settings;

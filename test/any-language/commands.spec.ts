@@ -40,9 +40,22 @@ describe('nestor test', () => {
       call fail; call proxy | node -p 'JSON.parse(fs.readFileSync(0)).kubeconfig' >faulty
       call fail '{"resource":"pods","code":418}'; $KUBECTL --kubeconfig faulty get pods; call clear
       curl -s --noproxy '*' -X POST "\${NESTOR_TEST_URL%/*}/guess/clear"
-      call stopNode '{"node":"node-1"}'; call advance '{"duration":"2m"}'; exit 7`;
-      const { code, stdout, stderr } = await nestor('test', '-f', 'steps', '--', 'sh', '-c', script);
-      expect(stdout).toMatch(/deleted.*configmap\/a.*call \/proxy first.*"hits":\[1\].*must begin with.*"now"/s);
+      $KUBECTL create pdb a --selector a=b --min-available 1
+      call stopNode '{"node":"node-1"}'; call advance '{"duration":"2m"}'
+      $KUBECTL get pdb a -o 'jsonpath=budget:{.status.observedGeneration}.'; exit 7`;
+      const { code, stdout, stderr } = await nestor(
+        'test',
+        '-f',
+        'steps',
+        '--without=disruption-controller',
+        '--',
+        'sh',
+        '-c',
+        script,
+      );
+      expect(stdout).toMatch(
+        /deleted.*configmap\/a.*call \/proxy first.*"hits":\[1\].*must begin with.*"now".*budget:\./s,
+      );
       expect([code, stderr]).toEqual([7, expect.stringContaining('node/node-1: The node is not ready')]);
     },
     SLOW_MS,

@@ -1,4 +1,5 @@
-import { Module } from '@nestjs/common';
+import { type DynamicModule, Module, type Type } from '@nestjs/common';
+import { SettingsError } from '#process';
 import { BootstrapSignerReconciler } from './bootstrap-tokens/bootstrap-signer.reconciler';
 import { TokenCleanerReconciler } from './bootstrap-tokens/token-cleaner.reconciler';
 import { ClusterRoleAggregationReconciler } from './cluster-role-aggregation.reconciler';
@@ -15,17 +16,19 @@ import { AttributesClassProtectionReconciler } from './storage-protection/attrib
 import { ClaimProtectionReconciler } from './storage-protection/claim-protection.reconciler';
 import { VolumeProtectionReconciler } from './storage-protection/volume-protection.reconciler';
 
+const optional = {
+  'disruption-controller': [DisruptionReconciler, StaleDisruptionReconciler],
+  'pod-garbage-collector': [PodGcReconciler],
+};
+
 @Module({
   providers: [
     NamespaceReconciler,
     GarbageCollectorReconciler,
-    PodGcReconciler,
     ServiceAccountReconciler,
     TokenSecretReconciler,
     RootCaReconciler,
     ClusterRoleAggregationReconciler,
-    DisruptionReconciler,
-    StaleDisruptionReconciler,
     ResourceQuotaReconciler,
     ClaimProtectionReconciler,
     VolumeProtectionReconciler,
@@ -34,4 +37,15 @@ import { VolumeProtectionReconciler } from './storage-protection/volume-protecti
     TokenCleanerReconciler,
   ],
 })
-export class ResourceControllerModule {}
+export class ResourceControllerModule {
+  /** @throws SettingsError if a name is not that of an optional controller */
+  static without(disabled: readonly string[]): DynamicModule {
+    const unknown = disabled.find((name) => !Object.hasOwn(optional, name));
+    if (unknown !== undefined)
+      throw new SettingsError([`DISABLED_CONTROLLERS takes ${Object.keys(optional).join(' and ')}, not "${unknown}"`]);
+    const providers = Object.entries(optional).flatMap<Type>(([name, reconcilers]) =>
+      disabled.includes(name) ? [] : reconcilers,
+    );
+    return { module: ResourceControllerModule, providers };
+  }
+}

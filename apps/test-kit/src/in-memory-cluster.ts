@@ -46,7 +46,7 @@ export interface ClusterInMemory {
 /** Starts a cluster with simulated pods in this process. Writes nothing to disk. The caller ends it with `stopInMemory`. */
 export async function startInMemory({ nodes: count, without = [], ...given }: HostOptions): Promise<ClusterInMemory> {
   checkControllers(without);
-  const config = configOf(given);
+  const config = configOf(given, without);
   const { NODE_NAME: first } = config.settingsOf('node-agent') as { readonly NODE_NAME?: string };
   const nameOf = (index: number): string =>
     first === undefined ? `node-${index + 1}` : index === 0 ? first : `${first}-${index}`;
@@ -122,20 +122,29 @@ export async function hurried({ clock, quiescence }: ClusterInMemory, stop: Prom
   }
 }
 
+const partsOfResourceController = ['disruption-controller', 'pod-garbage-collector'];
+
 function checkControllers(without: readonly string[]): void {
   // A cluster is not ready without the ServiceAccounts that this one creates.
   const optional = electedComponents()
     .map(({ name }) => name)
-    .filter((name) => name !== 'resource-controller');
+    .filter((name) => name !== 'resource-controller')
+    .concat(partsOfResourceController);
   if (Array.isArray(without) && without.every((name: string) => optional.includes(name))) return;
-  throw new TypeError(`without takes an array with some of ${optional.join(', ')}, not ${JSON.stringify(without)}`);
+  throw new TypeError(`without takes a list with some of ${optional.join(', ')}, not ${JSON.stringify(without)}`);
 }
 
 /** @throws SettingsError if a setting is invalid, or has no effect in such a cluster */
-function configOf(given: object): ClusterConfig {
+function configOf(given: object, without: readonly string[]): ClusterConfig {
   const values = readValues(given, { directory: process.cwd(), sourceOf: () => 'Cluster.start' });
   const workers = 'components.gateway.GATEWAY_WORKERS';
-  const fixed = { runtime: 'fake', port: 0, [workers]: values.get(workers)?.text ?? 0 };
+  const disabled = without.filter((name) => partsOfResourceController.includes(name)).join();
+  const fixed = {
+    runtime: 'fake',
+    port: 0,
+    [workers]: values.get(workers)?.text ?? 0,
+    ...(disabled && { 'components.resource-controller.DISABLED_CONTROLLERS': disabled }),
+  };
   const config = new ClusterConfig(values).with(fixed, 'nestor/testing');
   const absent = [...values.values()].filter(({ key }) =>
     ['logs', 'dashboard', 'ingress', 'federation'].includes(key.component ?? ''),
