@@ -144,6 +144,10 @@ describe('nestor check in CI', () => {
       'resources: [../base]\nnamePrefix: prod-\npatches: [{ path: patch.yaml }]\nconfigMapGenerator: [{ name: generated }]',
     'prod/patch.yaml':
       '{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web, annotations: { suppress.nestor.dev/secret-missing: from Vault } } }',
+    'role.yaml':
+      '{ apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: { name: a, namespace: other }, rules: [{ apiGroups: [""], resources: [secrets, pods], verbs: [create] }] }',
+    'chart/templates/apis.yaml':
+      '{{ if not (.Capabilities.APIVersions.Has "apiregistration.k8s.io/v1/APIService") }}{{ fail "old cluster" }}{{ end }}',
     'tls.json': JSON.stringify(
       object('cert-manager.io/v1', 'Certificate', 'storefront', { spec: { secretName: 'tls' } }),
     ),
@@ -158,7 +162,7 @@ describe('nestor check in CI', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('renders charts and overlays, and writes SARIF in which a Certificate hides nothing', async () => {
+  it('renders charts and overlays, and writes SARIF in which a Certificate and a Role elsewhere hide nothing', async () => {
     const { code, stdout } = await check('--set app=storefront -o sarif');
     const at = (uri: string, startLine: number) => [
       { physicalLocation: { artifactLocation: { uri }, region: { startLine } } },

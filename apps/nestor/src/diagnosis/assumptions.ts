@@ -126,9 +126,9 @@ export function judge(applied: Applied, target: TargetCluster): (cause: Cause) =
   const general = customResources.filter(({ kind = '' }) => !secretKinds.test(kind));
   const creators = encodeJson([general, objects.filter(({ kind }) => kind === 'Job').flatMap(argumentsOf)]);
   const secretCreators = creators + encodeJson(customResources.map(secretNameOf));
-  const createdAtRunTime: Partial<Record<CauseId, boolean>> = {
-    'selector-matches-nothing': grantsCreate(objects, ['pods', 'deployments', 'statefulsets']),
-    'secret-missing': grantsCreate(objects, ['secrets']),
+  const createdAtRunTime: Partial<Record<CauseId, readonly string[]>> = {
+    'selector-matches-nothing': ['pods', 'deployments', 'statefulsets'],
+    'secret-missing': ['secrets'],
   };
   const hasVolumes = objects.some(({ kind }) => kind === 'PersistentVolume');
 
@@ -159,7 +159,9 @@ export function judge(applied: Applied, target: TargetCluster): (cause: Cause) =
       (namespace === 'kube-system' || general.some((one) => mayHavePods(one, String(params['selector']))))
     )
       return 'assumption';
-    return provided.has(id) || createdAtRunTime[id] ? 'assumption' : 'finding';
+    return provided.has(id) || grantsCreate(applied.accepted, namespace, createdAtRunTime[id])
+      ? 'assumption'
+      : 'finding';
   };
 }
 
@@ -191,10 +193,10 @@ function mayHavePods({ metadata, ...rest }: KubernetesObject, selector: string):
 }
 
 /** Controllers such as those of KEDA and MetalLB create their own Secrets and pods. Their roles show that. */
-function grantsCreate(objects: readonly KubernetesObject[], wanted: readonly string[]): boolean {
-  return objects
-    .filter(({ kind }) => kind === 'Role' || kind === 'ClusterRole')
-    .flatMap((role) => (role as Role).rules ?? [])
+function grantsCreate(accepted: Applied['accepted'], namespace?: string, wanted: readonly string[] = []): boolean {
+  return accepted
+    .filter(({ ref }) => ref.kind === 'ClusterRole' || (ref.kind === 'Role' && ref.namespace === namespace))
+    .flatMap(({ manifest }) => (manifest.object as Role).rules ?? [])
     .filter(({ verbs }) => verbs.includes('create') || verbs.includes('*'))
     .some(({ resources }) => resources?.some((resource) => wanted.includes(resource)));
 }

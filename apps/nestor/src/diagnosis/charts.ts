@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { allResources } from '#api';
 import { type Field } from '#diagnosis';
 import { kubernetesVersion } from '#machinery';
 import { type Location, type ManifestSet, parseManifests } from './manifests';
@@ -7,17 +8,24 @@ import { runRenderer } from './renderer';
 
 export const chartFile = /(^|\/)Chart\.yaml$|\.tgz$/;
 
+/** What `helm install` learns from discovery. `helm template` knows no kinds, and lacks some groups. */
+const builtInApis = allResources.flatMap(({ group, version, kind }) => {
+  const apiVersion = group === '' ? version : `${group}/${version}`;
+  return [apiVersion, `${apiVersion}/${kind}`];
+});
+
 export interface ChartOptions {
   readonly namespace: string;
   readonly release?: string;
   readonly values?: readonly string[];
+  readonly apiVersions?: readonly string[];
   readonly set?: readonly string[];
 }
 
 /** Renders a chart, and locates its objects in their templates. @param file Chart.yaml, or a packaged chart */
 export async function renderChart(
   file: string,
-  { namespace, release = 'release-name', values = [], set = [] }: ChartOptions,
+  { namespace, release = 'release-name', values = [], set = [], apiVersions = [] }: ChartOptions,
 ): Promise<ManifestSet> {
   const chart = file.endsWith('.tgz') ? file : dirname(file);
   const text = await runRenderer(file, 'helm', [
@@ -28,6 +36,7 @@ export async function renderChart(
       `--namespace=${namespace}`,
       `--kube-version=${kubernetesVersion}`,
     ],
+    `--api-versions=${[...new Set([...builtInApis, ...apiVersions])].join()}`,
     ...values.map((path) => `--values=${path}`),
     ...set.map((assignment) => `--set=${assignment}`),
     ...['--', release, resolve(chart)],

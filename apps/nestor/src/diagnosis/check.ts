@@ -30,8 +30,10 @@ export function check(options: CheckOptions): Promise<void> {
 }
 
 function suppress(result: CheckResult, suppressions: readonly Suppression[]): CheckReport {
-  for (const { id, source } of suppressions.filter((one) => !result.causes.some((cause) => covers(one, cause))))
-    console.error(`${terminalText(source)}: note: the suppression of ${id} matches no finding.`);
+  for (const { id, source, object = 'all objects' } of suppressions.filter(
+    (one) => !result.causes.some((cause) => covers(one, cause)),
+  ))
+    console.error(terminalText(`${source}: note: the suppression of ${id} for ${object} matches no finding.`));
   const judged = result.causes.map((cause) => ({
     cause,
     reason: suppressions.find((one) => covers(one, cause))?.reason,

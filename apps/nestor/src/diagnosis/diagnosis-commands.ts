@@ -54,6 +54,7 @@ export function addDiagnosisCommands(root: Command): void {
     .option('--node-memory <quantity>', 'memory of your largest node', '256Gi')
     .option('--values <file>', 'values for the chart; can be repeated', repeated)
     .option('--set <key=value>', 'a value for the chart; can be repeated', repeated)
+    .option('--api-versions <names>', 'further APIs of your cluster, for the chart: monitoring.coreos.com/v1', list)
     .option('--release <name>', "the chart's release name; default: release-name")
     .option('--no-render', 'read charts and kustomizations as plain files, without Helm and kubectl')
     .option('--suppress <cause=reason>', 'accept a cause, or cause:kind/name; can be repeated', repeated)

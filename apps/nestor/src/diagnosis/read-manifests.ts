@@ -38,6 +38,7 @@ async function readEach(paths: readonly string[], options: ReadOptions): Promise
   const included = new Set(kustomizations.flatMap((file) => inputsOf(file)).map((file) => resolve(file)));
   const files = [...all].filter((file) => !included.has(resolve(file)));
   const charts = files.filter((file) => options.render !== false && chartFile.test(file));
+  if (options.apiVersions !== undefined && charts.length === 0) throw new UserError('--api-versions needs a chart');
   if ((options.values ?? options.set ?? options.release) !== undefined && charts.length !== 1)
     throw new UserError(`--values, --set and --release need one chart, and the paths have ${charts.length}`);
   const [rendered, plain] = [new Map<string, ManifestSet>(), [] as ManifestSet[]];

@@ -1,3 +1,4 @@
+import { type Deployment } from '#api';
 import { type Cause, english, formatRef, likelyName } from '#diagnosis';
 import { isObject } from '#machinery';
 import { terminalText, UserError } from '#terminal';
@@ -52,7 +53,9 @@ function parseFlag(text: string): Suppression {
 
 function annotationsOf(manifest: Manifest, defaultNamespace: string): Suppression[] {
   const { kind = '', metadata } = manifest.object;
-  const annotations = Object.entries(isObject(metadata?.annotations) ? metadata.annotations : {});
+  // Many charts offer only `podAnnotations`.
+  const ofPods = (manifest.object as Deployment).spec?.template?.metadata?.annotations;
+  const annotations = [metadata?.annotations, ofPods].flatMap((each) => Object.entries(isObject(each) ? each : {}));
   return annotations
     .filter(([key]) => key.startsWith(annotationPrefix))
     .map(([key, reason]) => {
