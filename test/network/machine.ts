@@ -19,8 +19,9 @@ mount -t sysfs sysfs /sys
 mount --rbind /run/cgroup ${CGROUPS}
 `;
 const DOCKER = `exec dockerd --data-root "$2/docker" --cgroup-parent "$3" --bridge none --ip6tables=false --storage-driver overlay2`;
-/** The machine also has its own /var/lib. The shell reaps orphans while it waits. */
-const BARE = `mkdir -p "$2/lib"
+/** The machine also has its own /var/lib and /var/log. The shell reaps orphans while it waits. */
+const BARE = `mkdir -p "$2/lib" "$2/log"
+mount --bind "$2/log" /var/log
 mount --bind "$2/lib" /var/lib
 mount --make-rshared /
 touch /run/booted

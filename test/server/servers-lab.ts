@@ -245,7 +245,7 @@ export class ServersLab extends NamespaceLab {
     return command;
   }
 
-  private machine(host: string): Machine {
+  machine(host: string): Machine {
     const machine = this.machines.get(host);
     if (machine === undefined) throw new Error(`no machine ${host}`);
     return machine;

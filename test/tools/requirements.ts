@@ -23,6 +23,8 @@ const checks = {
   },
   /** From conda-forge's kubernetes-server. */
   'kube-apiserver': () => execFileSync('which', ['kube-apiserver', 'etcd'], { stdio: 'pipe' }),
+  /** The kubelet is in the same package. */
+  kubelet: () => execFileSync('which', ['kubelet', 'containerd', 'ctr', 'runc', 'iptables'], { stdio: 'pipe' }),
   root: () => {
     if (process.getuid?.() !== 0) throw new Error('not root');
   },
