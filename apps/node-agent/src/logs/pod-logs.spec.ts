@@ -6,8 +6,10 @@ import {
   readlinkSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
+import fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type Writable } from 'node:stream';
@@ -91,6 +93,24 @@ describe('PodLogs', () => {
     writeFileSync(source, 'new');
     await clock.advance(1000);
     await contentIs('new');
+    const folder = path.join(directory, path.dirname(file));
+    const [, rotated = ''] = readdirSync(folder).sort();
+    expect(rotated).toMatch(/^0\.log\.\d{8}-\d{6}$/);
+    expect(readFileSync(path.join(folder, rotated), 'utf8')).toBe('old');
+    expect(statSync(path.join(directory, file)).mode & 0o777).toBe(0o640);
+  });
+
+  it.each(['copied', 'linked'])('creates a %s log before the link to it', async (kind) => {
+    source = kind === 'linked' ? path.join(root, 'log') : undefined;
+    writeFileSync(path.join(root, 'log'), '');
+    lines = [];
+    const found: boolean[] = [];
+    const symlink = jest.spyOn(fs, 'symlink');
+    symlink.mockImplementation(async () => void found.push(existsSync(path.join(directory, file))));
+    logs.setNeeded(true);
+    await logs.scan();
+    symlink.mockRestore();
+    expect(found).toEqual([true]);
   });
 
   it('links the logs under the names of their containers', async () => {

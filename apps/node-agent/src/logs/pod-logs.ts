@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Clock, type Timer } from '#machinery';
-import { inodeOf } from '#process/host';
+import { exists, ignoreCodes, inodeOf } from '#process/host';
 import { type ContainerRuntime, type ContainerStatus, type PodIdentity } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -18,6 +18,8 @@ export const logFolders = { pods: 'pods', containers: 'containers' } as const;
 const relinkMs = 1000;
 /** How long the log of a removed container stays, so that log shippers can read it to its end. */
 const retentionMs = 30_000;
+/** As with containerd, shippers that run in the group root may read the logs. */
+const logMode = 0o640;
 
 interface ContainerLog {
   readonly file: string;
@@ -124,7 +126,7 @@ export class PodLogs implements OnModuleDestroy {
     this.relinkLater();
   }
 
-  private async add({ id, pod, name, attempt }: ContainerStatus, signal: AbortSignal): Promise<void> {
+  private async add({ id, pod, name, attempt, state }: ContainerStatus, signal: AbortSignal): Promise<void> {
     const { runtime, directory } = this;
     const log = path.join(logFolders.pods, directoryOf(pod), name, `${attempt}.log`);
     const file = path.join(directory, log);
@@ -132,10 +134,14 @@ export class PodLogs implements OnModuleDestroy {
     const source = runtime.logFile(id);
     await fs.mkdir(path.dirname(file), { recursive: true, mode: 0o755 });
     this.logs.set(id, { file, link, source });
-    await fs.rm(link, { force: true });
+    // The file comes first, because shippers such as rsyslog look at a new link only once.
+    if (source === undefined) await fs.appendFile(file, '', { mode: logMode });
+    else await linkFile(source, file, this.clock.now());
+    // A container that could not be started may have no log.
+    if (state === 'exited' && !(await exists(file))) return;
     // The target is a path in the containers that mount the logs.
-    await fs.symlink(path.join(logRoot, log), link);
-    if (source !== undefined) return linkFile(source, file);
+    await fs.symlink(path.join(logRoot, log), link).catch(ignoreCodes('EEXIST'));
+    if (source !== undefined) return;
     copyLog(runtime, id, file, signal).catch((error: unknown) => {
       if (signal.aborted) return;
       this.logger.warn({ err: error, container: id }, 'log not copied');
@@ -167,7 +173,9 @@ export class PodLogs implements OnModuleDestroy {
     );
     if (linked.length === 0 || this.use === undefined) return;
     this.timer = this.clock.setTimer(relinkMs, () => {
-      void Promise.all(linked.map(({ source = '', file }) => linkFile(source, file)))
+      // In turn with the scans, so that no file is renamed twice.
+      this.scanning = this.scanning
+        .then(() => Promise.all(linked.map(({ source = '', file }) => linkFile(source, file, this.clock.now()))))
         .catch((error: unknown) => this.logger.warn({ err: error }, 'log not linked'))
         .then(() => this.relinkLater());
     });
@@ -179,11 +187,18 @@ function directoryOf({ namespace, name, uid }: PodIdentity): string {
 }
 
 /** Makes `file` another name of `source`, also after `source` was replaced by a new file. */
-async function linkFile(source: string, file: string): Promise<void> {
+async function linkFile(source: string, file: string, now: number): Promise<void> {
   const [wanted, current] = await Promise.all([inodeOf(source), inodeOf(file)]);
   if (wanted === undefined || wanted === current) return;
-  const temporary = `${file}.new`;
-  await fs.rm(temporary, { force: true });
-  await fs.link(source, temporary);
-  await fs.rename(temporary, file);
+  await fs.chmod(source, logMode);
+  if (current !== undefined) await renameRotated(file, now);
+  await fs.link(source, file);
+}
+
+/** Renames a log as the kubelet does, so that shippers notice the rotation and can read the rest. Removes older rotated files. */
+async function renameRotated(file: string, now: number): Promise<void> {
+  const { dir, base } = path.parse(file);
+  for (const name of await fs.readdir(dir)) if (name.startsWith(`${base}.`)) await fs.rm(path.join(dir, name));
+  const time = new Date(now).toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-');
+  await fs.rename(file, `${file}.${time}`);
 }

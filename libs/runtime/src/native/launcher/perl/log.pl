@@ -3,6 +3,8 @@
 package Log;
 use strict;
 
+my $maxEntryBytes = 16 * 1024;
+
 # @param $limit the size in bytes at which the log is rotated; undef if someone else rotates it
 # @param $files the number of files to keep, including the current one
 sub open {
@@ -15,23 +17,33 @@ sub open {
 sub reopen {
   my ($self) = @_;
   CORE::open $self->{file}, '>>', $self->{path} or die "$self->{path}: $!\n";
-  chmod 0600, $self->{path};
+  chmod 0640, $self->{path};
   $self->{size} = -s $self->{file};
 }
 
+# Keeps an incomplete line until it ends or fills an entry, as containerd does: many log shippers do not join partial entries.
 sub add {
-  my ($self, $stream, $bytes) = @_;
+  my ($self, $stream, $bytes, $isLast) = @_;
+  $bytes = ($self->{rest}{$stream} // '') . $bytes;
   my ($seconds, $nanoseconds) = Kernel::now();
   my ($second, $minute, $hour, $day, $month, $year) = gmtime $seconds;
   my $head = sprintf '%04d-%02d-%02dT%02d:%02d:%02d.%09dZ %s ', $year + 1900, $month + 1, $day, $hour, $minute, $second, $nanoseconds, $stream;
   my $text = '';
   my $start = 0;
-  while ((my $end = index $bytes, "\n", $start) >= 0) {
-    $text .= $head . 'F ' . substr($bytes, $start, $end - $start + 1);
-    $start = $end + 1;
+  while ($start < length $bytes) {
+    my $end = index $bytes, "\n", $start;
+    if ($end >= 0 && $end - $start <= $maxEntryBytes) {
+      $text .= $head . 'F ' . substr($bytes, $start, $end - $start + 1);
+      $start = $end + 1;
+      next;
+    }
+    last if !$isLast && length($bytes) - $start <= $maxEntryBytes;
+    my $part = substr $bytes, $start, $maxEntryBytes;
+    $text .= "${head}P $part\n";
+    $start += length $part;
   }
-  $text .= $head . 'P ' . substr($bytes, $start) . "\n" if $start < length $bytes;
-  $self->put($head, $text);
+  $self->{rest}{$stream} = substr $bytes, $start;
+  $self->put($head, $text) if $text ne '';
 }
 
 # Writes text to the log. If the disk is full, drops it and lets the container continue; the next successful write reports how
@@ -62,6 +74,7 @@ sub rotate {
 
 sub close {
   my ($self) = @_;
+  for my $stream (qw(stdout stderr)) { $self->add($stream, '', 1) }
   CORE::close $self->{file};
 }
 
