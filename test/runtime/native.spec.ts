@@ -347,6 +347,29 @@ function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes
       }
     });
 
+    test('refuses bidirectional mount propagation on a private mount', async () => {
+      const volume = mkdtempSync(join(tmpdir(), 'nestor-private-'));
+      execFileSync('mount', ['--bind', '--make-private', volume, volume]);
+      try {
+        const mounts = [
+          { hostPath: volume, containerPath: '/v', readOnly: false, propagation: 'bidirectional' as const },
+        ];
+        await expect(pods.run(['true'], { mounts })).rejects.toThrow('but it is not a shared mount');
+      } finally {
+        execFileSync('umount', [volume]);
+        rmSync(volume, { recursive: true });
+      }
+    });
+
+    test('divides a line of a log only at 16 KiB', async () => {
+      const { id } = await pods.run(['sh', '-c', "printf a; sleep 0.1; printf 'b\\n%020000d\\nend' 0"]);
+      await runtime.startContainer(id);
+      await pods.ended(id);
+      const entries = readFileSync(runtime.logFile(id)!, 'utf8').trim().split('\n');
+      const sizes = entries.map((entry) => entry.split(' ')).map(([, , tag, text]) => `${tag} ${text?.length}`);
+      expect(sizes).toEqual(['F 2', 'P 16384', 'F 3616', 'P 3']);
+    });
+
     test('a log that a reader follows can be rotated', async () => {
       const { id } = await pods.run([
         'node',

@@ -18,6 +18,7 @@ import { isAlive, processRef, type ProcessRef, signalProcess } from './processes
 import { type ContainerRecord, newId } from './records';
 import { type SandboxDependencies } from './sandboxes';
 import { seccompProfile } from './seccomp/seccomp-profile';
+import { checkSharedMounts } from './shared-mounts';
 import { signalNumber } from './stop-signal';
 
 const pollMs = 5;
@@ -50,6 +51,7 @@ export class Containers {
       await this.remove(taken);
     }
     await Promise.all(config.mounts.map(({ hostPath }) => makeMissing(hostPath)));
+    await checkSharedMounts(config.mounts);
     const id = newId();
     const { imageId, layers, config: image } = await images.rootfs(config.image, user(id));
     const record: ContainerRecord = {
