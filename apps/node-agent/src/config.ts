@@ -39,6 +39,8 @@ export interface NodeAgentConfig {
   readonly server?: {
     /** 0: any free port. */
     readonly port: number;
+    /** Used instead of `port` if it is free. */
+    readonly preferredPort?: number;
     /** Default: all addresses. */
     readonly host?: string;
     readonly certificatePem: string;
@@ -110,7 +112,7 @@ export function withDefaults(config: NodeAgentConfig) {
     imageGarbage: { ...defaultGarbagePolicy, ...config.imageGarbage },
     /** The node's files, in the layout of the kubelet's directory: `plugins`, `plugins_registry`, `pods/<uid>/volumes`. */
     directory: path.join(config.dataDir, 'nodes', config.nodeName),
-    /** See `pathsForDrivers`. */
+    /** See `redirectKubeletPath`. */
     kubeletDirectory: '/var/lib/kubelet',
     /** The directory that `/logs/` serves. */
     systemLogs: config.usesHostFilesystem === false ? undefined : '/var/log',

@@ -34,6 +34,8 @@ export interface RunningNodes extends RunningComponent {
 
 /** How many node agents start at a time: each waits for several responses of the API. */
 const CONCURRENT_AGENTS = 64;
+/** DaemonSets connect to this port of their node without looking it up. */
+const KUBELET_PORT = 10_250;
 
 /** Starts an agent for each node of this process with `start`, and one service proxy and overlay for all of them. */
 export async function runAgents(
@@ -62,7 +64,11 @@ export async function runAgents(
     // All nodes have the same certificate, so the first one detects an invalid file.
     const server = { ...nodes.server, ...settings.LISTEN_ADDRESS, port, loadsCertificateLazily: nodeName !== first };
     const own = { ...components.as(users.node(nodeName), 'kubelet'), runtime: nodes.runtimeFor(nodeName) };
-    return start({ ...config, nodeName, server }, { ...own, bus: components.bus, imageLogins, ...hooks });
+    const preferredPort = port === 0 && hasRealPods && nodeName === first ? KUBELET_PORT : undefined;
+    return start(
+      { ...config, nodeName, server: { ...server, preferredPort } },
+      { ...own, bus: components.bus, imageLogins, ...hooks },
+    );
   };
   const startNode = async (nodeName: string): Promise<RunningNodeAgent> => {
     failure.signal.throwIfAborted();

@@ -1,5 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Clock } from '#machinery';
+import { isPodTerminal } from '#pods';
 import { type ContainerRuntime, type LogOptions } from '#runtime';
 import { findContainer } from '../pod-model/pod-containers';
 import { CLOCK, RUNTIME } from '../tokens';
@@ -32,6 +33,7 @@ export class ContainerLogs {
     const wanted = isPrevious ? previous : started[0];
     if (wanted === undefined) {
       if (isPrevious) throw new HttpFailure(400, `previous terminated ${where} not found`);
+      if (waiting === undefined && isPodTerminal(pod)) throw new HttpFailure(400, `${where} is not available`);
       const isInit = findContainer(pod, parameters.container ?? '')?.kind === 'init';
       const reason = waiting?.reason ?? (isInit ? 'PodInitializing' : 'ContainerCreating');
       throw new HttpFailure(400, `${where} is waiting to start: ${reason}`);

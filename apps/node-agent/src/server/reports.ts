@@ -2,6 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { type Pod } from '#api';
 import { type ContainerRuntime } from '#runtime';
 import { type Logger, Registry, renderMetrics } from '#telemetry';
+import { type NodeConfig } from '../config';
 import { expositionType, type Family, formatFamilies } from '../instrumentation/exposition';
 import { containerScrapeError } from '../metrics/cadvisor-metrics';
 import { NodeMetrics } from '../metrics/node-metrics';
@@ -10,7 +11,7 @@ import { type Measurement, resourceMetrics, resourceScrapeError } from '../metri
 import { NodePods } from '../node/node-pods';
 import { type PodObject } from '../pod-model/pod-containers';
 import { ProbeManager } from '../probes/probe-manager';
-import { LOGGER, REGISTRY, RUNTIME } from '../tokens';
+import { CONFIG, LOGGER, REGISTRY, RUNTIME } from '../tokens';
 
 interface Report {
   readonly type: string;
@@ -21,6 +22,7 @@ interface Report {
 @Injectable()
 export class Reports {
   constructor(
+    @Inject(CONFIG) private readonly config: NodeConfig,
     @Inject(RUNTIME) private readonly runtime: ContainerRuntime,
     @Inject(REGISTRY) private readonly registry: Registry,
     @Inject(LOGGER) private readonly logger: Logger,
@@ -32,6 +34,13 @@ export class Reports {
 
   health(): Report {
     return { type: 'text/plain; charset=utf-8', body: 'ok' };
+  }
+
+  /** Some settings, with their names in a KubeletConfiguration. */
+  configuration(): Report {
+    const { clusterDns, clusterDomain, maxPods, podPidsLimit = -1, allowedUnsafeSysctls } = this.config;
+    const clusterDNS = clusterDns === undefined ? [] : [clusterDns];
+    return json({ kubeletconfig: { clusterDNS, clusterDomain, maxPods, podPidsLimit, allowedUnsafeSysctls } });
   }
 
   pods(): Report {

@@ -6,7 +6,8 @@ const container = '/:namespace/:pod/:container';
 
 /** The kubelet's paths, and `podTunnel`, through which the gateway's proxy connects to pods. */
 const routes = {
-  health: ['/healthz'],
+  health: ['/healthz', '/healthz/ping', '/healthz/log', '/healthz/syncloop'],
+  configuration: ['/configz'],
   pods: ['/pods', '/pods/'],
   runningPods: ['/runningpods', '/runningpods/'],
   logs: [`/containerLogs${container}`],

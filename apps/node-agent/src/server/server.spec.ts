@@ -146,7 +146,7 @@ describe("the node's HTTPS server", () => {
       logger,
       node,
       new NodeAccess(config, new DelegatedAccess({ client: api, clock, logger })),
-      new Reports(runtime, new Registry(), logger, pods, stub({ metrics: new ProbeMetrics() }), metrics, usage),
+      new Reports(config, runtime, new Registry(), logger, pods, stub({ metrics: new ProbeMetrics() }), metrics, usage),
       new ContainerLogs(runtime, clock, finder),
       new RemoteCommands(runtime, finder, new EarlyAttachments()),
       new PortForwarder(runtime, logger, finder),
@@ -158,6 +158,26 @@ describe("the node's HTTPS server", () => {
     expect(renew).toBeUndefined();
     await runtime.close();
     rmSync(home, { recursive: true });
+  });
+
+  it("takes the preferred port unless it is in use or belongs to the machine's kubelet", async () => {
+    const takes = async (preferredPort: number): Promise<number> => {
+      const own = { port: 0, preferredPort, host: '127.0.0.1', ...tls(client), clientCaPem: ca.certificatePem };
+      const [config, local, unused] = [
+        testConfig({ server: own, kubeletDirectory: home }),
+        stub<LocalNode>({}),
+        {} as never,
+      ];
+      const other = new NodeServer(config, silentLogger(), local, unused, unused, unused, unused, unused);
+      await other.onModuleInit();
+      await other.onModuleDestroy();
+      return local.port;
+    };
+    const free = await takes(node.port);
+    expect(free).not.toBe(node.port);
+    expect(await takes(free)).toBe(free);
+    writeFileSync(join(home, 'cpu_manager_state'), '');
+    expect(await takes(free)).not.toBe(free);
   });
 
   const tls = ({ certificatePem, keyPem }: KeyPair) => ({ certificatePem, keyPem });

@@ -1,11 +1,14 @@
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { type IncomingMessage, type ServerResponse } from 'node:http';
 import https from 'node:https';
 import { type AddressInfo } from 'node:net';
+import path from 'node:path';
 import { type Duplex } from 'node:stream';
 import { type TLSSocket } from 'node:tls';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { WebSocketServer } from 'ws';
+import { ignoreCodes } from '#process/host';
 import { bufferPausedConnections, rejectMalformedRequest } from '#streaming';
 import { type Logger } from '#telemetry';
 import { type NodeAgentConfig, type NodeConfig } from '../config';
@@ -74,7 +77,11 @@ export class NodeServer implements OnModuleInit, OnModuleDestroy {
     this.sockets.on('headers', (headers, request) => {
       if (this.tunnels.has(request)) headers.push(`Sec-WebSocket-Protocol: ${tunnelProtocol}`);
     });
-    await once(server.listen(config.port, config.host), 'listening');
+    const listen = (port: number) => once(server.listen(port, config.host), 'listening');
+    // A kubelet of this machine needs its port, even if it is stopped now. Every kubelet writes this file.
+    if (config.preferredPort !== undefined && !existsSync(path.join(this.config.kubeletDirectory, 'cpu_manager_state')))
+      await listen(config.preferredPort).catch(ignoreCodes('EADDRINUSE'));
+    if (!server.listening) await listen(config.port);
     server.on('error', (error) => this.logger.error({ err: error }, 'the HTTPS server has failed'));
     this.server = server;
     this.node.port = (server.address() as AddressInfo).port;
