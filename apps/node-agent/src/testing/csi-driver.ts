@@ -8,6 +8,8 @@ interface CsiDriverOptions {
   readonly name: string;
   /** The node agent's `plugins_registry`. */
   readonly registry: string;
+  /** The path of its socket that the driver reports. Default: none. */
+  readonly endpoint?: string;
   /** Where the driver has its volumes, each in a directory with the volume's handle. Absent: it mounts nothing. */
   readonly data?: string;
 }
@@ -23,7 +25,7 @@ export class CsiDriver {
   private readonly server = new Server();
 
   constructor(private readonly options: CsiDriverOptions) {
-    const { name, data } = options;
+    const { name, data, endpoint = '' } = options;
     const handler = (method: string, reply: (request: never) => object): UntypedHandleCall =>
       ((call: { request: Request }, done: (error: Error | null, response?: object) => void) => {
         this.calls.push({ method, request: call.request });
@@ -39,7 +41,7 @@ export class CsiDriver {
       type: { $case: 'rpc', rpc: { type } },
     }));
     this.server.addService(registrationService, {
-      getInfo: handler('getInfo', () => ({ type: 'CSIPlugin', name, endpoint: '', supportedVersions: ['1.0.0'] })),
+      getInfo: handler('getInfo', () => ({ type: 'CSIPlugin', name, endpoint, supportedVersions: ['1.0.0'] })),
       notifyRegistrationStatus: handler('notifyRegistrationStatus', () => ({})),
     });
     this.server.addService(nodeService, {

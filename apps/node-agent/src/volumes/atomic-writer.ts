@@ -1,4 +1,4 @@
-import { randomBytes } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { ignoreMissing } from '#process/host';
@@ -34,7 +34,7 @@ export async function writePayload(
   if (current !== undefined && (await isSame(path.join(target, current), payload))) return false;
 
   const stamp = new Date(now).toISOString().slice(0, 19).replace(/[-T:]/g, '_');
-  const fresh = `..${stamp}.${randomBytes(5).toString('hex')}`;
+  const fresh = `..${stamp}.${randomInt(2 ** 32)}`;
   await writeTree(path.join(target, fresh), payload);
   await beforePublish();
   const temporary = path.join(target, '..data_tmp');

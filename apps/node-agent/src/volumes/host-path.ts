@@ -4,13 +4,20 @@ import path from 'node:path';
 import { type HostPathVolumeSource } from '#api';
 import { type DeepReadonly } from '#machinery';
 import { ignoreCodes, ignoreMissing } from '#process/host';
+import { redirectKubeletPath } from './kubelet-paths';
 import { type MountedVolume, type VolumePlugin, type VolumeServices } from './volume';
 
-export const hostPath = ({ hostRoot }: VolumeServices): VolumePlugin => ({
+export const hostPath = ({ hostRoot, kubeletPaths }: VolumeServices): VolumePlugin => ({
   folder: 'kubernetes.io~host-path',
   handles: ({ hostPath }) => hostPath !== undefined,
   isLive: false,
-  setUp: ({ volume }) => setUpHostPath(volume.hostPath!, hostRoot),
+  setUp({ volume }) {
+    const source = volume.hostPath!;
+    const redirected = kubeletPaths && redirectKubeletPath(kubeletPaths, source.path);
+    // The node's directory has the same path here and on the host.
+    if (redirected !== undefined) return setUpHostPath({ ...source, path: redirected }, undefined);
+    return setUpHostPath(source, hostRoot);
+  },
 });
 
 /** For a path that the user has chosen, which this process may see only below `hostRoot`. */

@@ -18,6 +18,7 @@ import {
   VolumePending,
   type VolumePlugin,
   type VolumeServices,
+  withoutUnusedVolumes,
 } from './volume';
 
 /** How many volumes of a type the pods of this node use, and how many are mounted. */
@@ -76,7 +77,7 @@ export class VolumeManager {
   /** How many volumes these pods have, by type. */
   count(pods: readonly PodObject[]): readonly VolumeCount[] {
     const counts = new Map<string, { wanted: number; mounted: number }>();
-    for (const pod of pods) {
+    for (const pod of pods.map(withoutUnusedVolumes)) {
       const mounted = this.mountedFor(uidOf(pod));
       for (const volume of pod.spec?.volumes ?? []) {
         const plugin = this.plugins.find((candidate) => candidate.handles(volume));

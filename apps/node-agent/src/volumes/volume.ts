@@ -6,7 +6,8 @@ import { type ContainerRuntime } from '#runtime';
 import { type KubeletMetrics } from '../instrumentation/kubelet-metrics';
 import { type ObjectReader } from '../node/object-reader';
 import { type Allocatable, type PodAddresses } from '../pod-model/downward';
-import { type PodObject } from '../pod-model/pod-containers';
+import { containersOf, type PodObject } from '../pod-model/pod-containers';
+import { type KubeletPaths } from './kubelet-paths';
 import { type MemoryBacking } from './memory-backing';
 import { type mount } from './mounts';
 
@@ -15,6 +16,23 @@ export type VolumeSpec = DeepReadonly<Volume>;
 /** Whether the agent creates the volume's directory for this pod alone. */
 export function isPodDirectory({ emptyDir, configMap, secret, downwardAPI, projected }: VolumeSpec): boolean {
   return [emptyDir, configMap, secret, downwardAPI, projected].some((source) => source != null);
+}
+
+/**
+ * The pod without the volumes that no container uses, whose source may be missing. Claims stay, because the first mount creates the
+ * directory of a local volume.
+ */
+export function withoutUnusedVolumes(pod: PodObject): PodObject {
+  if (pod.spec?.volumes === undefined) return pod;
+  const used = containersOf(pod).flatMap(({ spec: { volumeMounts = [], env = [] } }) => [
+    ...volumeMounts.map(({ name }) => name),
+    ...env.map(({ valueFrom }) => valueFrom?.fileKeyRef?.volumeName),
+  ]);
+  const volumes = pod.spec.volumes.filter(
+    ({ name, persistentVolumeClaim, ephemeral }) =>
+      used.includes(name) || (persistentVolumeClaim ?? ephemeral) !== undefined,
+  );
+  return { ...pod, spec: { ...pod.spec, volumes } };
 }
 
 /** A volume that can be mounted into containers. */
@@ -89,6 +107,8 @@ export interface VolumeServices {
   readonly podLogs: string;
   /** See `NodeAgentConfig`. */
   readonly hostRoot?: string;
+  /** Absent: no hostPath is redirected. */
+  readonly kubeletPaths?: KubeletPaths;
   /** Default: mount(8). */
   readonly mount?: typeof mount;
   /** Absent: volumes of CSI drivers are not supported. */

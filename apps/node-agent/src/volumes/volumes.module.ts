@@ -19,7 +19,7 @@ import { VolumeManager } from './volume-manager';
 
 /** Undefined on simulated nodes. */
 function createVolumeManager(
-  { directory, hostRoot, usesHostFilesystem }: NodeConfig,
+  { directory, kubeletDirectory, hostRoot, usesHostFilesystem }: NodeConfig,
   client: ObjectClient,
   runtime: ContainerRuntime,
   clock: Clock,
@@ -33,7 +33,8 @@ function createVolumeManager(
   if (!usesHostFilesystem) return undefined;
   const files = { podLogs: path.join(directory, 'logs'), hostRoot, memory: new MemoryBacking(logger) };
   const services = { client, runtime, clock, recorder, metrics, objects, csi, allocatable: () => allocatable };
-  return new VolumeManager(path.join(directory, 'pods'), { ...services, ...files });
+  const kubeletPaths = { directory, kubeletDirectory };
+  return new VolumeManager(path.join(directory, 'pods'), { ...services, ...files, kubeletPaths });
 }
 
 /** Sets up the volumes of pods, and registers CSI drivers. */

@@ -1,3 +1,5 @@
+import { closeSync, openSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import {
   Client,
   type ClientUnaryCall,
@@ -21,10 +23,15 @@ export interface SocketClient {
 
 /** The kubelet's limit for operations of drivers. */
 const timeoutMs = 120_000;
+/** Linux's limit for the path of a socket (unix(7)). */
+const maxPathBytes = 107;
 
 /** A client for gRPC services on a Unix socket. Connects on first use, and again if the server was restarted. */
 export function connectSocket(socket: string): SocketClient {
-  const client = new Client(`unix:${socket}`, credentials.createInsecure(), {
+  // A driver binds a short path in its container. The same socket may have a much longer path on the host.
+  let directory = Buffer.byteLength(socket) > maxPathBytes ? openSync(dirname(socket), 'r') : undefined;
+  const address = directory === undefined ? socket : `/proc/self/fd/${directory}/${basename(socket)}`;
+  const client = new Client(`unix:${address}`, credentials.createInsecure(), {
     'grpc.enable_http_proxy': 0,
     'grpc.initial_reconnect_backoff_ms': 100,
     'grpc.max_reconnect_backoff_ms': 2_000,
@@ -52,6 +59,8 @@ export function connectSocket(socket: string): SocketClient {
     close: () => {
       for (const call of pending) call.cancel();
       client.close();
+      if (directory !== undefined) closeSync(directory);
+      directory = undefined;
     },
   };
 }

@@ -21,7 +21,6 @@ import {
 } from '../volume';
 import { CsiDrivers } from './drivers';
 import {
-  pathsForDrivers,
   publishedVolumes,
   removeData,
   removeMountPoint,
@@ -130,7 +129,7 @@ export class CsiVolumes {
       if (attachment !== undefined) checkAttached(await this.reportUse(), volume);
     }
     const isStaged = !volume.isInline && has(NodeCapability.STAGE_UNSTAGE_VOLUME);
-    const forDriver = await this.pathsForDrivers();
+    const forDriver = await this.drivers.pathsFor(volume.driver);
     return {
       context,
       volume,
@@ -233,7 +232,7 @@ export class CsiVolumes {
       if (!isNotFound(error) && !(isRefused && isRefusal(error))) throw error;
     };
     const targetPath = path.join(directory, 'mount');
-    const forDriver = await this.pathsForDrivers();
+    const forDriver = await this.drivers.pathsFor(driverName);
     await driver
       .call(nodeService.nodeUnpublishVolume, { volumeId: volumeHandle, targetPath: forDriver(targetPath) })
       .catch(unlessUnknown);
@@ -328,10 +327,6 @@ export class CsiVolumes {
       const key = { namespace: '', name: this.config.nodeName };
       return this.client.patch(resources.nodes, key, 'strategic', { status }, { subresource: 'status' });
     });
-  }
-
-  private pathsForDrivers(): Promise<(file: string) => string> {
-    return pathsForDrivers(this.config.directory, this.config.kubeletDirectory);
   }
 
   private get podsDirectory(): string {

@@ -74,7 +74,7 @@ describe('CSI', () => {
     await drivers.onModuleDestroy();
     driver.stop();
     await fs.rm(root, { recursive: true });
-    await fs.rm(`${root}-link`, { force: true });
+    await fs.rm(`${root}-link`, { force: true, recursive: true });
   });
 
   const setUp = (podName: string) => {
@@ -204,6 +204,21 @@ describe('CSI', () => {
       stagingTargetPath: expect.stringContaining(`${root}-link/plugins/kubernetes.io/csi/`) as string,
       targetPath: path.join(`${root}-link`, inPod),
     });
+  });
+
+  it("finds a socket below the kubelet's path in the node's directory, and gives that driver the kubelet's paths", async () => {
+    driver.stop();
+    while (cluster.get(resources.csiNodes, 'n1')?.spec.drivers.length !== 0) await settle();
+    // Only Linux can reach a socket whose path is this long.
+    const folder = path.join('plugins', 'x'.repeat(process.platform === 'linux' ? 120 : 1));
+    const registry = path.join(root, 'plugins_registry');
+    await fs.symlink(registry, path.join(root, folder));
+    driver = new CsiDriver({ name, registry, endpoint: path.join(`${root}-link`, folder, `${name}-reg.sock`) });
+    await driver.start();
+    cluster.add(driverObject({ attachRequired: false }));
+    while (!(await drivers.pathsFor(name).then(Boolean, () => false))) await settle();
+    await setUp('a');
+    expect(driver.calls.at(-1)?.request['targetPath']).toBe(`${root}-link/pods/a/volumes/kubernetes.io~csi/pv/mount`);
   });
 
   it('expands the file system of a volume that has grown, while the pod runs', async () => {

@@ -5,18 +5,26 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy }
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, errorMessage, Semaphore, type Timer } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { ignoreCodes, ignoreMissing, isWithin } from '#process/host';
 import { type SocketClient } from '#protocols/csi';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';
 import { CLIENT, CLOCK, CONFIG, LOGGER } from '../../tokens';
+import { redirectKubeletPath } from '../kubelet-paths';
 import { publishDriver, withdrawDriver } from './csi-node';
 
 interface Registration {
   /** Changes when a restarted driver creates its socket again. */
   readonly identity: string;
   /** Undefined until the driver is registered. */
-  driver?: { readonly name: string; readonly client: SocketClient };
+  driver?: Driver;
+}
+
+interface Driver {
+  readonly name: string;
+  readonly client: SocketClient;
+  /** Whether the driver's pod sees the node's directory at the kubelet's path, as the path of its socket suggests. */
+  readonly usesKubeletPaths: boolean;
 }
 
 const firstRetryMs = 1_000;
@@ -71,12 +79,25 @@ export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
 
   /** @throws if no such driver has registered */
   get(name: string): SocketClient {
+    return this.find(name).client;
+  }
+
+  /** Returns a function that converts a path in the node's directory to the path at which the driver sees it. */
+  async pathsFor(name: string): Promise<(file: string) => string> {
+    const { directory, kubeletDirectory } = this.config;
+    // An administrator may have made the kubelet's directory a link to the node's directory.
+    const linked = await fs.realpath(kubeletDirectory).catch(ignoreCodes('ENOENT', 'EACCES'));
+    if (!this.find(name).usesKubeletPaths && linked !== (await fs.realpath(directory))) return (file) => file;
+    return (file) => path.join(kubeletDirectory, path.relative(directory, file));
+  }
+
+  private find(name: string): Driver {
     // After an update, the socket of the former version may still be there.
     const [latest] = [...this.registrations.values()]
       .flatMap(({ driver }) => (driver?.name === name ? [driver] : []))
       .reverse();
     if (latest === undefined) throw new Error(`driver name ${name} not found in the list of registered CSI drivers`);
-    return latest.client;
+    return latest;
   }
 
   /** To be called with each version of the Node. One that was created anew does not have the drivers yet. */
@@ -167,7 +188,7 @@ export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
     this.timer = this.clock.setTimer(delayMs, () => void this.look());
   }
 
-  private async register(socket: string): Promise<NonNullable<Registration['driver']>> {
+  private async register(socket: string): Promise<Driver> {
     // Loaded only on nodes with drivers.
     const { connectSocket, nodeService, registrationService } = await import('#protocols/csi');
     if (this.isStopped) throw new Error('the agent stops');
@@ -180,7 +201,7 @@ export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
     try {
       const info = await registrar.call(registrationService.getInfo, {});
       const { type, name, endpoint, supportedVersions } = info;
-      const driver = connect(endpoint === '' ? socket : endpoint);
+      const driver = connect(endpoint === '' ? socket : (redirectKubeletPath(this.config, endpoint) ?? endpoint));
       try {
         if (type !== 'CSIPlugin') throw new Error(`plugins of type ${type} are not supported`);
         if (!supportedVersions.some((version) => /^v?1\./.test(version)))
@@ -199,7 +220,7 @@ export class CsiDrivers implements OnApplicationBootstrap, OnModuleDestroy {
         throw error;
       }
       await registrar.call(registrationService.notifyRegistrationStatus, { pluginRegistered: true, error: '' });
-      return { name, client: driver };
+      return { name, client: driver, usesKubeletPaths: isWithin(endpoint, this.config.kubeletDirectory) };
     } finally {
       this.close(registrar);
     }
