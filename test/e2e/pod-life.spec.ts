@@ -150,6 +150,7 @@ describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
       exitCode: 127,
       reason: 'ContainerCannotRun',
     });
+    expect(first((await lab.status('no-program')).containerStatuses).lastState).toEqual({});
   });
 
   it('fails a pod at its activeDeadlineSeconds', async () => {

@@ -3,6 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { resources, type Service } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
 import { goQuote } from '#machinery';
+import { exists } from '#process/host';
 import { type ContainerConfig, type ContainerRuntime, type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';
@@ -68,11 +69,20 @@ export class ContainerConfigurator {
       mounts: await this.mountsOf(sources, env),
       devices: devicesOf(container, volumes),
       memoryCapacity: node.memoryCapacity,
-      seccompRoot: path.join(this.config.dataDir, 'seccomp'),
+      seccompRoot: await this.findSeccompRoot(sources),
     });
     // Each container has the pod's limit too, because pods have no cgroup with Docker's systemd driver.
     const { podPidsLimit: pidsLimit } = this.config;
     return pidsLimit === undefined ? config : { ...config, resources: { ...config.resources, pidsLimit } };
+  }
+
+  /** The directory that has the container's `Localhost` profile. DaemonSets install profiles in the node's directory. */
+  private async findSeccompRoot({ pod, container }: ContainerSources): Promise<string> {
+    const profile = container.securityContext?.seccompProfile ?? pod.spec?.securityContext?.seccompProfile;
+    const ofNode = path.join(this.config.directory, 'seccomp');
+    const isInstalled =
+      profile?.localhostProfile !== undefined && (await exists(path.join(ofNode, profile.localhostProfile)));
+    return isInstalled ? ofNode : path.join(this.config.dataDir, 'seccomp');
   }
 
   private async mountsOf(sources: ContainerSources, env: ContainerConfig['env']): Promise<readonly Mount[]> {

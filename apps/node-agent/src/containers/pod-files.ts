@@ -83,7 +83,9 @@ export function etcHosts(
   if (pod.spec?.hostNetwork === true) {
     return `# Kubernetes-managed hosts file (host network).\n${hostFile}${aliasLines(aliases)}`;
   }
-  const names = `${domain === '' ? '' : `${hostname}.${domain}\t`}${hostname}`;
+  // With `setHostnameAsFQDN`, the host name has the domain already.
+  const short = hostname.endsWith(`.${domain}`) ? hostname.slice(0, -domain.length - 1) : hostname;
+  const names = domain === '' ? hostname : `${short}.${domain}\t${short}`;
   return [
     '# Kubernetes-managed hosts file.\n',
     '127.0.0.1\tlocalhost\n',
@@ -118,4 +120,12 @@ export function hostnameOf(
       : `${spec.subdomain}.${metadata?.namespace}.svc.${clusterDomain}`;
   const hostname = spec?.setHostnameAsFQDN === true && domain !== '' ? `${short}.${domain}` : short;
   return { hostname, domain };
+}
+
+/** @throws Error if the kernel would reject the name, which only `setHostnameAsFQDN` can cause */
+export function checkHostnameLength(hostname: string): void {
+  if (hostname.length <= 64) return;
+  throw new Error(
+    `failed to construct FQDN from pod hostname and cluster domain, FQDN ${hostname} is too long (64 characters is the max, ${hostname.length} characters requested)`,
+  );
 }

@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { resources, type ConfigMap } from '#api';
+import { resources, type ConfigMap, type Container, type PodSpec } from '#api';
 import { removeTree } from '../volumes/mounts';
 import { AgentHarness } from '../testing/agent-harness';
 
@@ -130,7 +130,10 @@ describe('files of a pod', () => {
 
   it('reports the volume that cannot be mounted, and starts the pod once it can', async () => {
     harness.cluster.add(
-      harness.pod('web', (pod) => (pod.spec!.volumes = [{ name: 'settings', configMap: { name: 'settings' } }])),
+      harness.pod('web', (pod) => {
+        pod.spec!.volumes = [{ name: 'settings', configMap: { name: 'settings' } }];
+        pod.spec!.containers[0]!.volumeMounts = [{ name: 'settings', mountPath: '/settings' }];
+      }),
     );
     await until(() => harness.cluster.events.length > 0);
     expect(harness.cluster.events[0]).toBe(
@@ -151,6 +154,74 @@ describe('files of a pod', () => {
       exitCode: 2,
       reason: 'Error',
       message: 'out of cheese',
+    });
+  });
+
+  describe('as with a kubelet', () => {
+    const add = (spec: Partial<PodSpec>, main: Partial<Container> = {}): void => {
+      harness.cluster.add(
+        harness.pod('web', (pod) => {
+          Object.assign(pod.spec!, spec);
+          Object.assign(pod.spec!.containers[0]!, main);
+        }),
+      );
+    };
+    const start = (...args: Parameters<typeof add>): Promise<void> => {
+      add(...args);
+      return until(() => harness.status('web').phase === 'Running');
+    };
+    const event = (text: string) => until(() => harness.cluster.events.some((line) => line.includes(text)));
+    const qualified = { subdomain: 'all', setHostnameAsFQDN: true };
+
+    it('starts a pod whose unused volume is missing', () =>
+      start({ volumes: [{ name: 'keys', secret: { secretName: 'absent' } }] }));
+
+    it('reports a running init container as started', async () => {
+      add({ initContainers: [{ name: 'init', image: 'image' }] });
+      await until(() => harness.status('web').initContainerStatuses?.[0]?.started === true);
+    });
+
+    it('refuses a subPathExpr with a missing or empty variable', async () => {
+      const volumeMounts = [{ name: 'v', mountPath: '/v', subPathExpr: '$(B)/$(A)' }];
+      add({ volumes: [{ name: 'v', emptyDir: {} }] }, { volumeMounts, env: [{ name: 'A', value: '' }] });
+      await event('Error: missing value for A, B');
+    });
+
+    it('lists a qualified host name once in /etc/hosts', async () => {
+      await start(qualified);
+      expect(await read('/etc/hosts')).toContain('\tweb.all.default.svc.cluster.local\tweb\n');
+    });
+
+    it('says that a qualified host name is too long', async () => {
+      add({ ...qualified, hostname: 'a'.repeat(60) });
+      await event('is too long (64 characters is the max, 90 characters requested)');
+    });
+
+    it("writes the machine's name to /etc/hostname with hostNetwork", async () => {
+      await start({ hostNetwork: true });
+      expect(await read('/etc/hostname')).toBe(`${os.hostname()}\n`);
+    });
+
+    it('protects /etc/resolv.conf and /etc/hostname on a read-only root', async () => {
+      await start({}, { securityContext: { readOnlyRootFilesystem: true } });
+      const readOnly = [...mountsOf().values()].filter((mount) => mount.readOnly);
+      expect(readOnly.map(({ containerPath }) => containerPath)).toEqual(['/etc/resolv.conf', '/etc/hostname']);
+    });
+
+    it('reports the end of a long termination message', async () => {
+      await start({ restartPolicy: 'Never' });
+      await fs.writeFile(mountsOf().get('/dev/termination-log')!.hostPath, `${'x'.repeat(5000)}end`);
+      harness.runtime.exit('main', 2);
+      await until(() => harness.status('web').phase === 'Failed');
+      expect(harness.status('web').containerStatuses?.[0]?.state?.terminated?.message).toMatch(/^x{4093}end$/);
+    });
+
+    it('finds a seccomp profile that a DaemonSet has installed', async () => {
+      const profile = path.join(dataDir, 'nodes/n1/seccomp/audit.json');
+      await fs.mkdir(path.dirname(profile), { recursive: true });
+      await fs.writeFile(profile, '{}');
+      await start({ securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'audit.json' } } });
+      expect(harness.runtime.configs.get(harness.runtime.running('main')!.id)?.security.seccomp).toContain(profile);
     });
   });
 

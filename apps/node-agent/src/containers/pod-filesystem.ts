@@ -1,4 +1,5 @@
 import fs from 'node:fs/promises';
+import os from 'node:os';
 import path from 'node:path';
 import { ignoreMissing, readOptional } from '#process/host';
 import { type Mount } from '#runtime';
@@ -14,7 +15,7 @@ import {
   wantsRecursiveReadOnly,
 } from '../pod-model/pod-containers';
 import { prepareSubPath, validateSubPath } from '../volumes/sub-path';
-import { isPodDirectory, type MountedVolume, type VolumeError } from '../volumes/volume';
+import { isPodDirectory, type MountedVolume, type VolumeError, withoutUnusedVolumes } from '../volumes/volume';
 import { type VolumeManager } from '../volumes/volume-manager';
 import { readHostResolver } from './host-resolver';
 import { type ClusterDns, etcHosts, hostnameOf, resolvConf } from './pod-files';
@@ -47,7 +48,10 @@ export class PodFilesystem {
     await writeShared(path.join(directory, 'etc-hosts'), etcHosts(pod, { ips, hostname, domain, hostFile }));
     const { text, warnings } = resolvConf(pod, this.dns, resolver);
     await writeShared(path.join(directory, 'resolv.conf'), text);
-    await writeShared(path.join(directory, 'hostname'), `${hostname}\n`);
+    await writeShared(
+      path.join(directory, 'hostname'),
+      `${pod.spec?.hostNetwork === true ? os.hostname() : hostname}\n`,
+    );
     return warnings;
   }
 
@@ -86,13 +90,14 @@ export class PodFilesystem {
         if (!isTaken(containerPath)) mounts.push({ ...shared(hostPath, containerPath), readOnly: true });
       }
     }
+    const isRootReadOnly = container.securityContext?.readOnlyRootFilesystem === true;
     const own = [
-      { name: 'etc-hosts', file: '/etc/hosts' },
-      { name: 'resolv.conf', file: '/etc/resolv.conf' },
-      { name: 'hostname', file: '/etc/hostname' },
+      { name: 'etc-hosts', file: '/etc/hosts', readOnly: false },
+      { name: 'resolv.conf', file: '/etc/resolv.conf', readOnly: isRootReadOnly },
+      { name: 'hostname', file: '/etc/hostname', readOnly: isRootReadOnly },
     ];
-    for (const { name, file } of own) {
-      if (!isTaken(file)) mounts.push({ ...shared(path.join(directory, name), file), ...label });
+    for (const { name, file, readOnly } of own) {
+      if (!isTaken(file)) mounts.push({ ...shared(path.join(directory, name), file), readOnly, ...label });
     }
     const log = container.terminationMessagePath ?? '/dev/termination-log';
     if (log !== '' && !isTaken(log))
@@ -100,13 +105,14 @@ export class PodFilesystem {
     return mounts;
   }
 
-  /** What a container wrote to its termination log. Undefined if it wrote nothing. */
+  /** The end of what a container wrote to its termination log. Undefined if it wrote nothing. */
   async terminationMessage(uid: string, container: string, attempt: number): Promise<string | undefined> {
     const file = this.terminationLog(uid, container, attempt);
     const handle = await fs.open(file, 'r').catch(ignoreMissing);
     if (handle === undefined) return undefined;
     try {
-      const { buffer, bytesRead } = await handle.read(Buffer.alloc(maxMessageBytes), 0, maxMessageBytes, 0);
+      const start = Math.max(0, (await handle.stat()).size - maxMessageBytes);
+      const { buffer, bytesRead } = await handle.read(Buffer.alloc(maxMessageBytes), 0, maxMessageBytes, start);
       return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead).toString('utf8');
     } finally {
       await handle.close();
@@ -114,7 +120,7 @@ export class PodFilesystem {
   }
 
   setUpVolumes(pod: PodObject, addresses: PodAddresses): Promise<ReadonlyMap<string, MountedVolume>> {
-    return this.volumes.setUp(pod, addresses, (error: VolumeError) => {
+    return this.volumes.setUp(withoutUnusedVolumes(pod), addresses, (error: VolumeError) => {
       this.logger.warn({ err: error, pod: podText(pod), volume: error.volume }, 'volume content is stale');
     });
   }
@@ -130,7 +136,7 @@ export class PodFilesystem {
     const subPath =
       mount.subPathExpr === undefined || mount.subPathExpr === ''
         ? mount.subPath
-        : expand(mount.subPathExpr, (name) => env.get(name));
+        : expandSubPath(mount.subPathExpr, env);
     if (subPath === undefined || subPath === '') return volume.hostPath;
     const problem = validateSubPath(subPath);
     if (problem !== undefined) throw configError(problem);
@@ -155,6 +161,17 @@ export class PodFilesystem {
   private terminationLog(uid: string, container: string, attempt: number): string {
     return path.join(this.volumes.podDirectory(uid), 'containers', container, String(attempt));
   }
+}
+
+/** Throws `ContainerError` if a variable is missing or empty: pods would share a directory that each should have alone. */
+function expandSubPath(expression: string, env: ReadonlyMap<string, string>): string {
+  const missing = new Set<string>();
+  const subPath = expand(expression, (name) => {
+    if ((env.get(name) ?? '') === '') missing.add(name);
+    return env.get(name);
+  });
+  if (missing.size > 0) throw configError(`missing value for ${[...missing].sort().join(', ')}`);
+  return subPath;
 }
 
 /** As with the kubelet, files that the host or a server also uses keep their SELinux label. */

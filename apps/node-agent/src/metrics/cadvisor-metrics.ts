@@ -223,7 +223,7 @@ export function cadvisorMetrics({ machine, pods }: Measurement): readonly Family
   for (const [{ pod, sandbox, interfaces, containers }, usage] of pods) {
     const ofPod = { ...noLabels, namespace: pod.namespace, pod: pod.name };
     const parent = sandbox.cgroup.slice(0, sandbox.cgroup.lastIndexOf('/'));
-    // Only pods with pod-level resources have a cgroup of their own.
+    // On Docker, only pods with pod-level resources have a cgroup of their own.
     const id = parent.endsWith(`/pod${pod.uid}`) ? parent : `${parent}/pod${pod.uid}`;
     families.add(usageMetrics, { ...ofPod, id }, usage, usage.timestamp);
     families.add(podMetrics, { ...ofPod, id }, usage, usage.timestamp);

@@ -24,7 +24,7 @@ export async function measureHost(): Promise<HostInfo> {
   const [, pretty] = /^PRETTY_NAME="?([^"\n]*)/m.exec(release) ?? [];
   return {
     machineId: await read('/etc/machine-id'),
-    systemUuid: await read('/sys/class/dmi/id/product_uuid'),
+    systemUuid: (await read('/sys/class/dmi/id/product_uuid')) || (await read('/etc/machine-id')),
     bootId: await read('/proc/sys/kernel/random/boot_id'),
     osImage: pretty ?? os.type(),
     cpus: os.availableParallelism(),

@@ -36,7 +36,7 @@ export function containerStatusOf(
     lastState: (isWaiting ? (ended(latest) ?? ended(before)) : ended(before)) ?? lostState(latest, previous) ?? {},
     ready: (startError === undefined && isCompletedInit) || (isRunning && health.isReady && kind !== 'init'),
     restartCount: latest?.attempt ?? previous?.restartCount ?? 0,
-    started: isRunning && (kind === 'init' ? false : health.isStarted),
+    started: isRunning && (kind === 'init' || health.isStarted),
     ...(latest === undefined ? {} : { containerID: `${runtimeName}://${latest.id}` }),
     ...(latest === undefined || kind === 'ephemeral'
       ? {}
@@ -84,7 +84,10 @@ function lostState(
   latest: ContainerStatus | undefined,
   previous: DeepReadonly<ApiContainerStatus> | undefined,
 ): ContainerState | undefined {
-  if (latest !== undefined && previous?.containerID?.endsWith(latest.id) === true) return previous.lastState;
+  if (latest !== undefined && previous?.containerID?.endsWith(latest.id) === true) {
+    // While the container was waiting after a failed start, its last state was its own end.
+    return previous.lastState?.terminated?.containerID === previous.containerID ? undefined : previous.lastState;
+  }
   if (previous?.containerID === undefined) return undefined;
   if (previous.state?.terminated !== undefined) return { terminated: { ...previous.state.terminated } };
   if (latest !== undefined || previous.state?.running === undefined) return previous.lastState;

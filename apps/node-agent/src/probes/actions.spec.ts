@@ -16,6 +16,7 @@ describe('HTTP probe', () => {
     const [, code = '200'] = (request.url ?? '').split('/');
     const location = redirects[code];
     if (location !== undefined) response.writeHead(302, { location }).end();
+    else if (code === 'script') request.socket.end('HTTP/1.1 200 OK\nServer: sh\n\nbare line feeds');
     else if (code === 'headers') response.end(JSON.stringify(request.headers));
     else if (code !== 'slow') response.writeHead(Number(code)).end('body');
   });
@@ -27,6 +28,7 @@ describe('HTTP probe', () => {
   it.each([
     ['/200', 'success', 'body'],
     ['/500', 'failure', 'HTTP probe failed with statuscode: 500'],
+    ['/script', 'success', 'bare line feeds'],
     ['/here', 'success', ''],
   ])('%s is a %s', async (path, outcome, message) => {
     expect(await probe(path)).toEqual({ outcome, message });

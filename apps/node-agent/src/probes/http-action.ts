@@ -42,7 +42,7 @@ export async function httpGet({ url, headers }: HttpTarget, timeoutMs: number): 
   let current = url;
   try {
     for (let redirects = 0; ; redirects++) {
-      const { status, location, body } = await get(current, headers, deadline.signal);
+      const { status, location, body } = await get(current, { Host: addressOf(current), ...headers }, deadline.signal);
       if (status >= 300 && status < 400 && location !== undefined) {
         const next = new URL(location, current);
         if (next.hostname !== url.hostname) return redirected(body);
@@ -81,7 +81,8 @@ function get(
   signal: AbortSignal,
 ): Promise<{ status: number; location?: string; body: string }> {
   return new Promise((resolve, reject) => {
-    const options = { headers, signal, agent: false as const, rejectUnauthorized: false };
+    // Like Go's client, the lenient parser accepts lines that end without a carriage return, as shell scripts send them.
+    const options = { headers, signal, agent: false as const, rejectUnauthorized: false, insecureHTTPParser: true };
     const request = (url.protocol === 'https:' ? https : http).get(url, options, (response) => {
       const chunks: Buffer[] = [];
       let size = 0;
