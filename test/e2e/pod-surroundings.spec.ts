@@ -4,7 +4,7 @@ import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
 import { container, idle, PodLab } from '../tools/pod-lab';
 import { describeWith } from '../tools/requirements';
-import { podRuntimeNeeds } from '../tools/run-settings';
+import { podRuntime, podRuntimeNeeds } from '../tools/run-settings';
 
 const never = { restartPolicy: 'Never' };
 const HOST_PORT = 30_190;
@@ -100,6 +100,12 @@ describeWith(podRuntimeNeeds, 'environment, volumes and security context of pods
         ...never,
         hostNetwork: true,
       }),
+      lab.pod('daemon', [container('main', 'ls /v/kubelet/pods', { volumeMounts: mounts(['kubelet']) })], {
+        ...never,
+        volumes: [{ name: 'kubelet', hostPath: { path: '/var/lib/kubelet/', type: 'Directory' } }],
+      }),
+      lab.pod('cgroup', [container('main', 'cat /proc/self/cgroup', { securityContext: { privileged: true } })], never),
+      lab.pod('rejected', [container('main', idle)], { os: { name: 'windows' } }),
       lab.pod('published', [
         container('main', ['node', '-e', "require('http').createServer((q, r) => r.end('here')).listen(80)"], {
           ports: [{ containerPort: 80, hostPort: HOST_PORT }],
@@ -110,6 +116,25 @@ describeWith(podRuntimeNeeds, 'environment, volumes and security context of pods
   afterAll(async () => {
     api?.close();
     await cluster.purge();
+  });
+
+  it("shows the node's directory at the kubelet's path", async () => {
+    expect(await lines('daemon')).toContain((await lab.get('daemon')).metadata?.uid);
+  });
+
+  (podRuntime === 'native' ? it : it.skip)('names the pod in the cgroup of a container', async () => {
+    expect(await lab.output('cgroup')).toContain(`/pod${(await lab.get('cgroup')).metadata?.uid}/`);
+  });
+
+  it("serves the kubelet's port and paths", async () => {
+    const node = `/api/v1/nodes/${(await lab.get('env')).spec?.nodeName}`;
+    expect(await api.must('GET', node)).toHaveProperty('status.daemonEndpoints.kubeletEndpoint.Port', 10_250);
+    expect(await api.must('GET', `${node}/proxy/configz`)).toHaveProperty('kubeletconfig.maxPods', 110);
+    expect(await cluster.kubectl('get', '--raw', `${node}/proxy/healthz/syncloop`)).toBe('ok');
+  });
+
+  it('says that a rejected pod has no log', async () => {
+    await expect(lab.output('rejected')).rejects.toThrow('container "main" in pod "rejected" is not available');
   });
 
   it('sets environment variables from all sources', async () => {

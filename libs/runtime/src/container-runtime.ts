@@ -291,6 +291,8 @@ export interface ContainerRuntime {
   info(): Promise<RuntimeInfo>;
   /** Absent if pods are simulated. */
   readonly podCgroups?: PodCgroups;
+  /** Whether pods without limits of their own get a cgroup, too. An engine may not see the cgroups of this process. */
+  readonly hasCgroupForEachPod?: boolean;
   /** Absent if pods are simulated. */
   readonly allocatableCgroup?: AllocatableCgroup;
 

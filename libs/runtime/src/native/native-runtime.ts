@@ -67,6 +67,7 @@ const versionMs = 60_000;
 export class NativeRuntime implements ContainerRuntime {
   readonly allocatableCgroup: HostAllocatableCgroup;
   readonly podCgroups: HostPodCgroups;
+  readonly hasCgroupForEachPod = true;
   private readonly ports: PodPorts;
   private readonly layout: Layout;
   private readonly hub: EventHub;

@@ -40,7 +40,9 @@ export class PodCleaner {
       worker.notifyFinished();
     }
     const { namespace = '', name = '', uid, deletionTimestamp } = worker.current.metadata ?? {};
-    if (deletionTimestamp === undefined || worker.lifecycle.object !== 'present') return;
+    // A finished pod may stay in the API for weeks.
+    if (deletionTimestamp === undefined) return this.runtime.podCgroups?.remove(worker.uid);
+    if (worker.lifecycle.object !== 'present') return;
     // Otherwise the next agent writes the status and deletes the pod.
     if (!(await this.statuses.flushed(worker.uid))) return;
     worker.dispatch({ type: 'deleteSent' });

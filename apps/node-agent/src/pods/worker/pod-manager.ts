@@ -187,6 +187,7 @@ export class PodManager implements OnApplicationBootstrap, OnModuleDestroy {
     for (const uid of (await this.volumes?.podsOnDisk()) ?? []) {
       if (this.workers.has(uid) || this.isStopped) continue;
       try {
+        await this.runtime.podCgroups?.remove(uid);
         await this.volumes?.tearDown(uid);
       } catch (error) {
         // Retried at the next relist. A missing CSI driver must not keep the files of other pods.

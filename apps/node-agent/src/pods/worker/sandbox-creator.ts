@@ -7,7 +7,7 @@ import { hasPodLevelResources } from '#pods';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { sandboxConfigOf } from '../../containers/container-config';
-import { hostnameOf } from '../../containers/pod-files';
+import { checkHostnameLength, hostnameOf } from '../../containers/pod-files';
 import { PodFilesystem } from '../../containers/pod-filesystem';
 import { podCgroupResources } from '../../containers/resources';
 import { LocalNode } from '../../node/local-node';
@@ -54,6 +54,7 @@ export class SandboxCreator {
       recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
     const { hostname } = hostnameOf(pod, this.config.clusterDomain);
     try {
+      if (!isHostNetwork) checkHostnameLength(hostname);
       const runtimeHandler = await this.runtimeHandlerOf(pod);
       if (filesystem !== undefined) await this.checkSupport(pod);
       const ip = isHostNetwork ? undefined : addresses.allocate(worker.uid, addressKeyOf(pod));
@@ -64,7 +65,11 @@ export class SandboxCreator {
       const ipv6 = ip === undefined ? undefined : addresses.ipv6Of(ip);
       const { allocated } = worker;
       const { podPidsLimit: pidsLimit } = this.config;
-      if (pidsLimit !== undefined || hasPodLevelResources(allocated.spec?.resources)) {
+      if (
+        runtime.hasCgroupForEachPod === true ||
+        pidsLimit !== undefined ||
+        hasPodLevelResources(allocated.spec?.resources)
+      ) {
         await runtime.podCgroups?.create(worker.uid, { ...podCgroupResources(allocated), pidsLimit });
         await warnIfLimitsAreNotShared(runtime, recorder, allocated);
       }

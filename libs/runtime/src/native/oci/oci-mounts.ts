@@ -13,14 +13,17 @@ const mount = (destination: string, type: string, source: string, options: strin
  * The default mounts of a container, which are the mounts of Docker, in the order of mounting. @param shm the pod's /dev/shm on the
  * host
  */
-export function systemMounts(isPrivileged: boolean, shm: string): OciMount[] {
+export function systemMounts(isPrivileged: boolean, shm: string, seesHostCgroups: boolean): OciMount[] {
   const access = isPrivileged ? 'rw' : 'ro';
   return [
     mount('/proc', 'proc', 'proc', 'nosuid noexec nodev'),
     mount('/dev', 'tmpfs', 'tmpfs', 'nosuid strictatime mode=755 size=65536k'),
     mount('/dev/pts', 'devpts', 'devpts', 'nosuid noexec newinstance ptmxmode=0666 mode=0620 gid=5'),
     mount('/sys', 'sysfs', 'sysfs', `nosuid noexec nodev ${access}`),
-    mount('/sys/fs/cgroup', 'cgroup', 'cgroup', `${access} nosuid noexec nodev`),
+    // A new mount in the host's cgroup namespace would reset the host's options, such as nsdelegate.
+    seesHostCgroups
+      ? mount('/sys/fs/cgroup', 'bind', '/sys/fs/cgroup', 'rbind rprivate')
+      : mount('/sys/fs/cgroup', 'cgroup', 'cgroup', `${access} nosuid noexec nodev`),
     mount('/dev/mqueue', 'mqueue', 'mqueue', 'nosuid noexec nodev'),
     mount('/dev/shm', 'bind', shm, 'rbind rprivate'),
   ];

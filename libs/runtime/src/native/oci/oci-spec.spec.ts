@@ -202,6 +202,15 @@ test('with cgroup v2 a container that runs out of memory ends as a whole', () =>
   expect([unifiedOf(1), unifiedOf(2)]).toEqual([undefined, { 'memory.oom.group': '1' }]);
 });
 
+test.each([true, false])("with cgroup v2 a container sees the host's cgroups if privileged: %s", (privileged) => {
+  const { linux, mounts } = specOf(
+    { security: { ...config.security, privileged } },
+    { host: { ...facts.host, cgroupVersion: 2 } },
+  );
+  expect(linux.namespaces.some(({ type }) => type === 'cgroup')).toBe(!privileged);
+  expect(mounts.some(({ source }) => source === '/sys/fs/cgroup')).toBe(privileged);
+});
+
 test('a volume at /dev replaces the default mounts below it', () => {
   const { mounts } = specOf({
     mounts: [{ hostPath: '/dev', containerPath: '/dev/', readOnly: false, propagation: 'private' }],

@@ -141,7 +141,7 @@ export function containerSpec(facts: ContainerInput): OciSpec {
         : { apparmorProfile: security.appArmor.replace(/^localhost\//, '') }),
       ...(host.hasSelinux ? selinuxOf(security.selinux) : {}),
     },
-    mounts: withVolumes(systemMounts(security.privileged, facts.shm), config.mounts),
+    mounts: withVolumes(systemMounts(security.privileged, facts.shm, seesHostCgroups(facts)), config.mounts),
     linux: {
       namespaces: namespacesOf(facts),
       cgroupsPath,
@@ -186,7 +186,13 @@ function environmentOf({ config, image, sandbox }: ContainerInput, home: string)
   return [...values.values()].filter((entry) => entry.includes('='));
 }
 
-function namespacesOf({ sandbox, sandboxPid, targetPid, host }: ContainerInput): OciNamespace[] {
+/** As with containerd, a privileged container gets no cgroup namespace, so that agents can read the cgroups of all pods. */
+function seesHostCgroups({ config, host }: ContainerInput): boolean {
+  return host.cgroupVersion === 2 && config.security.privileged && host.userNamespace === undefined;
+}
+
+function namespacesOf(facts: ContainerInput): OciNamespace[] {
+  const { sandbox, sandboxPid, targetPid, host } = facts;
   const ofPod = (type: 'network' | 'ipc' | 'uts' | 'pid', file: string): OciNamespace => ({
     type,
     path: `/proc/${sandboxPid}/ns/${file}`,
@@ -199,7 +205,7 @@ function namespacesOf({ sandbox, sandboxPid, targetPid, host }: ContainerInput):
     ...(sandbox.hostNetwork ? [] : [ofPod('network', 'net'), ofPod('uts', 'uts')]),
     ...(sandbox.hostIpc ? [] : [ofPod('ipc', 'ipc')]),
     ...(sandbox.hostPid ? [] : pid),
-    ...(host.cgroupVersion === 2 ? [{ type: 'cgroup' } as const] : []),
+    ...(host.cgroupVersion === 2 && !seesHostCgroups(facts) ? [{ type: 'cgroup' } as const] : []),
   ];
 }
 
