@@ -13,6 +13,7 @@ import fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type Writable } from 'node:stream';
+import { readOptional } from '#process/host';
 import { type ContainerStatus, type LogOptions, type RuntimeEvent } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { FakeClock, settle } from '#testing';
@@ -53,9 +54,10 @@ describe('PodLogs', () => {
     );
   const contentIs = async (expected: string): Promise<void> => {
     const log = path.join(directory, file);
-    const read = (): string => (existsSync(log) ? readFileSync(log, 'utf8') : '');
+    // As with the kubelet, the file is absent for a moment during a rotation.
+    const read = async (): Promise<string> => (await readOptional(log)) ?? '';
     // The time limit of the test ends the loop.
-    while (read() !== expected) await settle();
+    while ((await read()) !== expected) await settle();
   };
 
   beforeEach(() => {

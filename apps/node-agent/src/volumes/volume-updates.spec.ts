@@ -17,7 +17,10 @@ test('volumes are updated while the volumes of another pod cannot be mounted', a
   };
   await harness.start({ dataDir, usesHostFilesystem: true }, { client: { ...cluster.client, get } });
   const using = (pod: string, name: string) =>
-    harness.pod(pod, ({ spec }) => (spec!.volumes = [{ name: 'v', configMap: { name } }]));
+    harness.pod(pod, ({ spec }) => {
+      spec!.volumes = [{ name: 'v', configMap: { name } }];
+      spec!.containers[0]!.volumeMounts = [{ name: 'v', mountPath: '/v' }];
+    });
   const read = (): Promise<string> =>
     fs.readFile(path.join(dataDir, 'nodes/n1/pods/uid-b/volumes/kubernetes.io~configmap/v/key'), 'utf8');
   cluster.add({

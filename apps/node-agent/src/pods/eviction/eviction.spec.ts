@@ -30,7 +30,12 @@ describe('an agent whose disk is below its threshold', () => {
   const hasNoContainers = async (): Promise<boolean> => (await harness.runtime.listSandboxes()).length === 0;
 
   it('evicts a pod, removes its containers and volumes, reports DiskPressure and rejects new pods', async () => {
-    harness.cluster.add(harness.pod('web', ({ spec }) => (spec!.volumes = [{ name: 'scratch', emptyDir: {} }])));
+    harness.cluster.add(
+      harness.pod('web', ({ spec }) => {
+        spec!.volumes = [{ name: 'scratch', emptyDir: {} }];
+        spec!.containers[0]!.volumeMounts = [{ name: 'scratch', mountPath: '/scratch' }];
+      }),
+    );
     await until(0, hasStarted);
     const volumes = path.join(dataDir, 'nodes/n1/pods/uid-web/volumes');
     expect(await exists(volumes)).toBe(true);
