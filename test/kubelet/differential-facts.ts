@@ -12,6 +12,7 @@ const VARIABLE_PARTS: readonly (readonly [RegExp, string])[] = [
   [/kube-api-access-\w+/g, 'kube-api-access'],
   [/:\/(kubelet-\w+\/kubepods|nestor-[\w-]+)/g, ':/PODS'],
   [/(containerd|native):\/\/ID/g, 'ID'],
+  [/used: \d+, capacity: \d+/g, 'used: N, capacity: N'],
   // These texts have changed since the version of the lab's kubelet.
   [/kube-probe\/[\d.]+/g, 'kube-probe'],
   [/Created container: \S+/g, 'Container created'],

@@ -183,7 +183,9 @@ export const cases: Readonly<Record<string, PodCase>> = {
   ),
 
   // Pods that must be refused.
-  'too-large': pod(ended, idle, {
+  'too-large': pod(ended, idle, { resources: { requests: { cpu: '1000' } } }),
+  // A kubelet ignores an extended resource that its node does not list.
+  'unknown-resource': pod(/^status.conditions.Ready.status True/, idle, {
     resources: { requests: { 'example.test/card': '1' }, limits: { 'example.test/card': '1' } },
   }),
   'other-node': pod(ended, idle, {}, { nodeSelector: { absent: 'label' } }),
