@@ -69,8 +69,11 @@ describeWith(['kubelet', 'cni', 'busybox', 'nats', 'root', 'nft', 'ip'], 'the sp
     const single = nodes.map((): number[] => []);
     for (let round = 0; round < SINGLE_PODS; round++)
       for (const [index, node] of nodes.entries()) single[index]!.push(await startPods(node, `single${round}`, 1));
-    const many: number[] = [];
-    for (const node of nodes) many.push(await startPods(node, 'many', ALL_PODS - SINGLE_PODS));
+    // These times have no target. Each is one sample, which other load on the machine can distort.
+    for (const [name, node] of Object.entries(NODES)) {
+      const ms = await startPods(node, 'many', ALL_PODS - SINGLE_PODS);
+      process.stdout.write(`ms until ${ALL_PODS - SINGLE_PODS} pods are ready: ${name} ${ms.toFixed(0)}\n`);
+    }
     // Both sides collect the garbage of the starts first.
     await wait(IDLE_MS / 2);
     const before = await Promise.all(nodes.map(usage));
@@ -78,7 +81,6 @@ describeWith(['kubelet', 'cni', 'busybox', 'nats', 'root', 'nft', 'ip'], 'the sp
     const after = await Promise.all(nodes.map(usage));
     const figures = Object.entries({
       'ms until one pod is ready (median)': single.map((times) => times.sort((a, b) => a - b)[SINGLE_PODS >> 1]!),
-      [`ms until ${ALL_PODS - SINGLE_PODS} pods are ready`]: many,
       'ms of CPU time in an idle minute': after.map(({ cpuMs }, index) => cpuMs - before[index]!.cpuMs),
       'MiB of memory': after.map(({ mebibytes }) => mebibytes),
     }).map(([name, [nestor = NaN, kubelet = NaN]]) => ({ name, nestor, kubelet }));
