@@ -22,6 +22,7 @@ import { describeCni } from './cni.contract';
 import { Collector, containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
 import { describeImageSettings } from './image-settings.contract';
 import { describePods, Pods, until } from './pods.contract';
+import { describeUserNamespaces } from './user-namespaces.contract';
 
 const second = 16 + 3 * (process.pid % 70);
 const image = 'nestor.local/node';
@@ -135,6 +136,7 @@ function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes
 
     describePods(() => pods);
     describeImageSettings(() => pods);
+    if (wanted.runtime !== 'launcher') describeUserNamespaces(() => pods, wanted.runtime);
 
     test('supports recursive read-only mounts', async () => {
       expect((await pods.runtime.info()).hasRecursiveReadOnlyMounts).toBe(true);

@@ -30,6 +30,8 @@ export interface SandboxConfig {
   readonly hostPid: boolean;
   readonly hostIpc: boolean;
   readonly shareProcessNamespace: boolean;
+  /** `hostUsers: false`. Requires `hasUserNamespaces` of the runtime. */
+  readonly hasUserNamespace?: boolean;
   readonly portMappings: readonly PortMapping[];
   readonly sysctls: Readonly<Record<string, string>>;
   /** The parent cgroup, in the notation of the cgroup driver. Absent: the runtime's default. */
@@ -222,6 +224,8 @@ export interface RuntimeInfo {
   readonly hasSupplementalGroupsPolicy?: boolean;
   /** Whether the default handler supports `Mount.isRecursivelyReadOnly` (KEP-3857). */
   readonly hasRecursiveReadOnlyMounts?: boolean;
+  /** Whether `SandboxConfig.hasUserNamespace` is supported (KEP-127). */
+  readonly hasUserNamespaces?: boolean;
   /** Whether SELinux labels of containers take effect. */
   readonly hasSelinux?: boolean;
   /** `default`: the runtime has a profile for `RuntimeDefault`. `named`: it only applies profiles of the host. Absent: AppArmor is off. */

@@ -19,7 +19,7 @@ export function engineSupportsRecursiveReadOnly(
 }
 
 /** Compares the major and minor numbers of versions such as `6.1.0-18-amd64`. */
-function isAtLeast(version: string, minimum: string): boolean {
+export function isAtLeast(version: string, minimum: string): boolean {
   const numbersOf = (text: string): number[] => text.split('.').map((part) => Number.parseInt(part, 10));
   const [major = 0, minor = 0] = numbersOf(version);
   const [minimumMajor = 0, minimumMinor = 0] = numbersOf(minimum);

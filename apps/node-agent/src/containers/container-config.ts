@@ -58,6 +58,7 @@ export function sandboxConfigOf(
     hostNetwork: isHostNetwork,
     hostPid: spec?.hostPID === true,
     hostIpc: spec?.hostIPC === true,
+    ...(pod.spec?.hostUsers === false ? { hasUserNamespace: true } : {}),
     shareProcessNamespace: spec?.shareProcessNamespace === true,
     portMappings: isHostNetwork ? [] : hostPortsOf(pod).map(portMapping),
     sysctls: Object.fromEntries((spec?.securityContext?.sysctls ?? []).map(({ name, value }) => [name, value])),

@@ -177,7 +177,7 @@ function runtimeFeatures(
     name,
     features: {
       recursiveReadOnlyMounts: name === '' && info.hasRecursiveReadOnlyMounts === true,
-      userNamespaces: false,
+      userNamespaces: info.hasUserNamespaces === true,
     },
   }));
   return { features: { supplementalGroupsPolicy: info.hasSupplementalGroupsPolicy === true }, runtimeHandlers };

@@ -1,4 +1,4 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { chown, mkdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type ImageStore, lowerFile } from '#images';
 import { delay } from '#machinery';
@@ -13,12 +13,14 @@ import { type Supervisor } from './oci-runtime/supervisor';
 import { capabilitiesOf } from './oci/capabilities';
 import { type ResolvedUser, resolveUser } from './oci/image-user';
 import { containerSpec } from './oci/oci-spec';
+import { withJoinedUserNamespace } from './oci/pod-user-namespace';
 import { type OciSpec } from './oci/spec-types';
 import { isAlive, processRef, type ProcessRef, signalProcess } from './processes';
 import { type ContainerRecord, newId } from './records';
 import { type SandboxDependencies } from './sandboxes';
 import { seccompProfile } from './seccomp/seccomp-profile';
 import { checkSharedMounts } from './shared-mounts';
+import { removeStagedMounts, StagedMounts } from './staged-mounts';
 import { signalNumber } from './stop-signal';
 
 const pollMs = 5;
@@ -95,6 +97,7 @@ export class Containers {
       const at = Math.ceil(clock.now());
       await records.putContainer({ ...record, failure: { exitCode: exitCodeOf(message), message, at } });
       if (await runtime.knows(record.id)) await runtime.delete(record.id);
+      await removeStagedMounts(syscalls, record.id);
       await unmount(syscalls, layout.rootfs(record.id));
       throw new RuntimeError('start-failed', message);
     }
@@ -122,6 +125,7 @@ export class Containers {
     }
     if (await runtime.knows(record.id)) await runtime.delete(record.id);
     await removeCgroup(path.join(record.sandbox.cgroupParent ?? cgroupParent, record.id));
+    await removeStagedMounts(syscalls, record.id);
     await unmount(syscalls, layout.rootfs(record.id));
     // First what the container has written: on a full disk there is no room for the changed list of images.
     await Promise.all([layout.writable(record.id), layout.anonymousVolumes(record.id)].map(removeDirectory));
@@ -140,15 +144,13 @@ export class Containers {
   }
 
   private async launch(record: ContainerRecord, attach?: () => Promise<void>): Promise<void> {
-    const { layout, runtime, syscalls, supervisor, records, clock, host } = this.dependencies;
-    const { id, config } = record;
+    const { layout, runtime, syscalls, records, clock } = this.dependencies;
+    const { id, sandboxId } = record;
     // Undo an interrupted start.
     if (await runtime.knows(id)) await runtime.delete(id);
     await unmount(syscalls, layout.rootfs(id));
-    await mountRoot(syscalls, layout.container(id), record.layers, host.userNamespace !== undefined);
-    await fillAnonymousVolumes(layout, record);
-    const { name, tty, stdin, stdinOnce } = config;
-    const created = await supervisor.create(id, { name, tty, stdin, stdinOnce });
+    const hasUserNamespace = records.sandboxes.get(sandboxId)?.firstHostId !== undefined;
+    const created = await (hasUserNamespace ? this.createInUserNamespace(record) : this.createProcess(record));
     const refs = await Promise.all([processRef(created.pid), processRef(created.supervisor)]);
     // Recorded before the start, so that the start time of a short-lived container is not after its end.
     await records.putContainer({ ...record, startedAt: Math.floor(clock.now()), ...named(...refs) });
@@ -158,6 +160,43 @@ export class Containers {
     } catch (error) {
       // `start` may fail because the container has already ended, and its supervisor has removed it.
       if (!(await exists(layout.exit(id)))) throw error;
+    }
+  }
+
+  private async createProcess(record: ContainerRecord): ReturnType<Supervisor['create']> {
+    const { layout, syscalls, supervisor, host } = this.dependencies;
+    await mountRoot(syscalls, layout.container(record.id), record.layers, host.userNamespace !== undefined);
+    await fillAnonymousVolumes(layout, record);
+    return supervisor.create(record.id, record.config);
+  }
+
+  /** Like `createProcess`, with idmapped mounts of the image's layers and of the volumes, so that no file changes its owner on disk. */
+  private async createInUserNamespace(record: ContainerRecord): ReturnType<Supervisor['create']> {
+    const { layout, runtime, syscalls, supervisor, records } = this.dependencies;
+    const { id, sandboxId } = record;
+    const { pause, firstHostId } = records.sandboxes.get(sandboxId) ?? {};
+    if (pause === undefined || firstHostId === undefined || !(await isAlive(pause)))
+      throw new RuntimeError('start-failed', `sandbox ${sandboxId} does not run`);
+    const namespace = `/proc/${pause.pid}/ns/user`;
+    const spec = withJoinedUserNamespace(await this.specOf(record), firstHostId, namespace);
+    const staged = new StagedMounts(syscalls, id, firstHostId);
+    await staged.open();
+    try {
+      const layers = [];
+      for (const layer of record.layers) layers.push(await staged.add(layer, namespace));
+      await mountRoot(syscalls, layout.container(id), layers, false);
+      await chown(layout.rootfs(id), firstHostId, firstHostId);
+      await fillAnonymousVolumes(layout, record);
+      const copies = anonymousVolumes(layout, record).map(({ hostPath }) => hostPath);
+      const stagedSpec = await staged.addVolumes(await staged.addRoot(spec), namespace, copies);
+      await runtime.writeBundle(layout.container(id), stagedSpec);
+      const created = await supervisor.create(id, record.config);
+      // Only the owner of the supervisor's pipes can open /dev/stdout, and runc cannot change the owner from inside the namespace.
+      for (const stream of [0, 1, 2].map((descriptor) => `/proc/${created.pid}/fd/${descriptor}`))
+        if ((await stat(stream)).isFIFO()) await chown(stream, firstHostId + spec.process.user.uid, firstHostId);
+      return created;
+    } finally {
+      await staged.release();
     }
   }
 

@@ -18,6 +18,7 @@ import { findPrograms, type WantedPrograms } from './oci-runtime/find-programs';
 import { type Supervisor } from './oci-runtime/supervisor';
 import { Records } from './records';
 import { type SandboxDependencies, preparePause, Sandboxes } from './sandboxes';
+import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
 import { settleUnfinished } from './unfinished';
 import { userNamespaceObstacles } from './user-namespace';
@@ -123,6 +124,7 @@ async function removeLeftovers(
     for (const id of await readdir(parent)) {
       if (known.has(id)) continue;
       if (await runtime.knows(id)) await runtime.delete(id);
+      await removeStagedMounts(syscalls, id);
       for (const mount of [layout.rootfs(id), layout.shm(id)]) await unmount(syscalls, mount);
       await removeDirectory(path.join(parent, id));
     }

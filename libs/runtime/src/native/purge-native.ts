@@ -13,6 +13,7 @@ import { findPrograms } from './oci-runtime/find-programs';
 import { isAlive, signalProcess } from './processes';
 import { Records } from './records';
 import { networkNamespace } from './sandboxes';
+import { removeStagedMounts } from './staged-mounts';
 import { SyscallHelper } from './syscall-helper';
 
 const pollMs = 10;
@@ -80,6 +81,7 @@ async function purgeRuntime(layout: Layout, records: Records, syscalls: SyscallH
     await signalProcess(one, 'SIGKILL');
     while (await isAlive(one)) await delay(clock, pollMs);
   }
+  for (const id of [...records.containers.keys(), ...records.sandboxes.keys()]) await removeStagedMounts(syscalls, id);
   for (const id of await readdir(layout.containers)) await unmount(syscalls, layout.rootfs(id));
   for (const id of await readdir(layout.sandboxes)) await unmount(syscalls, layout.shm(id));
 }

@@ -15,6 +15,8 @@ export interface SandboxRecord {
   readonly createdAt: number;
   /** The pause process; absent if it was never started. */
   readonly pause?: ProcessRef;
+  /** The host's user and group ID of the pod's root. Present if the pod has a user namespace. */
+  readonly firstHostId?: number;
   /** Its network is not connected yet. */
   readonly isUnfinished?: true;
   /** Present if CNI plugins connect the pod, instead of the built-in network. */

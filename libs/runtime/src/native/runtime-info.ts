@@ -2,7 +2,7 @@ import { release } from 'node:os';
 import { readOptional } from '#process/host';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
-import { supportsRecursiveReadOnly } from '../recursive-read-only';
+import { isAtLeast, supportsRecursiveReadOnly } from '../recursive-read-only';
 import { type HostPrivileges } from './oci/oci-spec';
 import { limitsOf } from './rootless/limits';
 
@@ -25,6 +25,8 @@ export async function runtimeInfo(
     hasSelinux,
     ...(hasAppArmor === true ? { appArmor: 'named' } : {}),
     hasRecursiveReadOnlyMounts: supportsRecursiveReadOnly(name, version, release()),
+    // Linux 6.3 is the first with idmapped mounts of tmpfs, which Secrets need.
+    hasUserNamespaces: name !== 'launcher' && isAtLeast(release(), '6.3'),
     limits: userNamespace === undefined ? [controllersLimit(controllers)] : limitsOf(userNamespace, problem),
   };
 }

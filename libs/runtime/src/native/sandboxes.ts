@@ -5,6 +5,7 @@ import { type Clock, delay, errorMessage } from '#machinery';
 import { exists } from '#process/host';
 import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
+import { HostIdRanges } from './host-id-ranges';
 import { type Layout } from './layout';
 import { mountShm, unmount } from './mounts';
 import { addressesOf, type CniNetwork, mapsPorts } from './network/cni/cni-network';
@@ -12,8 +13,10 @@ import { type NetworkList } from './network/cni/network-list';
 import { type NativeNetwork } from './network/native-network';
 import { type OciRuntime } from './oci-runtime/oci-runtime';
 import { type HostPrivileges, sandboxSpec } from './oci/oci-spec';
+import { withNewUserNamespace } from './oci/pod-user-namespace';
 import { holdsNamespaces, isAlive, processRef, type ProcessRef, signalProcess } from './processes';
 import { newId, type Records, type SandboxRecord } from './records';
+import { removeStagedMounts, StagedMounts } from './staged-mounts';
 import { type SyscallHelper } from './syscall-helper';
 
 const pollMs = 5;
@@ -44,11 +47,14 @@ export async function preparePause({ pause }: Layout): Promise<void> {
 
 /** Pod sandboxes. Each is a pause process that holds the pod's namespaces, a network interface, and a tmpfs for /dev/shm. */
 export class Sandboxes {
+  private readonly hostIds = new HostIdRanges();
+
   constructor(private readonly dependencies: SandboxDependencies) {}
 
   async run(config: SandboxConfig): Promise<SandboxRecord> {
     const { records, network, clock } = this.dependencies;
-    const record: SandboxRecord = { id: newId(), config, createdAt: Math.floor(clock.now()) };
+    const firstHostId = config.hasUserNamespace === true ? this.hostIds.allocate(records) : undefined;
+    const record: SandboxRecord = { id: newId(), config, firstHostId, createdAt: Math.floor(clock.now()) };
     await records.putSandbox(record);
     try {
       if (!config.hostNetwork) await network.ensure();
@@ -94,6 +100,7 @@ export class Sandboxes {
     await this.stop(record);
     await removeCgroup(path.join(record.config.cgroupParent ?? cgroupParent, record.id));
     await unmount(syscalls, layout.shm(record.id));
+    await removeStagedMounts(syscalls, record.id);
     await records.dropSandbox(record.id);
   }
 
@@ -126,11 +133,16 @@ export class Sandboxes {
     );
   }
 
-  private async start({ id, config }: SandboxRecord): Promise<number> {
+  private async start({ id, config, firstHostId }: SandboxRecord): Promise<number> {
     const { layout, runtime, syscalls, host, cgroupParent } = this.dependencies;
     const bundle = layout.sandbox(id);
     const cgroupsPath = path.join(config.cgroupParent ?? cgroupParent, id);
-    const spec = sandboxSpec(config, { rootfs: layout.pause, cgroupsPath, host });
+    let spec = sandboxSpec(config, { rootfs: layout.pause, cgroupsPath, host });
+    if (firstHostId !== undefined) {
+      const staged = new StagedMounts(syscalls, id, firstHostId);
+      await staged.open();
+      spec = await staged.addRoot(withNewUserNamespace(spec, firstHostId));
+    }
     await runtime.writeBundle(bundle, spec);
     const [pid] = await Promise.all([runtime.runDetached(id, bundle), mountShm(syscalls, layout.shm(id))]);
     return pid;

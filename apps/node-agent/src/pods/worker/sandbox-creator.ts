@@ -108,12 +108,12 @@ export class SandboxCreator {
     if (name === '' && !needsUserNamespace) return undefined;
     const handler =
       name === '' ? undefined : (await client.get(resources.runtimeClasses, { namespace: '', name })).handler;
-    const { handlers } = await runtime.info();
+    const { handlers, hasUserNamespaces = false } = await runtime.info();
     if (handlers === undefined) return handler;
     if (handler !== undefined && !handlers.includes(handler)) {
       throw new Error(`no runtime for ${goQuote(handler)} is configured; this node has ${handlers.join(', ')}`);
     }
-    if (needsUserNamespace)
+    if (needsUserNamespace && !hasUserNamespaces)
       throw new Error("can't set `spec.hostUsers: false`, runtime does not support user namespaces");
     return handler;
   }

@@ -10,6 +10,8 @@ export interface OciSpec {
   readonly mounts: readonly OciMount[];
   readonly linux: {
     readonly namespaces: readonly OciNamespace[];
+    readonly uidMappings?: readonly OciIdMapping[];
+    readonly gidMappings?: readonly OciIdMapping[];
     readonly cgroupsPath: string;
     readonly resources: OciResources;
     readonly devices?: readonly OciDevice[];
@@ -43,8 +45,14 @@ export interface OciMount {
 }
 
 export interface OciNamespace {
-  readonly type: 'mount' | 'network' | 'ipc' | 'uts' | 'pid' | 'cgroup';
+  readonly type: 'mount' | 'network' | 'ipc' | 'uts' | 'pid' | 'cgroup' | 'user';
   readonly path?: string;
+}
+
+interface OciIdMapping {
+  readonly containerID: number;
+  readonly hostID: number;
+  readonly size: number;
 }
 
 export interface OciDevice {

@@ -10,6 +10,7 @@
 #
 #   in DIRECTORY                         changes the working directory until the end of the request
 #   mount SOURCE PATH TYPE FLAGS DATA    mount(2)
+#   bind SOURCE PATH USERNS              a recursive slave bind mount, idmapped to the user namespace at USERNS unless that is empty
 #   unmount PATH                         umount2(2) with MNT_DETACH, which succeeds although the mount is in use
 #   enter PID                            applies the following `send` and `filter` steps to the network namespace of a process
 #   send MESSAGE                         sends a message of rtnetlink.ts, and waits for the acknowledgement
@@ -38,10 +39,16 @@ sub NLMSG_ERROR  () { 2 }
 sub ENODEV       () { 19 }
 sub MNT_DETACH   () { 2 }
 sub NOFOLLOW     () { 8 }
+sub OPEN_TREE_CLONE () { 1 }
+sub AT_EMPTY_PATH () { 0x1000 }
+sub AT_RECURSIVE () { 0x8000 }
+sub MS_SLAVE     () { 0x80000 }
+sub MOUNT_ATTR_IDMAP () { 0x100000 }
+sub MOVE_MOUNT_F_EMPTY_PATH () { 4 }
 # The same number as in syscall-helper.ts.
 sub SEALED       () { 100 }
 
-my %verbs = (in => \&go, mount => \&mount, unmount => \&unmount, enter => \&enter, send => \&deliver, filter => \&filter);
+my %verbs = (in => \&go, mount => \&mount, bind => \&bind_tree, unmount => \&unmount, enter => \&enter, send => \&deliver, filter => \&filter);
 
 open my $own, '<', '/proc/self/ns/net' or die "/proc/self/ns/net: $!\n";
 my $copy = Sealed::copy();
@@ -89,6 +96,20 @@ sub go { chdir $_[0] or fail($!) }
 sub mount {
   my ($source, $path, $type, $flags, $data) = @_;
   Kernel::try('mount', $source, $path, $type, 0 + $flags, $data) // fail($!);
+}
+
+sub bind_tree {
+  my ($source, $path, $userNamespace) = @_;
+  my $tree = Kernel::try('open_tree', Kernel::AT_FDCWD, $source, OPEN_TREE_CLONE | AT_RECURSIVE) // fail($!);
+  # The handle closes the descriptor when this function ends.
+  open my $handle, '<&=', $tree or fail($!);
+  # As a slave, the copy can be unmounted without unmounting anything below the source.
+  Kernel::try('mount_setattr', $tree, '', AT_EMPTY_PATH | AT_RECURSIVE, pack('Q4', 0, 0, MS_SLAVE, 0), 32) // fail($!);
+  if ($userNamespace ne '') {
+    open my $users, '<', $userNamespace or fail($!);
+    Kernel::try('mount_setattr', $tree, '', AT_EMPTY_PATH, pack('Q4', MOUNT_ATTR_IDMAP, 0, 0, fileno $users), 32) // fail($!);
+  }
+  Kernel::try('move_mount', $tree, '', Kernel::AT_FDCWD, $path, MOVE_MOUNT_F_EMPTY_PATH) // fail($!);
 }
 
 sub unmount { Kernel::try('umount2', $_[0], MNT_DETACH | NOFOLLOW) // fail($!) }
