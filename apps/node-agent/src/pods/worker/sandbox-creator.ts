@@ -19,7 +19,7 @@ import { type PodObject } from '../../pod-model/pod-containers';
 import { addressesOf } from '../../pod-model/pod-status';
 import { CLIENT, CONFIG, RECORDER, RUNTIME } from '../../tokens';
 import { type PodWorker } from './pod-worker';
-import { checkAppArmor, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
+import { checkAppArmor, checkResourceClaims, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
 
 /** Gives a pod its address, files, cgroup and sandbox. */
 @Injectable()
@@ -94,6 +94,7 @@ export class SandboxCreator {
   private async checkSupport(pod: PodObject): Promise<void> {
     const info = this.node.runtimeInfo ?? (await this.runtime.info());
     checkAppArmor(pod, info);
+    checkResourceClaims(pod);
     for (const warning of ignoredFields(pod, info)) this.recorder.event(pod, 'Warning', 'UnsupportedField', warning);
   }
 

@@ -11,6 +11,16 @@ export function checkAppArmor(pod: PodObject, { appArmor }: Support): void {
   }
 }
 
+/** Throws if a pod claims a device, so that it waits instead of running without the device. */
+export function checkResourceClaims({ spec }: PodObject): void {
+  const [claim] = spec?.resourceClaims ?? [];
+  if (claim === undefined) return;
+  throw new Error(
+    `cannot prepare the resource claim "${claim.name}": this node does not support dynamic resource allocation. ` +
+      'Request the device from a device plugin, on a worker with a kubelet',
+  );
+}
+
 /** A warning for each field of a pod that has no effect on this node, although the pod runs. */
 export function ignoredFields(pod: PodObject, { appArmor, hasSelinux }: Support): string[] {
   const { spec } = pod;
@@ -23,10 +33,6 @@ export function ignoredFields(pod: PodObject, { appArmor, hasSelinux }: Support)
     [
       hasSelinux !== true && contexts.some((context) => Object.keys(context?.seLinuxOptions ?? {}).length > 0),
       'seLinuxOptions has no effect: SELinux is not enabled on this node',
-    ],
-    [
-      (spec?.resourceClaims ?? []).length > 0,
-      'resourceClaims has no effect: this node does not support dynamic resource allocation',
     ],
   ];
   return checks.filter(([isIgnored]) => isIgnored).map(([, warning]) => warning);
