@@ -69,6 +69,12 @@ items:
     kind: PersistentVolumeClaim
     metadata: { name: data }
     spec: { storageClassName: gp3, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+  - apiVersion: v1
+    kind: Pod
+    metadata: { name: agent }
+    spec:
+      containers: [{ name: main, image: agent:1, volumeMounts: [{ name: cri, mountPath: /cri }] }]
+      volumes: [{ name: cri, hostPath: { path: /run/containerd/containerd.sock, type: Socket } }]
 `;
     const { code, stdout } = await nestor('check -f - -o json', manifests);
     expect(code).toBe(1);
@@ -78,7 +84,10 @@ items:
         { id: 'manifest-rejected', line: 8 },
         { id: 'secret-missing', line: 10 },
       ],
-      assumptions: [{ id: 'storage-class-missing', line: 21 }],
+      assumptions: [
+        { id: 'storage-class-missing', line: 21 },
+        { id: 'needs-kubelet', line: 27 },
+      ],
     });
   }, 60_000);
 

@@ -431,3 +431,48 @@ it.each([
   };
   expect(idsIn([volume, claim])).toEqual(expected);
 });
+
+describe('what a node lacks', () => {
+  const nodeWith = (runtime: string) => ({
+    ...node('True'),
+    status: {
+      conditions: [{ type: 'Ready', status: 'True' }],
+      nodeInfo: { containerRuntimeVersion: `${runtime}://1` },
+    },
+  });
+  const ready = { ...runningFor(90), ready: true };
+
+  it.each([
+    ['/run/containerd/containerd.sock', 'native', ['critical needs-kubelet', 'critical container-crashes'], crashing],
+    ['/var/lib/kubelet/device-plugins', 'docker', ['warning needs-kubelet'], ready],
+    ['/run/containerd/containerd.sock', 'containerd', ['critical container-crashes'], crashing],
+    ['/var/lib/kubelet/plugins_registry', 'native', [], ready],
+    ['/var/run/docker.sock', 'native', ['critical needs-docker', 'critical container-crashes'], crashing],
+    ['/var/run/docker.sock', 'native', [], ready],
+  ])('judges a mount of %s on the runtime %s as %j', (path, runtime, expected, status) => {
+    const mounting = pod(status, { volumeMounts: [{ name: 'host', mountPath: '/host' }] });
+    mounting.spec!.volumes = [{ name: 'host', hostPath: { path } }];
+    expect(causesIn([mounting, nodeWith(runtime)]).map(({ severity, id }) => `${severity} ${id}`)).toEqual(expected);
+  });
+
+  it('replaces a failure that names the socket', () => {
+    const path = '/run/containerd/containerd.sock';
+    const pending: Pod = {
+      ...pod({}, { volumeMounts: [{ name: 'host', mountPath: '/host' }] }),
+      status: { phase: 'Pending' },
+    };
+    pending.spec!.volumes = [{ name: 'host', hostPath: { path } }];
+    const failure = event('FailedMount', `hostPath type check failed: ${path} is not a socket file`);
+    expect(causesIn([pending, failure, nodeWith('native')])).toMatchObject([
+      { id: 'needs-kubelet', severity: 'critical' },
+    ]);
+  });
+
+  it.each([
+    ['FailedMount', 'driver name nfs.csi.k8s.io not found in the list of registered CSI drivers', 'csi-plugin-missing'],
+    ['FailedCreatePodSandBox', 'runtime does not support user namespaces', 'user-namespaces-unsupported'],
+  ])('explains the event %s: %s', (reason, message, id) => {
+    const pending: Pod = { ...pod({}), status: { phase: 'Pending' } };
+    expect(idsIn([pending, event(reason, message)])).toEqual([id]);
+  });
+});

@@ -133,6 +133,26 @@ export const chinese: Catalogue = {
       summary: '另一个 Pod 正在使用该卷，而其访问模式不允许共享。',
       nextStep: '请使用单副本加 Recreate 策略、每个 Pod 各有申领的 StatefulSet，或 ReadWriteMany。',
     },
+    'needs-kubelet': {
+      summary: 'Pod 需要 {path}，只有运行 kubelet 和 CRI 运行时的节点才提供它。',
+      nextStep: '请在通过 nestor node join --kubelet 加入的工作节点上运行它，或关闭使用该路径的功能。',
+    },
+    'needs-docker': {
+      summary: 'Pod 需要 {path}，但其节点不使用 Docker 运行 Pod。',
+      nextStep: '请检查节点上是否运行着 Docker，或关闭使用该套接字的功能。',
+    },
+    'device-claim-unsupported': {
+      summary: '资源申领“{name}”需要动态资源分配，而 Nestor 不支持它。',
+      nextStep: '请在 resources.limits 中请求该设备，并在运行 kubelet 的工作节点上运行其设备插件。',
+    },
+    'user-namespaces-unsupported': {
+      summary: 'Pod 设置了 hostUsers: false，但节点 {node} 不支持用户命名空间。',
+      nextStep: '请使用 Linux 6.3 及以上、以 root 运行 native 运行时（crun 或 runc）的节点，或删除 hostUsers。',
+    },
+    'csi-plugin-missing': {
+      summary: 'CSI 驱动 {driver} 未在节点 {node} 上注册。',
+      nextStep: '请安装该驱动，并检查其 DaemonSet 在该节点上是否有就绪的 Pod。',
+    },
     'host-path-invalid': {
       summary: 'hostPath 卷在节点上不存在，或类型不符。',
       nextStep: '请更正路径、在节点上创建它，或使用 DirectoryOrCreate 类型。',

@@ -70,7 +70,11 @@ function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Pr
   if (reference !== undefined) return reference === 'resolved' ? undefined : reference;
   const details = { evidence: quote('event', message), since: timeOfEvent(event), field: ['volumes'] };
   if (message.includes('hostPath type check failed')) return problem('host-path-invalid', {}, details);
+  if (message.includes('does not support user namespaces'))
+    return problem('user-namespaces-unsupported', { node }, { ...details, field: ['hostUsers'] });
   if (!view.isOlderThan(scheduledAt, retrySeconds)) return undefined;
+  const [, driver] = /driver name (\S+) not found in the list of registered CSI drivers/.exec(message) ?? [];
+  if (driver !== undefined) return problem('csi-plugin-missing', { driver, node }, details);
   if (reason === 'FailedCreatePodSandBox') return problem('sandbox-fails', { node }, { ...details, field: [] });
   return message.includes('Multi-Attach')
     ? problem('volume-in-use', {}, details)

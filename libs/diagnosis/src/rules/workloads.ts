@@ -11,6 +11,7 @@ import { admissionFinding } from './admission';
 import { configuredDependencyProblems } from './dependencies';
 import { batchFilter, batchFindings, jobFinding } from './jobs';
 import { misspelledSubPaths } from './mounts';
+import { unmetNodeNeed } from './node-needs';
 import { podProblems } from './pods';
 import { probeMistakes } from './probes';
 import { missingReferences } from './references';
@@ -32,7 +33,7 @@ export function* workloadFindings(context: Context): Iterable<Finding> {
     yield* mistakes;
     // A container that cannot start or be probed has no further cause worth a row.
     const isExplained = mistakes.some(({ id }) => id === 'memory-unit-wrong' || id === 'probe-port-name-unknown');
-    if (!isExplained) yield* podFindings(context, workload);
+    if (!isExplained) yield* withNodeNeed(view, workload, podFindings(context, workload));
     for (const found of controllerProblems(view, workload)) yield { ...found, object };
     const rejection = workload.wantsPods || object.kind === 'DaemonSet' ? admissionFinding(view, workload) : undefined;
     if (rejection !== undefined) yield rejection;
@@ -50,6 +51,25 @@ function inWorkload(
   const affected = [...(found.affected ?? []), ref, ...pods];
   if (found.object !== undefined) return { ...found, object: found.object, affected };
   return { ...found, object: ref, affected, field: found.field && [...specField, ...found.field] };
+}
+
+/** Adds what the workload's node lacks. It replaces only the failures that name it, because a pod may fail for another reason. */
+function withNodeNeed(view: ClusterView, workload: Workload, findings: Finding[]): Finding[] {
+  const failures = findings.filter(({ id }) =>
+    ['host-path-invalid', 'sandbox-fails', 'container-crashes'].includes(id),
+  );
+  const isFailing = failures.length > 0;
+  const need = workload.wantsPods || isFailing ? unmetNodeNeed(view, workload, isFailing) : undefined;
+  if (need === undefined) return findings;
+  const subject = String(need.params['path'] ?? `"${need.params['name']}"`);
+  const symptoms = failures.filter(({ evidence }) => evidence?.some(({ text }) => text.includes(subject)));
+  const evidence = symptoms.flatMap((symptom) => symptom.evidence ?? []);
+  const pods = failures.flatMap(({ affected = [] }) => affected);
+  const severity = symptoms.length > 0 ? 'critical' : 'warning';
+  return [
+    inWorkload(workload, { ...need, severity, evidence }, pods),
+    ...findings.filter((one) => !symptoms.includes(one)),
+  ];
 }
 
 function templateFindings(context: Context, workload: Workload): Finding[] {

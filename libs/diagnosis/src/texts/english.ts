@@ -152,6 +152,27 @@ export const englishCauses = {
     summary: 'Another pod uses the volume, and its access mode forbids sharing it.',
     nextStep: 'Use one replica with the strategy Recreate, a StatefulSet with a claim per pod, or ReadWriteMany.',
   },
+  'needs-kubelet': {
+    summary: 'The pod needs {path}, which only a node with a kubelet and a CRI runtime serves.',
+    nextStep:
+      'Run it on a worker that has joined with nestor node join --kubelet, or turn off the feature that uses the path.',
+  },
+  'needs-docker': {
+    summary: 'The pod needs {path}, but its node does not run pods with Docker.',
+    nextStep: 'Check that Docker runs on the node, or turn off the feature that uses the socket.',
+  },
+  'device-claim-unsupported': {
+    summary: 'The resource claim "{name}" needs dynamic resource allocation, which Nestor lacks.',
+    nextStep: 'Request the device in resources.limits, and run its device plugin on a worker with a kubelet.',
+  },
+  'user-namespaces-unsupported': {
+    summary: 'The pod sets hostUsers: false, but node {node} does not support user namespaces.',
+    nextStep: 'Use a node with Linux 6.3 and the native runtime as root with crun or runc, or remove hostUsers.',
+  },
+  'csi-plugin-missing': {
+    summary: 'The CSI driver {driver} is not registered on node {node}.',
+    nextStep: 'Install the driver, and check that its DaemonSet has a ready pod on that node.',
+  },
   'host-path-invalid': {
     summary: 'A hostPath volume does not exist on the node, or has another type.',
     nextStep: 'Correct the path, create it on the node, or use the type DirectoryOrCreate.',
