@@ -10,6 +10,7 @@ export {
   staysExited,
 } from './src/lifecycle-annotations';
 export { type NodeMatcher, nodeSelectorTermMatcher, requiredNodeAffinity } from './src/node-affinity';
+export { runsKubelet } from './src/node-kind';
 export { podAddresses, podAddressOf } from './src/pod-addresses';
 export { podFromTemplate } from './src/pod-from-template';
 export {

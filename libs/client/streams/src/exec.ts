@@ -35,7 +35,9 @@ export async function execInPod(
   for (const word of command ?? []) url.searchParams.append('command', word);
   const options = { ...(await streamOptionsOf(access)), signal };
   const readError = async (response: Readable): Promise<Error> => new Error(messageOfResponse(await text(response)));
-  const socket = await openWebSocket(url, 'v5.channel.k8s.io', options, readError);
+  // The runtime of a kubelet may have only v4, which cannot tell a command that its input has ended.
+  const protocols = ['v5.channel.k8s.io', ...(stdin === undefined || onTerminal ? ['v4.channel.k8s.io'] : [])];
+  const socket = await openWebSocket(url, protocols, options, readError);
   const send = (number: number, data: Buffer, done?: () => void): void =>
     socket.send(Buffer.concat([Buffer.of(number), data]), done);
   let status = '';

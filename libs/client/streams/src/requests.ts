@@ -13,7 +13,7 @@ export interface NamedPod {
  */
 export function openWebSocket(
   url: string | URL,
-  protocol: string,
+  protocol: string | string[],
   options: ClientOptions | RequestOptions,
   readError: (response: IncomingMessage) => Promise<Error>,
 ): Promise<WebSocket> {

@@ -1,4 +1,3 @@
-import { type Duplex } from 'node:stream';
 import { Inject, Injectable } from '@nestjs/common';
 import ipaddr from 'ipaddr.js';
 import { type EndpointSlice, type Node, type Pod, type Service, resources } from '#api';
@@ -134,12 +133,13 @@ export class Backends {
 
   /**
    * Connects through the agent of the pod's node, since the gateway may have no route to pod addresses. Pods in the
-   * host's network namespace are addressed like their node.
+   * host's network namespace are addressed like their node, and the pods of a kubelet directly.
    */
   private toPod(pod: DeepReadonly<Pod>, ip: string, scheme: Backend['scheme'], port: number): Backend {
     if (pod.spec?.hostNetwork === true) return plainBackend(ip, port, scheme);
-    const open = async (): Promise<Duplex> => {
+    const open: Backend['connect'] = async (signal) => {
       const agent = this.nodes.agentOf(pod);
+      if (agent.isKubelet) return dial(ip, port, signal);
       try {
         return await this.nodes.tunnel(agent, pod, port);
       } catch (error) {

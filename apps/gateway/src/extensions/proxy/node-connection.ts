@@ -8,6 +8,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import WebSocket from 'ws';
 import { type Node, type Pod, resources } from '#api';
 import { ApiError, type DeepReadonly, badRequest, goQuote, internalError, notFound } from '#machinery';
+import { runsKubelet } from '#pods';
 import { type GatewayConfig } from '../../config';
 import { ResourceTable } from '../../core/resources/resource-table';
 import { CONFIG } from '../../core/tokens';
@@ -19,6 +20,8 @@ const connectMs = 10_000;
 export interface AgentAddress {
   readonly host: string;
   readonly port: number;
+  /** Whether it is upstream's kubelet, which has no tunnel to pods, and leaves streams to its container runtime. */
+  readonly isKubelet?: boolean;
 }
 
 /** Connects to node agents over mutual TLS. */
@@ -47,7 +50,7 @@ export class NodeConnection {
       .map((type) => addresses.find((address) => address.type === type)?.address)
       .find((address) => address !== undefined);
     if (host === undefined) throw internalError(`no preferred addresses found; known addresses: []`);
-    return { host, port: daemonEndpoints?.kubeletEndpoint?.Port ?? 10250 };
+    return { host, port: daemonEndpoints?.kubeletEndpoint?.Port ?? 10250, isKubelet: runsKubelet(node) };
   }
 
   /** Sends a GET request. Resolves when the headers of the response arrive. The caller must read or destroy the body. */

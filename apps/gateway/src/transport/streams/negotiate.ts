@@ -68,6 +68,17 @@ export function offeredProtocols({ headers }: IncomingMessage): readonly string[
   return listed(headers['sec-websocket-protocol'] ?? '');
 }
 
+/** The headers that negotiate a stream with a kubelet. It must not get credentials, such as a browser's token among the subprotocols. */
+export function handshakeHeaders(message: IncomingMessage): Record<string, string> {
+  const negotiates = /^(upgrade|x-stream-protocol-version|sec-websocket-(key|accept|version))$/;
+  const names = Object.keys(message.headers).filter((name) => negotiates.test(name));
+  const protocols = offeredProtocols(message).filter((name) => name.endsWith('channel.k8s.io'));
+  return {
+    ...Object.fromEntries(names.map((name) => [name, String(message.headers[name])])),
+    ...(protocols.length === 0 ? {} : { 'sec-websocket-protocol': protocols.join(', ') }),
+  };
+}
+
 function listed(header: string): string[] {
   return header.split(',').map((name) => name.trim());
 }

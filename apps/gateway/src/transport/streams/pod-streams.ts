@@ -12,7 +12,14 @@ import { LOGGER } from '../../core/tokens';
 import { type AgentAddress, NodeConnection, refusalOf } from '../../extensions/proxy/node-connection';
 import { Reader } from '../../storage/registry/reader';
 import { acceptWebSocket } from './accept-web-socket';
-import { agentProtocol, negotiate, switchingProtocols, tunnelProtocol, type Upgrade } from './negotiate';
+import {
+  agentProtocol,
+  handshakeHeaders,
+  negotiate,
+  switchingProtocols,
+  tunnelProtocol,
+  type Upgrade,
+} from './negotiate';
 import { serveSpdyCommand } from './spdy-command';
 import { serveWebSocketCommand } from './websocket-command';
 import { portsOf, serveWebSocketPortForward } from './websocket-port-forward';
@@ -57,6 +64,11 @@ export class PodStreams {
     const agent = this.nodes.agentOf(pod);
     const path = `/${agentPaths[subresource]}/${info.namespace}/${info.name}${container}${isCommand ? `?${agentQuery(query, subresource, groups)}` : ''}`;
     const { transport, protocol } = negotiate(upgrade.incoming, subresource);
+    if (agent.isKubelet) {
+      if (protocol === tunnelProtocol) return this.tunnelToKubelet(upgrade, agent, path);
+      const ports = !isCommand && transport === 'websocket' ? `?port=${portsOf(query).join()}` : '';
+      return this.passOnToKubelet(upgrade, agent, path + ports);
+    }
     if (transport === 'websocket') {
       const spoken = isCommand ? /^v[45][.]channel/ : /^SPDY/;
       if (spoken.test(protocol)) return this.passOn(upgrade, protocol, agent, path);
@@ -106,6 +118,31 @@ export class PodStreams {
     if (response.head.length > 0) client.write(response.head);
     if (head.length > 0) response.socket.write(head);
     this.joined(path, client, response.socket);
+  }
+
+  /**
+   * Lets the client negotiate the protocol with the kubelet's container runtime. If the runtime lacks `v5.channel.k8s.io`, kubectl
+   * tries again with SPDY.
+   */
+  private async passOnToKubelet({ incoming, client, head }: Upgrade, agent: AgentAddress, path: string) {
+    const response = await this.nodes.upgrade(agent, path, handshakeHeaders(incoming));
+    if (!response.switched) throw await refusalOf(response.response);
+    client.write(switchingProtocols(handshakeHeaders(response.response)));
+    if (response.head.length > 0) client.write(response.head);
+    if (head.length > 0) response.socket.write(head);
+    this.joined(path, client, response.socket);
+  }
+
+  /** Takes the SPDY frames of a port-forward out of their WebSocket messages, as kube-apiserver does. */
+  private async tunnelToKubelet(upgrade: Upgrade, agent: AgentAddress, path: string) {
+    const headers = { upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'portforward.k8s.io' };
+    const response = await this.nodes.upgrade(agent, path, headers);
+    if (!response.switched) throw await refusalOf(response.response);
+    const { socket, head } = response;
+    if (upgrade.client.destroyed) socket.destroy();
+    else upgrade.client.once('close', () => socket.destroy());
+    if (head.length > 0) socket.unshift(head);
+    this.joined(path, createWebSocketStream(await acceptWebSocket(upgrade, tunnelProtocol)), socket);
   }
 
   /** Connects both ends. When one closes, the other is closed too. */
