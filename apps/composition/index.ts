@@ -1,6 +1,7 @@
 export { type ClusterOptions } from './src/cluster/cluster-options';
 export {
   ensureNodeIdentity,
+  KubeletFiles,
   type NodeIdentity,
   nodeNamesOf,
   type RunningCluster,

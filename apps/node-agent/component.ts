@@ -18,7 +18,7 @@ export const component: Component<typeof settings, NodesDependencies, RunningNod
     registryOptionsOf(values, process.env);
   },
   async start(process) {
-    const { CaFollower, inspectHost, joinCluster, nodeNamesOf } = await import('./index.js');
+    const { CaFollower, inspectHost, joinCluster, nodeNamesOf, serveKubelet } = await import('./index.js');
     const { settings: values } = process;
     const lock = await holdHostMutex(`node-agent ${resolve(values.DATA_DIR)}`);
     if (lock === undefined) throw new Error(`another agent has the pods in ${values.DATA_DIR}`);
@@ -34,7 +34,9 @@ export const component: Component<typeof settings, NodesDependencies, RunningNod
       hasRealPods: values.RUNTIME !== 'fake',
       runtimeFor: host.runtimes[values.RUNTIME],
     };
-    process.add(await this.create(values, { ...joined, ...nodes, components, host }, process));
+    const dependencies = { ...joined, ...nodes, components, host };
+    if (values.EXTERNAL_KUBELET) await serveKubelet(process, dependencies);
+    else process.add(await this.create(values, dependencies, process));
     if (identity === undefined || followCa === undefined) return;
     process.add(new CaFollower(nodes.nodeNames[0]!, followCa, components.as(identity.readsAs, 'kubelet')));
   },

@@ -1,6 +1,8 @@
 export { createNodeAgent } from './src/node-agent.module';
 export { ensureNodeIdentity, type NodeIdentity } from './src/identity/node-identity';
 export { CaFollower } from './src/identity/ca-follower';
+export { KubeletFiles } from './src/external-kubelet/kubelet-files';
+export { serveKubelet } from './src/external-kubelet/serve-kubelet';
 export { joinCluster } from './src/join-cluster';
 export { nodeConfigOf } from './src/node-settings';
 export { inspectHost, type NodeHost, type OwnNetwork } from './src/node-host';

@@ -67,6 +67,11 @@ cni = { bin_dir = "/usr/lib/cni", conf_dir = "${cniDirectory}" }`;
 
   /** Does not wait for the node. @param config fields of the KubeletConfiguration */
   async start(config: object, ...flags: readonly string[]): Promise<void> {
+    await this.startDaemon('kubelet', '--config', this.configure('kubelet.json', config), ...flags);
+  }
+
+  /** Creates the cgroup root, and writes a KubeletConfiguration for a simulated machine. @returns its path */
+  configure(name: string, config: object): string {
     for (const directory of this.cgroups()) mkdirSync(directory, { recursive: true });
     const whole = {
       apiVersion: 'kubelet.config.k8s.io/v1beta1',
@@ -83,7 +88,7 @@ cni = { bin_dir = "/usr/lib/cni", conf_dir = "${cniDirectory}" }`;
       imageGCHighThresholdPercent: 100,
       evictionHard: { 'memory.available': '100Mi' },
     };
-    await this.startDaemon('kubelet', '--config', this.write('kubelet.json', JSON.stringify(whole)), ...flags);
+    return this.write(name, JSON.stringify(whole));
   }
 
   /** Writes a file to `directory`. @returns its path */

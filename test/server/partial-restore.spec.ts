@@ -2,12 +2,14 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
+import { KubeletWorker } from './kubelet-worker';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(2 * START_MS);
 
-describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () => {
+describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor server backup restore', () => {
   let lab: ServersLab;
+  let worker: KubeletWorker;
   const backup = '/var/lib/nestor-backups/*.enc';
   const sh = (script: string): Promise<string> => lab.sh('host1', script);
   const restore = (flags: string, file = backup): Promise<string> =>
@@ -23,7 +25,8 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     sh(`kubectl scale -n ${namespace} sts/db --replicas 0; kubectl wait -n ${namespace} --for delete pod/db-0`);
 
   beforeAll(async () => {
-    lab = await ServersLab.create(2);
+    lab = await ServersLab.create(3);
+    worker = new KubeletWorker(lab);
     const file = (name: string, content: object): string => {
       writeFileSync(join(lab.directory, name), JSON.stringify(content));
       return join(lab.directory, name);
@@ -45,7 +48,24 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     await inDatabase('shop', 'fs.writeFileSync("/data/rows", "saved")');
     await sh('sed s/web:1/web:2/ test/server/shop.yaml | kubectl apply --server-side -f -; nestor server backup');
   });
-  afterAll(() => lab?.destroy());
+  afterAll(async () => {
+    await worker?.destroy();
+    await lab?.destroy();
+  });
+
+  // The tests of the kubelet borrow this server. Its metrics take half a minute, during which the restores run.
+  it('joins a kubelet, whose pods have Services, DNS, logs, exec and port-forward', async () => {
+    await worker.join();
+    await worker.expectWorkingPods();
+  });
+
+  it('gives a pod a user namespace, and keeps a pod with a claimed device waiting, without a kubelet', async () => {
+    await worker.join();
+    const files = '/proc/self/uid_map /var/run/secrets/kubernetes.io/serviceaccount/namespace';
+    await worker.expectOutput(`exec on-nestor -- cat ${files}`, /^ +0 \d{10} +65536\nmixed$/);
+    await worker.expectOutput('describe pod claims-device', /Pending[^]*cannot prepare the resource claim "gpu"/);
+    expect(await sh('nestor why -n mixed pod/claims-device || true')).toContain('needs dynamic resource allocation');
+  });
 
   it('changes nothing in a dry run, and when it refuses', async () => {
     await sh(`head -c 9000 ${backup} >/var/lib/short.enc`);
@@ -99,6 +119,12 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'nestor server backup restore', () =
     expect(await restore('--claim shop/data-db-0')).toMatch(/fill .* to host2/);
     await sh('kubectl scale -n shop sts/db --replicas 1');
     expect(await inDatabase('shop')).toBe('saved');
+  });
+
+  it('serves the metrics of a kubelet, and removes its worker', async () => {
+    await worker.join();
+    await worker.expectMetrics();
+    await worker.remove();
   });
 
   it('saves the store by itself, and gives no claim an empty volume from such a backup', async () => {

@@ -28,6 +28,8 @@ export interface NodeHost {
   readonly networkError: string | undefined;
   /** Undefined: pods of other machines are not reachable. */
   readonly overlay: OverlayBackend | undefined;
+  /** The MTU of the pods' interfaces. Undefined: 1500. */
+  readonly podMtu?: number;
   /** Opens ports in the host's network. Set if this process runs in a user namespace or a container. */
   readonly relay: Relay | undefined;
   /** Whether this process runs in a container of the engine. */
@@ -99,6 +101,7 @@ export async function inspectHost(
     nodeIp,
     networkError,
     overlay,
+    podMtu: common.mtu,
     relay: rootless?.relay,
     isContainer: nodeContainer !== undefined,
     imageLogins,

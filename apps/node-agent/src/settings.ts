@@ -78,6 +78,11 @@ export const settings = {
       default: 'false',
       help: 'whether the machine also runs the control plane, which raises the default of KUBE_RESERVED',
     },
+    EXTERNAL_KUBELET: {
+      kind: 'bool',
+      default: 'false',
+      help: "whether upstream's kubelet runs the pods, and the agent only their network; nestor node join --kubelet sets it",
+    },
     CLUSTER_NAME: {
       kind: 'string',
       default: 'nestor',

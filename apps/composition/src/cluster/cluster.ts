@@ -32,7 +32,7 @@ import {
   type Values,
 } from './wiring';
 
-export { ensureNodeIdentity, type NodeIdentity, nodeNamesOf } from '../../../node-agent';
+export { ensureNodeIdentity, KubeletFiles, type NodeIdentity, nodeNamesOf } from '../../../node-agent';
 
 export interface RunningCluster extends RunningComponent, Pick<RunningNodes, 'agents' | 'startAgent'> {
   readonly server: string;

@@ -28,6 +28,12 @@ export function addNodeCommands(node: Command): void {
         'none',
       ]),
     )
+    .addOption(
+      new Option(
+        '--kubelet',
+        "let upstream's kubelet run the pods, for GPUs, device plugins or a CRI socket",
+      ).conflicts('identityOnly'),
+    )
     .option('--set <setting>', 'a setting of the node agent, as NAME=value; can be repeated', collect, [])
     .option('--node-label <label>', 'a label of the new node, as key=value; can be repeated', collect, [])
     .option('--node-taint <taint>', 'a taint of the new node, as key=value:effect; can be repeated', collect, [])

@@ -17,7 +17,7 @@ import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#
 import { createLogger } from '#telemetry';
 import { ChildExit, UserError } from '#terminal';
 import { nodeAgent } from '../../../components';
-import { ensureNodeIdentity, type NodeIdentity } from '../../../composition';
+import { ensureNodeIdentity, KubeletFiles, type NodeIdentity } from '../../../composition';
 import {
   agentEnvironment,
   agentProblems,
@@ -35,6 +35,7 @@ import {
 } from '../../../server';
 import { checkedRuntime } from '../server/setup/machine-checks';
 import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../server/setup/systemd';
+import { checkKubeletMode, kubeletFileProblems } from './kubelet-checks';
 
 export interface JoinOptions {
   readonly dataDir: string;
@@ -49,6 +50,7 @@ export interface JoinOptions {
   readonly set: readonly string[];
   readonly nodeLabel: readonly string[];
   readonly nodeTaint: readonly string[];
+  readonly kubelet?: boolean;
   readonly systemd: boolean;
   readonly identityOnly: boolean;
   readonly backups: boolean;
@@ -120,6 +122,7 @@ async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () 
   const registration = parseRegistration(options.nodeLabel, options.nodeTaint);
   if (options.systemd) checkWorkerSystemd(dataDir);
   const settings = await agentSettings(options);
+  checkKubeletMode(options, settings);
   const others = (process.env['API_SERVERS'] ?? '').split(',').map((url) => url.trim());
   const servers = [...new Set([...options.server, ...others.filter((url) => url !== '')])];
   const logger = createLogger('nestor', { level: options.logLevel, destination: process.stderr });
@@ -242,25 +245,33 @@ async function installWorker(
     systemd: false,
   };
   await writeFileAtomically(optionsFile(dataDir), JSON.stringify(saved));
+  const installedAt = systemClock.now();
   await installWorkerUnit(dataDir);
   for (const since = systemClock.now(); ; await delay(systemClock, POLL_MS, signal)) {
-    const [problem] = await asNode(dataDir, (client) => agentProblems(client, nodeName, since)).catch(
-      (error: unknown) => [errorMessage(error)],
-    );
+    const [problem] = options.kubelet
+      ? kubeletFileProblems(dataDir, installedAt)
+      : await asNode(dataDir, (client) => agentProblems(client, nodeName, since)).catch((error: unknown) => [
+          errorMessage(error),
+        ]);
     if (problem === undefined) break;
     if (systemClock.now() - since > READY_MS)
       throw new UserError(`the worker's unit is installed, but ${problem}; run journalctl -u nestor-worker`);
   }
-  console.log(`Node ${nodeName} has joined the cluster, and is ready. The systemd unit nestor-worker runs it.`);
+  console.log(
+    options.kubelet
+      ? `Node ${nodeName} has joined the cluster. Next: start the kubelet with the flags in ${new KubeletFiles(dataDir).flags}`
+      : `Node ${nodeName} has joined the cluster, and is ready. The systemd unit nestor-worker runs it.`,
+  );
 }
 
-/** The variables for `--set`, `--overlay` and `--runtime`. @throws UserError */
+/** The variables for `--set`, `--overlay`, `--kubelet` and `--runtime`. @throws UserError */
 async function agentSettings({
   set,
   overlay,
   runtime,
   dataDir,
   identityOnly,
+  kubelet,
 }: JoinOptions): Promise<Record<string, string>> {
   const variables: Record<string, string> = {};
   for (const text of set) {
@@ -279,6 +290,7 @@ async function agentSettings({
     const obstacle = await findWireGuardObstacle();
     if (obstacle !== undefined) throw new UserError(obstacle);
   }
+  if (kubelet) return { ...variables, EXTERNAL_KUBELET: 'true', RUNTIME: await checkedRuntime('native') };
   if (runtime === undefined || (runtime === 'auto' && process.env['RUNTIME'])) return variables;
   // A node keeps the runtime that has its pods.
   const [used, other] = runtimeCandidates(dataDir);

@@ -14,6 +14,7 @@ import {
   storedVolumes,
 } from '#cluster';
 import { UserError } from '#terminal';
+import { KubeletFiles } from '../../../composition';
 import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../../../server';
 import { hasWorkerUnit, removeWorkerUnit } from '../server/setup/systemd';
 
@@ -38,7 +39,10 @@ export async function resetNode(options: ResetOptions): Promise<void> {
   const agents = await findAgents(root);
   const dataDirs = agents.map(({ directory }) => directory);
   const { clusterName: cluster, clusterCidr: ranges = '10.244.0.0/16' } = await checkAgents(dataDirs, options);
-  for (const directory of dataDirs) await removeWorkerUnit(directory);
+  for (const directory of dataDirs) {
+    await removeWorkerUnit(directory);
+    await new KubeletFiles(directory).removeNetwork();
+  }
   const [clusterCidr = '', ipv6ClusterCidr] = ranges.split(',');
   const leftovers =
     cluster === undefined ? [] : await removeFromHost({ cluster, clusterCidr, ipv6ClusterCidr, dataDirs }, progress);

@@ -118,6 +118,7 @@ describe('a node is allowed to', () => {
     'patch /pods/status ns/mine',
     'create /pods/eviction ns/mine',
     'get /nodes a',
+    'get /nodes/stats a',
     'watch /nodes a',
     'create /nodes',
     'patch /nodes a',
@@ -172,6 +173,7 @@ describe('a node is not allowed to', () => {
     ['list /nodes', "node 'a' cannot read all nodes, only its own Node object"],
     ['delete /nodes a', ''],
     ['get /nodes/proxy a', ''],
+    ['get /nodes/stats b', ''],
     [
       'get coordination.k8s.io/leases kube-node-lease/b',
       'can only access node lease with the same name as the requesting node',

@@ -145,6 +145,8 @@ function selects({ fieldSelector = [] }: Attributes, field: string, value: strin
 /** Checks the name only, so that a node can read its object before it exists. */
 function nodeObject(node: string, { verb, subresource, name }: Attributes): Verdict {
   if (subresource === 'status') return ['update', 'patch'].includes(verb) ? allow : refuse();
+  // Unlike upstream: the node agent beside a kubelet reads the kubelet's statistics for the metrics API.
+  if (subresource === 'stats' && verb === 'get' && name === node) return allow;
   if (subresource !== '') return refuse();
   if (['create', 'update', 'patch'].includes(verb)) return allow;
   if (!reads.includes(verb)) return refuse();
