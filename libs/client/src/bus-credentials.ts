@@ -1,5 +1,5 @@
 import { type BusCredentials, type BusIdentity } from '#bus';
-import { type Clock, type Timer, delay } from '#machinery';
+import { type Clock, type Timer, delay, unlessAborted } from '#machinery';
 import { createBusKey } from '#pki';
 import { type Logger } from '#telemetry';
 import { createHttpClient } from './http-client';
@@ -130,7 +130,11 @@ class Renewal implements RenewedBusIdentity {
     const client = createHttpClient({ server, ca, cert, key, clock, random, userAgent, deadlineMs, connections: 1 });
     try {
       const body = { publicKey: busKey.publicKey };
-      const response = await client.raw({ method: 'POST', path: BUS_CREDENTIALS_PATH, body });
+      const post = () => client.raw({ method: 'POST', path: BUS_CREDENTIALS_PATH, body });
+      // The client's deadline does not cover connecting, which it retries for almost a minute if the machine drops packets.
+      const response = await (deadlineMs === undefined
+        ? post()
+        : unlessAborted(AbortSignal.timeout(2 * deadlineMs), post));
       const { token, expiresAt } = response as { token?: unknown; expiresAt?: unknown };
       if (typeof token !== 'string' || typeof expiresAt !== 'number')
         throw new Error('the response of the gateway has no credentials');
