@@ -367,7 +367,7 @@ function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes
       const { id } = await pods.run(['sh', '-c', "printf a; sleep 0.1; printf 'b\\n%020000d\\nend' 0"]);
       await runtime.startContainer(id);
       await pods.ended(id);
-      const entries = readFileSync(runtime.logFile(id)!, 'utf8').trim().split('\n');
+      const entries = readFileSync(runtime.logFile(id), 'utf8').trim().split('\n');
       const sizes = entries.map((entry) => entry.split(' ')).map(([, , tag, text]) => `${tag} ${text?.length}`);
       expect(sizes).toEqual(['F 2', 'P 16384', 'F 3616', 'P 3']);
     });
