@@ -22,6 +22,7 @@ import { describeCni } from './cni.contract';
 import { Collector, containerOf, describeContainerRuntime, sandboxOf } from './container-runtime.contract';
 import { describeImageSettings } from './image-settings.contract';
 import { describePods, Pods, until } from './pods.contract';
+import { describeUserNamespaces } from './user-namespaces.contract';
 
 const second = 16 + 3 * (process.pid % 70);
 const image = 'nestor.local/node';
@@ -135,6 +136,7 @@ function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes
 
     describePods(() => pods);
     describeImageSettings(() => pods);
+    if (wanted.runtime !== 'launcher') describeUserNamespaces(() => pods, wanted.runtime);
 
     test('supports recursive read-only mounts', async () => {
       expect((await pods.runtime.info()).hasRecursiveReadOnlyMounts).toBe(true);
@@ -345,6 +347,29 @@ function describeOciRuntime({ name, needs, subnet, wanted }: (typeof ociRuntimes
         execFileSync('umount', ['--recursive', volume]);
         rmSync(volume, { recursive: true });
       }
+    });
+
+    test('refuses bidirectional mount propagation on a private mount', async () => {
+      const volume = mkdtempSync(join(tmpdir(), 'nestor-private-'));
+      execFileSync('mount', ['--bind', '--make-private', volume, volume]);
+      try {
+        const mounts = [
+          { hostPath: volume, containerPath: '/v', readOnly: false, propagation: 'bidirectional' as const },
+        ];
+        await expect(pods.run(['true'], { mounts })).rejects.toThrow('but it is not a shared mount');
+      } finally {
+        execFileSync('umount', [volume]);
+        rmSync(volume, { recursive: true });
+      }
+    });
+
+    test('divides a line of a log only at 16 KiB', async () => {
+      const { id } = await pods.run(['sh', '-c', "printf a; sleep 0.1; printf 'b\\n%020000d\\nend' 0"]);
+      await runtime.startContainer(id);
+      await pods.ended(id);
+      const entries = readFileSync(runtime.logFile(id), 'utf8').trim().split('\n');
+      const sizes = entries.map((entry) => entry.split(' ')).map(([, , tag, text]) => `${tag} ${text?.length}`);
+      expect(sizes).toEqual(['F 2', 'P 16384', 'F 3616', 'P 3']);
     });
 
     test('a log that a reader follows can be rotated', async () => {

@@ -7,7 +7,7 @@ import { hasPodLevelResources } from '#pods';
 import { type ContainerRuntime, RuntimeError } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { sandboxConfigOf } from '../../containers/container-config';
-import { hostnameOf } from '../../containers/pod-files';
+import { checkHostnameLength, hostnameOf } from '../../containers/pod-files';
 import { PodFilesystem } from '../../containers/pod-filesystem';
 import { podCgroupResources } from '../../containers/resources';
 import { LocalNode } from '../../node/local-node';
@@ -19,7 +19,7 @@ import { type PodObject } from '../../pod-model/pod-containers';
 import { addressesOf } from '../../pod-model/pod-status';
 import { CLIENT, CONFIG, RECORDER, RUNTIME } from '../../tokens';
 import { type PodWorker } from './pod-worker';
-import { checkAppArmor, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
+import { checkAppArmor, checkResourceClaims, ignoredFields, warnIfLimitsAreNotShared } from './unsupported-fields';
 
 /** Gives a pod its address, files, cgroup and sandbox. */
 @Injectable()
@@ -54,6 +54,7 @@ export class SandboxCreator {
       recorder.event(pod, 'Normal', 'SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.');
     const { hostname } = hostnameOf(pod, this.config.clusterDomain);
     try {
+      if (!isHostNetwork) checkHostnameLength(hostname);
       const runtimeHandler = await this.runtimeHandlerOf(pod);
       if (filesystem !== undefined) await this.checkSupport(pod);
       const ip = isHostNetwork ? undefined : addresses.allocate(worker.uid, addressKeyOf(pod));
@@ -64,7 +65,11 @@ export class SandboxCreator {
       const ipv6 = ip === undefined ? undefined : addresses.ipv6Of(ip);
       const { allocated } = worker;
       const { podPidsLimit: pidsLimit } = this.config;
-      if (pidsLimit !== undefined || hasPodLevelResources(allocated.spec?.resources)) {
+      if (
+        runtime.hasCgroupForEachPod === true ||
+        pidsLimit !== undefined ||
+        hasPodLevelResources(allocated.spec?.resources)
+      ) {
         await runtime.podCgroups?.create(worker.uid, { ...podCgroupResources(allocated), pidsLimit });
         await warnIfLimitsAreNotShared(runtime, recorder, allocated);
       }
@@ -89,6 +94,7 @@ export class SandboxCreator {
   private async checkSupport(pod: PodObject): Promise<void> {
     const info = this.node.runtimeInfo ?? (await this.runtime.info());
     checkAppArmor(pod, info);
+    checkResourceClaims(pod);
     for (const warning of ignoredFields(pod, info)) this.recorder.event(pod, 'Warning', 'UnsupportedField', warning);
   }
 
@@ -103,12 +109,12 @@ export class SandboxCreator {
     if (name === '' && !needsUserNamespace) return undefined;
     const handler =
       name === '' ? undefined : (await client.get(resources.runtimeClasses, { namespace: '', name })).handler;
-    const { handlers } = await runtime.info();
+    const { handlers, hasUserNamespaces = false } = await runtime.info();
     if (handlers === undefined) return handler;
     if (handler !== undefined && !handlers.includes(handler)) {
       throw new Error(`no runtime for ${goQuote(handler)} is configured; this node has ${handlers.join(', ')}`);
     }
-    if (needsUserNamespace)
+    if (needsUserNamespace && !hasUserNamespaces)
       throw new Error("can't set `spec.hostUsers: false`, runtime does not support user namespaces");
     return handler;
   }
