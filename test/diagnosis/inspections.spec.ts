@@ -45,7 +45,7 @@ describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
 
   async function why(...args: string[]): Promise<{ causes: Cause[]; hops: Hop[]; unread: Unread[] }> {
     const { stdout } = await cluster
-      .nestor('why', '-o', 'json', '--kubeconfig', cluster.kubeconfig, ...args)
+      .nestor('why', '--inspect-time=60s', '-o', 'json', '--kubeconfig', cluster.kubeconfig, ...args)
       .catch((error: Error & { code: number; stdout: string }) => (error.code === 1 ? error : Promise.reject(error)));
     return JSON.parse(stdout);
   }
@@ -85,7 +85,6 @@ describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
   it.each([
     ['shop', '/', undefined, 'url ok'],
     ['shop', '/crash', 'request-fails', 'pod failed'],
-    ['shop', '/hang', 'request-fails', 'pod failed'],
     ['shop', '/orders', 'listens-on-localhost', 'pod failed'],
     ['shop', '/loop', 'redirect-loop', 'pod ok'],
     ['shop', '/nothing', 'path-not-served', 'pod failed'],
@@ -94,6 +93,12 @@ describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
   ])('finds the hop at which %s%s fails: %s', async (host, path, id, lastHop) => {
     const { causes, hops } = await why(`http://${host}.localhost:${port}${path}`);
     expect([causes[0]?.id, hops.map(({ name, result }) => `${name} ${result}`).at(-1)]).toEqual([id, lastHop]);
+  });
+
+  it('gives up on a request that hangs', async () => {
+    const { hops, unread } = await why(`http://shop.localhost:${port}/hang`, '--inspect-time=1s');
+    expect(hops[0]).toMatchObject({ name: 'url', result: 'failed' });
+    expect(unread).toContainEqual(expect.objectContaining({ resource: 'pods/portforward' }));
   });
 
   it('does not inspect without the rights, or with --no-inspect', async () => {

@@ -141,7 +141,7 @@ describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose 
     it(
       'keeps the oldest container when it scales down',
       async () => {
-        await nestor.run('up -d worker');
+        await perform({ command: 'up -d' });
         const hostname = async () => (await nestor.run('exec -T worker hostname -i')).stdout;
         const first = await hostname();
         expect(first).toMatch(/^\d/);

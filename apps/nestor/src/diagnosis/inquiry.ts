@@ -47,6 +47,7 @@ export class Inquiry {
     private readonly client: ObjectClient,
     private readonly scope: Scope,
     private readonly inspector?: Inspector,
+private readonly inspectionMs?: number,
   ) {
     this.targets = new TargetResolver(client, scope.namespace ?? scope.home);
   }
@@ -104,7 +105,7 @@ export class Inquiry {
   }
 
   private analyze<T>(snapshot: Gathered, analysis: (known: Snapshot) => T): Promise<T & Coverage> {
-    return investigate(this.client, snapshot, analysis, this.inspector);
+    return investigate(this.client, snapshot, analysis, this.inspector, this.inspectionMs);
   }
 
   /** @throws UserError if a namespace does not exist, or if the user may read no pods, so that "no problems" would mean nothing */

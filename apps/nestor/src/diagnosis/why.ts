@@ -19,6 +19,8 @@ interface WhyOptions extends AdministratorOptions, OutputOptions {
   readonly from?: string;
   readonly to?: string;
   readonly inspect: boolean;
+  /** In seconds. */
+  readonly inspectTime?: number;
 }
 
 /** Prints the causes of what is wrong in a cluster, a namespace, an object, a URL or a connection. */
@@ -35,7 +37,7 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       home: access.namespace ?? 'default',
     };
     try {
-      const report = await ask(new Inquiry(client, scope, options.inspect ? inspectorFor(access) : undefined));
+      const report = await ask(new Inquiry(client, scope, options.inspect ? inspectorFor(access) : undefined, options.inspectTime && options.inspectTime * 1000));
       if (options.output === 'json') printJson(report);
       else printReport(report);
       return report.causes.length;

@@ -16,7 +16,6 @@ export interface Coverage {
   readonly unread: readonly Unread[];
 }
 
-const totalMs = 3500;
 const shortestMs = 200;
 /** After this time the rules see the results so far, so that one slow request delays no others. */
 const roundMs = 600;
@@ -33,6 +32,7 @@ export async function investigate<T>(
   gathered: Gathered,
   analyze: (snapshot: Snapshot) => T,
   inspector?: Inspector,
+  totalMs = 3500,
 ): Promise<T & Coverage> {
   const deadline = performance.now() + totalMs;
   const reader = new SnapshotReader(client);

@@ -12,6 +12,7 @@ const messages = defineMessages({
     failed: 'The search for problems has failed',
     fine: 'No problems found',
     fineDetail: 'Nodes, workloads, Services, routes and volumes were checked.',
+    uninspected: 'The sockets or responses of some pods could not be inspected.',
     forbidden: 'Only what you may read was checked.',
     unread: (resources: string) => `Problems may be missing, because these could not be read: ${resources}`,
     more: (count: number) => `${count.toLocaleString()} more. Choose a namespace, or run nestor why.`,
@@ -22,6 +23,7 @@ const messages = defineMessages({
     failed: '查找问题失败',
     fine: '未发现问题',
     fineDetail: '已检查节点、工作负载、Service、路由和卷。',
+    uninspected: '部分 Pod 的套接字或响应无法检查。',
     forbidden: '仅检查了您有权读取的内容。',
     unread: (resources) => `以下资源无法读取，因此可能遗漏了问题：${resources}`,
     more: (count) => `还有 ${count.toLocaleString()} 个。请选择命名空间，或运行 nestor why。`,
@@ -35,6 +37,8 @@ export function OverviewCauses({ namespace }: { namespace: string | undefined })
   if (error) return <Failure error={error} />;
   if (!list) return <Spinner label={t.looking} isPage />;
   const failed = new Set(list.unread.filter(({ isForbidden }) => !isForbidden).map(({ resource }) => resource));
+  // Many healthy pods cannot be inspected, such as those without `cat`.
+  const hasUninspected = ['pods/exec', 'pods/portforward'].filter((resource) => failed.delete(resource)).length > 0;
   return (
     <>
       {failed.size > 0 && <Notice kind="warning">{t.unread([...failed].join(', '))}</Notice>}
@@ -46,6 +50,7 @@ export function OverviewCauses({ namespace }: { namespace: string | undefined })
           <div>
             <h2>{t.fine}</h2>
             <p className="muted">{list.unread.some(({ isForbidden }) => isForbidden) ? t.forbidden : t.fineDetail}</p>
+{hasUninspected && <p className="muted">{t.uninspected}</p>}
           </div>
         </div>
       )}
