@@ -52,6 +52,8 @@ test.each([
   await using cluster = await Cluster.start({ without: [name], timeoutMs: PATIENCE_MS });
   const { runs } = await cluster.explore({
     start: starterOf(name, module),
+    // After a 500 the controllers wait until their cache is current. A watch, unlike the bus, says so only in a bookmark each minute.
+    settleTime: '2m',
     steps: {
       create: () => cluster.apply(workload(kind, 'a', {}, first)),
       change: () => cluster.apply(workload(kind, 'a', {}, second)),

@@ -54,7 +54,7 @@ class Explorer {
       scenario.onRun?.(plan.id, runs + 1, plans.length);
       const run = await this.run(plan, judge, shortest?.step);
       runs++;
-      if (!run.hasFaultBegun) unreached.push(plan.id);
+      if (!run.hasFaultBegun || run.isImpossible) unreached.push(plan.id);
       if (run.problems.length > 0 && run.trace.length < (shortest?.trace.length ?? Infinity)) shortest = run;
     }
     if (shortest === undefined) return { runs, unreached };

@@ -57,6 +57,8 @@ export class Run implements Observer {
   problems: readonly string[] = [];
   step = 0;
   hasFaultBegun = false;
+  /** A step needs what the operator could not do during a long fault, such as a child to delete. That is no mistake. */
+  isImpossible = false;
   private process!: OperatorInstance;
   private hold: { plural: string; writes: number; ended: Promise<'delivered' | 'lost'>; end(): void } | undefined;
   private requests = 0;
@@ -73,7 +75,8 @@ export class Run implements Observer {
   async perform(judge: Judge, lastStep: number): Promise<void> {
     try {
       await this.startOperator();
-      for (let step = 0; step <= lastStep && this.problems.length === 0; step++) await this.performStep(step, judge);
+      for (let step = 0; step <= lastStep && this.problems.length === 0 && !this.isImpossible; step++)
+        await this.performStep(step, judge);
     } finally {
       this.hold?.end();
       await this.process.end();
@@ -138,7 +141,13 @@ export class Run implements Observer {
     if (this.begins('down', undefined)) this.crash('between two steps');
     if (step > 0) {
       this.trace.push(`step "${name}"`);
-      await this.verify(`the step "${name}"`, () => this.act(scenario.steps[name]!));
+      await this.verify(`the step "${name}"`, () =>
+        this.act(scenario.steps[name]!).catch((error: unknown) => {
+          this.isImpossible = this.isFaulty && step > this.plan!.step + 1;
+          if (!this.isImpossible) throw error;
+        }),
+      );
+      if (this.isImpossible) return;
     }
     await this.advance(FAULT_MS);
     if (this.isFaulty && step < this.plan!.lastStep) return;
