@@ -12,6 +12,7 @@ const program = `
   require('http').createServer(({ url, headers }, response) => {
     if (!headers.host.includes('localhost')) response.writeHead(400).end('<h1>Go away</h1>');
     else if (url === '/loop') response.writeHead(302, { location: '/loop' }).end();
+    else if (url === '/shop/cart') response.writeHead(302, { location: '/login' }).end();
     else if (url === '/orders') response.writeHead(500).end('connect ECONNREFUSED private:' + 80);
     else if (url === '/crash') response.writeHead(500).end('division by zero');
     else if (url !== '/hang') response.writeHead(url === '/' ? 200 : 404).end();
@@ -89,6 +90,7 @@ describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
     ['shop', '/loop', 'redirect-loop', 'pod ok'],
     ['shop', '/nothing', 'path-not-served', 'pod failed'],
     ['prefix', '/shop', 'path-not-rewritten', 'pod failed'],
+    ['prefix', '/shop/cart', 'path-not-routed', 'url ok'],
     ['office', '/', 'route-fails', 'pod ok'],
   ])('finds the hop at which %s%s fails: %s', async (host, path, id, lastHop) => {
     const { causes, hops } = await why(`http://${host}.localhost:${port}${path}`);

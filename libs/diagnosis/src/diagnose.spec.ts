@@ -59,6 +59,7 @@ const runningFor = (seconds: number) => ({ state: { running: { startedAt: ago(se
 
 it.each([
   ['exec /app: exec format error', 'image-wrong-platform'],
+  ["READONLY You can't write against a read only replica.", 'writes-to-replica'],
   ['mkdir() "/var/cache/nginx" failed (30: Read-only file system)', 'read-only-filesystem'],
   ["touch: cannot touch '/data/x': Permission denied", 'volume-permission-denied'],
   ['open /database/x: permission denied', 'file-permission-denied'],

@@ -32,6 +32,8 @@ export interface HttpOutcome {
   readonly text: string;
   /** Absent if the redirect sets a cookie, since it cannot be followed without that cookie. */
   readonly redirect?: string;
+  /** Where the redirects have led. */
+  readonly finalUrl?: string;
   readonly isLoop?: boolean;
   readonly certificateError?: string;
 }

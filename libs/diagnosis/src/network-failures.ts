@@ -56,7 +56,8 @@ export function networkFailureIn(lines: readonly string[]): NetworkFailure | und
   return failures.findLast(({ address }) => address !== undefined) ?? failures.at(-1);
 }
 
-const success = /\b(connected|succe\w+|ready to|listening on|started|synced|recovered)\b|\bok\b|" 20\d /i;
+const success =
+  /\b(connected|succe\w+|ready to|listening on|started|synced|recovered|done|processed)\b|\bok\b|" 20\d /i;
 
 /** The end of a log, after the last sign that the program works. */
 export function linesSinceSuccess(log: readonly string[]): readonly string[] {

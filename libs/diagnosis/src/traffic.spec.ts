@@ -234,3 +234,25 @@ it.each([
   });
   expect(idsOf(diagnose(snapshot([node, agent])))).toEqual(ids);
 });
+
+it.each([
+  ['monitoring', 'subject-wrong-namespace'],
+  ['shop', 'api-access-denied'],
+])('explains a denial with a binding for namespace %s as %s', (namespace, id) => {
+  const objects = [
+    { ...pod('web'), spec: { nodeName: 'node', serviceAccountName: 'web', containers: [{ name: 'main' }] } },
+    object('Role', 'web', { rules: [{ verbs: ['list'], resources: ['pods'] }] }),
+    object('RoleBinding', 'web', {
+      roleRef: { kind: 'Role', name: 'web' },
+      subjects: [{ kind: 'ServiceAccount', name: 'web', namespace }],
+    }),
+  ];
+  const denial = log('web', ['User "system:serviceaccount:shop:web" cannot list resource "pods"']);
+  expect(idsOf(diagnose({ ...snapshot(objects, denial), listed: [] }))).toEqual([id]);
+});
+
+it('forgets a failed lookup once the program does its work', () => {
+  const idsAfter = (...lines: string[]) =>
+    idsOf(diagnose(snapshot([pod('web')], log('web', ['ENOTFOUND cache', ...lines]))));
+  expect([idsAfter(), idsAfter('job done')]).toEqual([['host-unknown'], []]);
+});

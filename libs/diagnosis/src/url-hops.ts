@@ -6,6 +6,7 @@ import { type Context } from './context';
 import { type Finding, finding, quote } from './finding';
 import { type HttpOutcome, isSuccess } from './inspections';
 import { type Exchange, exchangeWith, responseEvidence, responseOf, runningContainer } from './observations';
+import { servesBelow } from './rules/path-prefixes';
 import { backendFinding, failedRequestFinding, type Forwarding, forwardingOf } from './rules/responses';
 import { type Of } from './snapshot';
 
@@ -28,7 +29,7 @@ export function traceHops(
   url: URL,
   route: Route,
   backend: Backend,
-): { hops: Hop[]; found?: Finding } {
+): { hops: Hop[]; found?: Finding; redirectedTo?: string } {
   const { view } = context;
   const way = forwardingOf(context, route, backend, url);
   if (way !== undefined && runningContainer(way.endpoint) === undefined) return { hops: [] };
@@ -38,6 +39,12 @@ export function traceHops(
   if (isServed(direct)) return { hops: hop('url', url.host, direct) };
   // All three are asked at once, since each may take most of the time limit.
   const atIngress = address === undefined ? undefined : get(address);
+  const { finalUrl, isLoop } = (direct?.failure === 'lookup' ? atIngress : direct) ?? {};
+  if (finalUrl !== undefined && !isLoop && !isServed(atIngress))
+    return {
+      hops: [{ name: 'url', result: 'ok', detail: `${url.host}: redirects to ${finalUrl}` }],
+      redirectedTo: finalUrl,
+    };
   const atPod = way?.request && exchangeWith(view, way.endpoint, way.request);
   const hops = [
     ...hop('url', url.host, direct),
@@ -84,16 +91,19 @@ function podFinding(context: Context, way: Forwarding, exchange: Exchange | unde
   const stripped = { ...request, path: request.path.slice(prefix.length).replace(/^\/?/, '/') };
   const response = prefix ? responseOf(context.view, endpoint, stripped) : undefined;
   const evidence = [...exchange.evidence, ...responseEvidence(stripped, response)];
-  if (isSuccess(response))
+  const log = context.view.logOf(endpoint.pod, endpoint.container.name);
+  if (isSuccess(response) && !servesBelow(prefix, log))
     return finding(
       'path-not-rewritten',
       refOf(route),
       { path: prefix, name: backend.service },
-      { evidence, field: backend.field },
+      { severity: 'warning', evidence, field: backend.field },
     );
-  const log = quote('log', ...context.view.logOf(endpoint.pod, endpoint.container.name).slice(-2));
   const params = { container: endpoint.container.name, path: request.path };
-  return finding('path-not-served', endpoint.workload.ref, params, { evidence: [...evidence, ...log] });
+  return finding('path-not-served', endpoint.workload.ref, params, {
+    severity: 'warning',
+    evidence: [...evidence, ...quote('log', ...log.slice(-2))],
+  });
 }
 
 function frontFinding(route: Route, url: URL, address: string | undefined, responses: Responses): Finding | undefined {
@@ -106,6 +116,9 @@ function frontFinding(route: Route, url: URL, address: string | undefined, respo
     ...quote('request', `GET ${url.origin}${url.pathname} → ${outer.text}`),
     ...(atPod?.evidence ?? []),
   ];
+  const target = route.metadata?.annotations?.['nginx.ingress.kubernetes.io/rewrite-target'];
+  if (target !== undefined && !target.includes('$') && (outer.isLoop || outer.status === 404))
+    return finding('rewrite-drops-path', ref, { target }, { evidence, field: ['metadata', 'annotations'] });
   if (outer.isLoop) return finding('redirect-loop', ref, { host }, { evidence });
   if (address !== undefined && isServed(atIngress))
     return finding('host-leads-elsewhere', ref, { host, address }, { evidence });

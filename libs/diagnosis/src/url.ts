@@ -1,7 +1,7 @@
+import { isPodActive } from '#pods';
 import { type Backend, backendsOf, matchesHost, type Route } from './backends';
 import { type Cause, type CauseId, causesOf, formatRef, type ObjectRef, refKey, refOf } from './cause';
 import { withLastChange } from './changes';
-import { type ClusterView } from './cluster-view';
 import { type Context, contextOf } from './context';
 import { causesIn } from './diagnose';
 import { type Finding, finding, quote } from './finding';
@@ -31,10 +31,12 @@ const symptoms: ReadonlySet<CauseId> = new Set([
   'route-fails',
   'url-fails',
 ]);
+const mostRedirects = 3;
+const portCauses = /^(target-port-|listens-on-other-port)/;
 const tlsCauses = /^(tls-|certificate-)/;
 
 /** Follows a URL to the rule and the Service that serve it, and returns the causes on that way. */
-export function traceUrl(snapshot: Snapshot, url: URL): UrlTrace {
+export function traceUrl(snapshot: Snapshot, url: URL, redirects = 0): UrlTrace {
   const context = contextOf(snapshot);
   const { view } = context;
   const all = [...view.live('Ingress'), ...view.live('HTTPRoute')].flatMap((route) =>
@@ -53,13 +55,17 @@ export function traceUrl(snapshot: Snapshot, url: URL): UrlTrace {
     namespace: chosen.backend.namespace,
     name: chosen.backend.service,
   };
-  const { hops, found: atHop } = traceHops(context, url, chosen.route, chosen.backend);
+  const { hops, found: atHop, redirectedTo } = traceHops(context, url, chosen.route, chosen.backend);
+  if (redirectedTo !== undefined && redirects < mostRedirects) {
+    const next = traceUrl(snapshot, new URL(redirectedTo), redirects + 1);
+    return { ...next, route: next.route.length > 0 ? next.route : [route, service], hops: [...hops, ...next.hops] };
+  }
   const causes = causesIn(contextOf(inspectingOnly(snapshot, [service.namespace])));
   const ofService = causesOf(causes, service).filter((cause) => !isInOtherService(context, cause, service));
   const onTheWay = causesOf(causes, route).filter(
     (cause) => ofService.includes(cause) || isInFront(cause, chosen, url),
   );
-  const more = [missingTls(chosen.route, url), ofService.length === 0 ? emptyService(view, service) : undefined];
+  const more = [missingTls(chosen.route, url), ofService.length === 0 ? emptyService(context, service) : undefined];
   const known = [...onTheWay, ...more.flatMap((found) => (found ? toCause(found) : []))];
   // The rules have asked the pod for `/`, which says nothing about this URL.
   const relevant = known.filter(({ id }) => id !== 'request-fails');
@@ -68,7 +74,7 @@ export function traceUrl(snapshot: Snapshot, url: URL): UrlTrace {
 
 /** Whether a cause is a wrong port of another Service in front of the same pods. */
 function isInOtherService({ view, workloads }: Context, { id, object }: Cause, service: ObjectRef): boolean {
-  if (!/^(target-port-|listens-on-other-port)/.test(id) || refKey(object) === refKey(service)) return false;
+  if (!portCauses.test(id) || refKey(object) === refKey(service)) return false;
   const [own = [], others = []] = [service, object].map(({ namespace = '', name }) =>
     workloads.selectedBy(namespace, view.find('Service', namespace, name)?.spec?.selector),
   );
@@ -78,7 +84,9 @@ function isInOtherService({ view, workloads }: Context, { id, object }: Cause, s
 /** A failed request is the cause only if nothing on its way, or behind its pod, explains it. */
 function withFailedHop(context: Context, found: Finding, onTheWay: readonly Cause[], all: readonly Cause[]): Cause[] {
   const behind = found.symptomOf?.kind === 'Service' ? causesOf(all, found.symptomOf) : [];
-  const others = [...new Set([...onTheWay, ...behind])].filter(({ id }) => id !== found.id);
+  const others = [...new Set([...onTheWay, ...behind])].filter(
+    ({ id }) => id !== found.id && !(portCauses.test(id) && portCauses.test(found.id)),
+  );
   const own = withLastChange(context, toCause(found));
   if (!symptoms.has(found.id)) return [own, ...others];
   return others.some(({ severity }) => severity === 'critical') ? others : [...others, own];
@@ -150,9 +158,11 @@ function missingTls(route: Route, { protocol, hostname: host }: URL): Finding | 
   return finding('tls-not-configured', refOf(route), { host }, { severity: 'warning', field: ['spec', 'tls'] });
 }
 
-function emptyService(view: ClusterView, ref: ObjectRef): Finding | undefined {
+function emptyService({ view, workloads }: Context, ref: ObjectRef): Finding | undefined {
   const service = view.find('Service', ref.namespace ?? '', ref.name);
-  return service && hasReadyEndpoints(view, service) === false
-    ? finding('service-without-endpoints', ref, {})
-    : undefined;
+  if (service === undefined || hasReadyEndpoints(view, service) !== false) return undefined;
+  const hasPods = workloads
+    .selectedBy(ref.namespace ?? '', service.spec?.selector)
+    .some(({ pods }) => pods.some(isPodActive));
+  return finding(hasPods ? 'pods-starting' : 'service-without-endpoints', ref, {});
 }

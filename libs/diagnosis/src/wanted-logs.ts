@@ -7,10 +7,12 @@ import { byAge } from './workloads';
 /** Most ready containers are healthy, so their logs are worth only a few requests. */
 const mostReadyLogs = 30;
 
-/** The containers whose last lines may explain something, the most promising first. */
-export function wantedLogs(snapshot: Snapshot): LogRequest[] {
+/** The containers whose last lines may explain something, the most promising first. @param focus the only namespace whose ready containers matter */
+export function wantedLogs(snapshot: Snapshot, focus?: string): LogRequest[] {
   const context = contextOf(snapshot);
-  return [...failingContainers(context), ...readyContainers(context).slice(0, mostReadyLogs)];
+  const isInFocus = ({ namespace }: LogRequest): boolean => namespace === (focus ?? namespace);
+  const wanted = [...failingContainers(context), ...readyContainers(context).filter(isInFocus).slice(0, mostReadyLogs)];
+  return wanted.sort((a, b) => Number(isInFocus(b)) - Number(isInFocus(a)));
 }
 
 /** The newest pod of each workload that seems to work. The newest workloads come first, because they are the least proven. */

@@ -55,10 +55,7 @@ async function getUrl(first: URL, address: string | undefined, signal: AbortSign
     if (url.hostname !== first.hostname || !/^https?:$/.test(url.protocol)) break;
     if (visited.includes(url.href)) return { ...outcome, isLoop: true };
     visited.push(url.href);
-    const next = await getOnce(url, address, signal);
-    // A laptop's ingress may redirect to port 443 without having it.
-    if (next.status === undefined) return { ...outcome, text: `${outcome.text}, then ${next.text}` };
-    outcome = next;
+    outcome = { ...(await getOnce(url, address, signal)), finalUrl: url.href };
   }
   return outcome;
 }

@@ -324,6 +324,10 @@ export const chinese: Catalogue = {
       summary: 'Service 没有就绪的端点。',
       nextStep: '请扩容其工作负载。没有选择器的 Service 需要 EndpointSlice。',
     },
+    'pods-starting': {
+      summary: '该 Service 的 Pod 仍在启动。',
+      nextStep: '请在探针允许的时间过后再次查询。',
+    },
     'dns-unavailable': {
       summary: '集群的 DNS Service 没有就绪的端点。',
       nextStep: '请检查命名空间 kube-system 中的 DNS Pod。',
@@ -375,6 +379,10 @@ export const chinese: Catalogue = {
     'host-rejected': {
       summary: '容器“{container}”拒绝主机 {host} 的请求。',
       nextStep: '请将 {host} 加入程序允许的主机或服务器名称。',
+    },
+    'rewrite-drops-path': {
+      summary: 'rewrite-target 把每个路径都替换为 {target}，因此路径的其余部分会丢失。',
+      nextStep: '请捕获其余部分，例如路径 /shop/(.*) 配合 rewrite-target /$1，或删除该注解。',
     },
     'redirect-loop': {
       summary: '{host} 的重定向形成了循环。',
@@ -435,6 +443,10 @@ export const chinese: Catalogue = {
     'subject-missing': {
       summary: '绑定引用的 ServiceAccount“{name}”在命名空间 {namespace} 中不存在。',
       nextStep: '请更正主体的名称或命名空间。',
+    },
+    'subject-wrong-namespace': {
+      summary: 'RBAC 拒绝了 {user} 的请求：{binding} 指定的是命名空间 {named} 中的同名 ServiceAccount。',
+      nextStep: '请为该绑定添加命名空间为 {namespace} 的主体。',
     },
     'service-account-unused': {
       summary:
@@ -515,7 +527,8 @@ export const chinese: Catalogue = {
     },
     'read-only-filesystem': {
       summary: '容器“{container}”向只读文件系统写入。',
-      nextStep: '请在其写入的位置挂载 emptyDir。readOnlyRootFilesystem、ConfigMap 和 Secret 都禁止写入。',
+      nextStep:
+        '使用 readOnlyRootFilesystem 时，请在写入位置挂载 emptyDir。要修改 ConfigMap 或 Secret 的文件，请先将其复制到 emptyDir。',
     },
     'volume-permission-denied': {
       summary: '容器“{container}”的用户无权访问 {path} 处的卷。',
@@ -581,6 +594,10 @@ export const chinese: Catalogue = {
     'login-refused': {
       summary: '容器“{container}”无法登录：服务器拒绝了其用户名或密码。',
       nextStep: '请让客户端和服务器使用相同的凭据。数据库会保留初始化其卷时的密码。',
+    },
+    'writes-to-replica': {
+      summary: '容器“{container}”向数据库的只读副本写入。',
+      nextStep: '请使用选择器只匹配主节点的 Service。',
     },
     'database-missing': {
       summary: '容器“{container}”请求的数据库不存在。',

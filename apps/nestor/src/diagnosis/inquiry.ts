@@ -14,7 +14,14 @@ import {
   traceConnection,
   traceUrl,
 } from '#diagnosis';
-import { type Coverage, gather, type Gathered, type Inspector, investigate } from '#diagnosis/gather';
+import {
+  type Coverage,
+  gather,
+  type Gathered,
+  type GatherOptions,
+  type Inspector,
+  investigate,
+} from '#diagnosis/gather';
 import { controllerOf, type DeepReadonly, ignoring, type KubernetesObject } from '#machinery';
 import { UserError } from '#terminal';
 import { type Target, TargetResolver } from './targets';
@@ -47,7 +54,7 @@ export class Inquiry {
     private readonly client: ObjectClient,
     private readonly scope: Scope,
     private readonly inspector?: Inspector,
-private readonly inspectionMs?: number,
+    private readonly inspectionMs?: number,
   ) {
     this.targets = new TargetResolver(client, scope.namespace ?? scope.home);
   }
@@ -64,7 +71,10 @@ private readonly inspectionMs?: number,
 
   async url(url: URL): Promise<Report> {
     const { namespace } = this.scope;
-    const snapshot = await this.read(namespace === undefined ? undefined : [namespace]);
+    const snapshot = await this.read(
+      namespace === undefined ? undefined : [namespace],
+      (known) => traceUrl(known, url).route.at(-1)?.namespace,
+    );
     const trace = await this.analyze(snapshot, (known) => traceUrl(known, url));
     const hidden = snapshot.unread.find(({ resource }) => resource === 'ingresses');
     if (trace.route.length === 0 && hidden !== undefined) {
@@ -109,8 +119,13 @@ private readonly inspectionMs?: number,
   }
 
   /** @throws UserError if a namespace does not exist, or if the user may read no pods, so that "no problems" would mean nothing */
-  private async read(namespaces: readonly string[] | undefined): Promise<Gathered> {
-    const snapshot = await gather(this.client, { namespaces, fallbackNamespaces: [this.scope.home], now: Date.now() });
+  private async read(namespaces: readonly string[] | undefined, focus?: GatherOptions['focus']): Promise<Gathered> {
+    const snapshot = await gather(this.client, {
+      namespaces,
+      focus,
+      fallbackNamespaces: [this.scope.home],
+      now: Date.now(),
+    });
     if (!snapshot.listed.some(({ kind }) => kind === 'Pod')) {
       const denial =
         snapshot.unread.findLast(({ resource }) => resource === 'pods')?.message ?? 'the server has no pods API';

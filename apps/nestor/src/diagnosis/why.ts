@@ -37,7 +37,14 @@ export function why(words: readonly string[], options: WhyOptions, command: Comm
       home: access.namespace ?? 'default',
     };
     try {
-      const report = await ask(new Inquiry(client, scope, options.inspect ? inspectorFor(access) : undefined, options.inspectTime && options.inspectTime * 1000));
+      const report = await ask(
+        new Inquiry(
+          client,
+          scope,
+          options.inspect ? inspectorFor(access) : undefined,
+          options.inspectTime && options.inspectTime * 1000,
+        ),
+      );
       if (options.output === 'json') printJson(report);
       else printReport(report);
       return report.causes.length;
@@ -97,15 +104,21 @@ function printReport({ causes, route = [], hops = [], steps = [], checked, unrea
   for (const line of unreadLines(unread)) console.error(terminalText(line));
 }
 
-function formatChecked({ objects, logs, sockets, requests }: Report['checked']): string {
+function formatChecked({ objects, logs, sockets, requests, unreadyPods }: Report['checked']): string {
   const done = `${countOf(objects, 'object')}, ${countOf(logs, 'log')}, the sockets of ${countOf(sockets, 'pod')} and ${countOf(requests, 'GET request')}`;
-  return `Checked: ${done}.\nNot checked: other requests, and whether responses have the right content.`;
+  const unready =
+    unreadyPods > 0 ? `\nNot ready: ${countOf(unreadyPods, 'pod')} in the namespaces that were read.` : '';
+  return `Checked: ${done}.\nNot checked: other requests, and whether responses have the right content.${unready}`;
 }
 
 function unreadLines(unread: readonly Unread[]): string[] {
   const failures = unread
     .filter(({ isForbidden }) => !isForbidden)
-    .map(({ resource, message }) => `Could not read ${resource}: ${message}`);
+    .map(({ resource, message }) =>
+      /^pods\/(exec|portforward)/.test(resource)
+        ? `Not inspected: ${message}`
+        : `Could not read ${resource}: ${message}`,
+    );
   const forbidden = groupBy(
     unread.filter(({ isForbidden }) => isForbidden),
     ({ namespace }) => namespace,

@@ -24,6 +24,8 @@ export interface GatherOptions {
   readonly namespaces?: readonly string[];
   /** Where to read the kinds that the user may not list in the whole cluster. */
   readonly fallbackNamespaces?: readonly string[];
+  /** Chooses the namespace whose logs matter most, once the objects are known. */
+  readonly focus?: (snapshot: Snapshot) => string | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }
@@ -52,7 +54,7 @@ export async function gather(client: Client, options: GatherOptions): Promise<Ga
   await Promise.all(neededResources.map((resource) => reader.readResource(resource, options)));
   const { objects, listed, certificates, unread } = reader;
   const snapshot = { objects, listed, certificates, now: options.now };
-  const requests = wantedLogs(snapshot).slice(0, maximumLogs);
+  const requests = wantedLogs(snapshot, options.focus?.(snapshot)).slice(0, maximumLogs);
   const logs = await Promise.all(requests.map((request) => reader.readLog(request)));
   return { ...snapshot, logs, unread };
 }

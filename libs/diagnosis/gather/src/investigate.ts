@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { type Inspection, type InspectionRequest, isSuccess, type Snapshot, type Unread } from '#diagnosis';
+import { isPodActive, isPodReady } from '#pods';
 import { type Client, type Gathered, SnapshotReader } from './gather';
 
 /** Carries out a request within the time. It must not reject. */
@@ -12,6 +13,8 @@ export interface Coverage {
     readonly logs: number;
     readonly sockets: number;
     readonly requests: number;
+    /** Pods that may still fail, even if they have no cause yet. */
+    readonly unreadyPods: number;
   };
   readonly unread: readonly Unread[];
 }
@@ -82,6 +85,8 @@ function coverageOf({ objects, logs = [], unread }: Gathered, done: readonly Ins
     checked: {
       objects: objects.length,
       logs: logs.filter(({ namespace, lines }) => lines.length > 0 || isRead(namespace)).length,
+      unreadyPods: objects.filter((object) => object.kind === 'Pod' && isPodActive(object) && !isPodReady(object))
+        .length,
       sockets: done.filter(({ sockets }) => sockets !== undefined).length,
       requests: done.filter(({ response }) => response?.status !== undefined).length,
     },

@@ -34,7 +34,11 @@ const logRules: readonly LogRule[] = [
       ? problem('image-wrong-platform', { image: container.image ?? '' }, { field: [...field, 'image'] })
       : undefined,
   apiAccessProblem,
-  onLine('read-only-filesystem', /read-only file system|EROFS/i),
+  readOnlyProblem,
+  onLine(
+    'writes-to-replica',
+    /READONLY You can't write|in a read-only transaction|--(super-)?read-only option|NotWritablePrimary/,
+  ),
   onLine('port-in-use', /address (already )?in use|EADDRINUSE/i),
   onLine('heap-exhausted', /JavaScript heap out of memory|OutOfMemoryError: (Java heap|GC overhead)/),
   onLine('disk-full', /no space left on device|ENOSPC|disk quota exceeded/i),
@@ -76,6 +80,17 @@ const logRules: readonly LogRule[] = [
     /\[emerg\].* in \S+:\d+|no "events" section|FATAL CONFIG FILE ERROR|Bad directive|configuration file .*(contains errors|test failed)|(unrecognized configuration|invalid value for) parameter|yaml: (line|unmarshal)|yaml\.\w+\.\w+Error|YAMLException|(error|failed|unable) (to )?(pars|load)\w* (the )?config|invalid config/i,
   ),
 ];
+
+function readOnlyProblem(line: string, { container, workload, field }: ContainerInPod): Problem | undefined {
+  if (!/read-only file system|EROFS/i.test(line)) return undefined;
+  const mount = pathsIn(line)
+    .map((path) => mountOf(container, path))
+    .findLast(Boolean);
+  const { configMap, secret } = workload.spec.volumes?.find(({ name }) => name === mount?.name) ?? {};
+  const source = configMap ? `ConfigMap ${configMap.name}` : secret && `Secret ${secret.secretName}`;
+  const evidence = quote('spec', source && `${mount?.mountPath} is a mount of ${source}, which is always read-only`);
+  return problem('read-only-filesystem', { container: container.name }, { field, evidence });
+}
 
 function permissionProblem(line: string, subject: ContainerInPod): Problem | undefined {
   const container = subject.container.name;

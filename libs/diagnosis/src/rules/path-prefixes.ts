@@ -42,11 +42,15 @@ function requestsIn(log: readonly string[]): LoggedRequest[] {
   });
 }
 
+export function servesBelow(prefix: string, log: readonly string[]): boolean {
+  return requestsIn(log).some(({ path, status }) => `${path}/`.startsWith(`${prefix}/`) && status !== 404);
+}
+
 /** A request which shows that the server does not know the prefix. If the route removed the prefix, the log would not have it. */
 function failureBelow(prefix: string, log: readonly string[]): LoggedRequest | undefined {
   const requests = requestsIn(log);
   const below = requests.filter(({ path }) => `${path}/`.startsWith(`${prefix}/`));
-  if (below.some(({ status }) => status !== 404)) return undefined;
+  if (servesBelow(prefix, log)) return undefined;
   const withoutPrefix = ({ path }: LoggedRequest): string => path.slice(prefix.length) || '/';
   const served = new Set(requests.filter(({ status }) => status === 200).map(({ path }) => path));
   const servedWithoutPrefix = below.findLast((request) => served.has(withoutPrefix(request)));

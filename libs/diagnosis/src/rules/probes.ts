@@ -24,6 +24,9 @@ const certainMistakes = new Set([
   'listens-on-localhost',
 ]);
 
+/** An application server may respond with 404 for this long while it deploys. */
+const deploySeconds = 60;
+
 /** How long a probe lets a container start. */
 function budgetSeconds({ initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 }: Probe): number {
   return initialDelaySeconds + periodSeconds * failureThreshold;
@@ -219,18 +222,20 @@ export function killingProbeProblem(
   if (kind === undefined) return undefined;
   if (kind === 'liveness')
     return failureOf(view, subject, 'livenessProbe', problem('liveness-probe-fails', { container: container.name }));
-  const seconds = budgetSeconds(container.startupProbe ?? {});
-  return failureOf(
-    view,
-    subject,
-    'startupProbe',
-    problem('startup-probe-fails', { container: container.name, seconds }),
-  );
+  return failureOf(view, subject, 'startupProbe', startupProblem(container));
+}
+
+function startupProblem({ name, startupProbe = {} }: Container): Problem {
+  return problem('startup-probe-fails', { container: name, seconds: budgetSeconds(startupProbe) });
 }
 
 /** Why a running container is not ready. Undefined while its probes give it time to start. */
 export function readinessProblem(view: ClusterView, subject: ContainerInPod): Problem | undefined {
   const { container, status } = subject;
+  if (status.started === false && view.isOlderThan(status.state?.running?.startedAt, deploySeconds)) {
+    const starting = failureOf(view, subject, 'startupProbe', startupProblem(container));
+    if (certainMistakes.has(starting.id)) return { ...starting, severity: 'warning' };
+  }
   if (status.ready || status.started === false || container.readinessProbe === undefined) return undefined;
   const general = problem('readiness-probe-fails', { container: container.name, command: logCommand(subject) });
   const failure = failureOf(view, subject, 'readinessProbe', general);

@@ -1,4 +1,4 @@
-import { type ObjectRef, refOf } from '../cause';
+import { formatRef, type ObjectRef, refOf } from '../cause';
 import { type ClusterView, nameOf, namespaceOf } from '../cluster-view';
 import { type Context } from '../context';
 import { type Finding, type Problem, problem } from '../finding';
@@ -37,6 +37,21 @@ export function apiAccessProblem(line: string, subject: ContainerInPod, view: Cl
   const isDefault = user === `system:serviceaccount:${namespace}:default`;
   const name = isDefault ? unusedAccountWith(view, namespace, verb, resource) : undefined;
   if (name !== undefined) return problem('service-account-unused', { name, verb, resource }, details);
+  const account = subject.workload.spec.serviceAccountName;
+  for (const binding of isDefault
+    ? []
+    : [...view.within('RoleBinding', namespace), ...view.all('ClusterRoleBinding')]) {
+    const namesakes = (binding.subjects ?? []).filter(
+      (each) => each.kind === 'ServiceAccount' && each.name === account,
+    );
+    const named = namesakes.map((each) => each.namespace ?? namespace);
+    if (named.length > 0 && !named.includes(namespace) && grants(view, binding, verb, resource))
+      return problem(
+        'subject-wrong-namespace',
+        { user, binding: formatRef(refOf(binding)), named: named.join(', '), namespace },
+        details,
+      );
+  }
   return problem('api-access-denied', { user, verb, resource }, details);
 }
 

@@ -11,6 +11,7 @@ import { lastWords, logEvidence, type LoggedProblem, problemInLog } from './log-
 const ownFailures: ReadonlySet<CauseId> = new Set([
   'api-access-denied',
   'service-account-unused',
+  'subject-wrong-namespace',
   'token-not-mounted',
   'read-only-filesystem',
   'volume-permission-denied',
@@ -23,6 +24,7 @@ const clientFailures: ReadonlySet<CauseId> = new Set([
   'secret-line-break',
   'database-missing',
   'table-missing',
+  'writes-to-replica',
   'server-untrusted',
   'protocol-mismatch',
 ]);

@@ -1,6 +1,7 @@
 import { type ClusterView, nameOf } from '../cluster-view';
 import { type Problem, problem, quote } from '../finding';
 import { nearName } from '../near-names';
+import { hasNoClusterIp } from '../ports';
 import { variablesOf, wordsOf } from '../settings';
 import { lineBreakMark } from '../snapshot';
 import { type ContainerInPod } from './container-in-pod';
@@ -10,8 +11,16 @@ export function serviceLinkProblem(line: string, subject: ContainerInPod, view: 
   const { workload, container } = subject;
   const ip = /tcp:\/\/([\d.]+):\d+/.exec(line)?.[1];
   const isAboutNumber = /\b(int|integer|number|NaN|Atoi|parse\w*)\b|NumberFormat|invalid (port|value)/i.test(line);
-  if (ip === undefined || !isAboutNumber || workload.spec.enableServiceLinks === false) return undefined;
-  const service = view.within('Service', workload.namespace).find(({ spec }) => spec?.clusterIP === ip);
+  // Without the value, the Service that has the program's own name is the suspect.
+  const isAboutPort = ip === undefined && /ERR_SOCKET_BAD_PORT|\bports? (must|should) be/i.test(line);
+  if (!((ip !== undefined && isAboutNumber) || isAboutPort) || workload.spec.enableServiceLinks === false)
+    return undefined;
+  if (isAboutPort && variablesOf(view, subject).some(({ name }) => name.endsWith('PORT'))) return undefined;
+  const service = view
+    .within('Service', workload.namespace)
+    .find((each) =>
+      isAboutPort ? nameOf(each) === workload.ref.name && !hasNoClusterIp(each) : each.spec?.clusterIP === ip,
+    );
   if (service === undefined) return undefined;
   const variable = `${nameOf(service).toUpperCase().replaceAll('-', '_')}_PORT`;
   return problem('service-link-conflict', { container: container.name, variable, service: nameOf(service) });

@@ -363,6 +363,10 @@ export const englishCauses = {
     summary: 'The Service has no ready endpoints.',
     nextStep: 'Scale its workload up. A Service without a selector needs an EndpointSlice.',
   },
+  'pods-starting': {
+    summary: 'The pods of the Service are still starting.',
+    nextStep: 'Ask again when the time that their probes allow has passed.',
+  },
   'dns-unavailable': {
     summary: 'The DNS Service of the cluster has no ready endpoints.',
     nextStep: 'Check the DNS pods in namespace kube-system.',
@@ -418,6 +422,10 @@ export const englishCauses = {
   'host-rejected': {
     summary: 'Container "{container}" rejects requests for the host {host}.',
     nextStep: 'Add {host} to the allowed hosts or server names of the program.',
+  },
+  'rewrite-drops-path': {
+    summary: 'rewrite-target replaces every path with {target}, so the rest of the path is lost.',
+    nextStep: 'Capture the rest, as in path /shop/(.*) with rewrite-target /$1, or remove the annotation.',
   },
   'redirect-loop': {
     summary: 'The redirects of {host} form a loop.',
@@ -482,6 +490,10 @@ export const englishCauses = {
   'subject-missing': {
     summary: 'The binding names ServiceAccount "{name}", which does not exist in namespace {namespace}.',
     nextStep: 'Correct the name or the namespace of the subject.',
+  },
+  'subject-wrong-namespace': {
+    summary: 'RBAC denies a request of {user}: {binding} names that ServiceAccount in namespace {named}.',
+    nextStep: 'Give the binding a subject with the namespace {namespace}.',
   },
   'service-account-unused': {
     summary:
@@ -566,7 +578,8 @@ export const englishCauses = {
   },
   'read-only-filesystem': {
     summary: 'Container "{container}" writes to a read-only file system.',
-    nextStep: 'Mount an emptyDir where it writes. readOnlyRootFilesystem, ConfigMaps and Secrets forbid writes.',
+    nextStep:
+      'With readOnlyRootFilesystem, mount an emptyDir where it writes. To change a file of a ConfigMap or Secret, copy it to an emptyDir first.',
   },
   'volume-permission-denied': {
     summary: 'Container "{container}" runs as a user without permission for the volume at {path}.',
@@ -633,6 +646,10 @@ export const englishCauses = {
     summary: 'Container "{container}" cannot log in: the server rejects its user or password.',
     nextStep:
       'Give client and server the same credentials. A database keeps the password with which its volume was initialized.',
+  },
+  'writes-to-replica': {
+    summary: 'Container "{container}" writes to a read-only replica of its database.',
+    nextStep: 'Use a Service whose selector matches only the primary.',
   },
   'database-missing': {
     summary: 'Container "{container}" asks for a database that does not exist.',

@@ -50,7 +50,7 @@ export function OverviewCauses({ namespace }: { namespace: string | undefined })
           <div>
             <h2>{t.fine}</h2>
             <p className="muted">{list.unread.some(({ isForbidden }) => isForbidden) ? t.forbidden : t.fineDetail}</p>
-{hasUninspected && <p className="muted">{t.uninspected}</p>}
+            {hasUninspected && <p className="muted">{t.uninspected}</p>}
           </div>
         </div>
       )}
