@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Agent, fetch } from 'undici';
 import { type Cause, type Hop, type Unread } from '#diagnosis';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
@@ -39,7 +40,7 @@ const probe = { periodSeconds: 1, timeoutSeconds: 5, httpGet: { port: 8080 } };
 const ports = [{ port: 80, targetPort: 8080 }];
 
 describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
-  const cluster = new NestorCluster({ ingress: true });
+  const cluster = new NestorCluster({ ingress: true, dashboard: true });
   let port = '';
   const apply = (...items: object[]) =>
     cluster.kubectlWith(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }), 'apply', '-f', '-');
@@ -48,7 +49,7 @@ describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
     const { stdout } = await cluster
       .nestor('why', '--inspect-time=60s', '-o', 'json', '--kubeconfig', cluster.kubeconfig, ...args)
       .catch((error: Error & { code: number; stdout: string }) => (error.code === 1 ? error : Promise.reject(error)));
-    return JSON.parse(stdout);
+    return JSON.parse(stdout) as Awaited<ReturnType<typeof why>>;
   }
   const evidenceOf = (causes: Cause[], id: string) =>
     causes
@@ -101,6 +102,29 @@ describeWith(podRuntimeNeeds, 'nestor why with running pods', () => {
     const { hops, unread } = await why(`http://shop.localhost:${port}/hang`, '--inspect-time=1s');
     expect(hops[0]).toMatchObject({ name: 'url', result: 'failed' });
     expect(unread).toContainEqual(expect.objectContaining({ resource: 'pods/portforward' }));
+  });
+
+  it('shows the same in the dashboard', async () => {
+    const link = (await cluster.nestor('dashboard', '--url')).stdout.trim();
+    const { origin } = new URL(link);
+    const ca = await cluster.kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'jsonpath={.data.ca\\.crt}');
+    const dispatcher = new Agent({ connect: { ca }, pipelining: 0 });
+    const body = JSON.stringify({ code: link.split('=').at(-1) });
+    const session = await fetch(`${origin}/api/session`, {
+      dispatcher,
+      method: 'POST',
+      headers: { origin, 'content-type': 'application/json' },
+      body,
+    });
+    const headers = { cookie: session.headers.get('set-cookie')?.split(';')[0] ?? '' };
+    // An inspection that has timed out on a busy machine is repeated after a minute.
+    await eventually(async () => {
+      const { items } = (await (await fetch(`${origin}/api/causes`, { dispatcher, headers })).json()) as {
+        items: Cause[];
+      };
+      expect(evidenceOf(items, 'listens-on-localhost')).toBe('listens: 127.0.0.1:8080');
+    }, 150_000);
+    await dispatcher.close();
   });
 
   it('does not inspect without the rights, or with --no-inspect', async () => {

@@ -1,4 +1,4 @@
-import { compareText, differences, type FieldChange } from '#machinery';
+import { compareText, differences, encodeJson, type FieldChange } from '#machinery';
 import { type Cause, formatRef, refOf } from './cause';
 import { type Context } from './context';
 import { quote } from './finding';
@@ -77,7 +77,5 @@ function rolloutOf({ controllers }: Workload, updatedAt = ''): Change[] | undefi
 
 function formatField({ path, before, after }: FieldChange): string {
   if (before === undefined || after === undefined) return `${path} ${before === undefined ? 'added' : 'removed'}`;
-  return harmlessValue.test(path)
-    ? `${path} ${String(before as string)} → ${String(after as string)}`
-    : `${path} changed`;
+  return harmlessValue.test(path) ? `${path} ${encodeJson(before)} → ${encodeJson(after)}` : `${path} changed`;
 }
