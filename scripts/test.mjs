@@ -35,7 +35,7 @@ const HEAVY =
 const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures)))/;
 /** Suites that mostly wait for a timer. */
 const WAITING =
-  /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|any-language\/commands|runner\/runner|store\/outage)\./;
+  /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|any-language\/commands|diagnosis\/inspections|runner\/runner|store\/outage)\./;
 /** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),
