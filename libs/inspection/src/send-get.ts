@@ -19,7 +19,7 @@ export async function sendGet(connection: Duplex, request: HttpRequest, signal: 
     for (const stream of [connection, secure]) stream?.on('error', () => undefined);
     const sent = get({ path: request.path, headers, signal, createConnection: () => secure ?? connection });
     sent.on('error', () => undefined);
-    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    const [response] = (await once(sent, 'response', { signal })) as [IncomingMessage];
     const { statusCode: status = 0, statusMessage = '' } = response;
     const location = status >= 300 && status < 400 ? response.headers.location : undefined;
     const statusLine = `${status} ${statusMessage}`.trim();
