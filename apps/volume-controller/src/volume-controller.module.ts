@@ -5,6 +5,7 @@ import { EphemeralVolumeReconciler } from './ephemeral-volume.reconciler';
 import { ExpandReconciler } from './expand.reconciler';
 import { DefaultClassReconciler } from './local-path/default-class.reconciler';
 import { LocalVolumes } from './local-path/local-volumes';
+import { CloneSources } from './replicated/clone-sources';
 import { VolumePlacer } from './replicated/placer';
 import { ReplicatedProvisioner } from './replicated/provisioner';
 import { ReplicatedReconciler } from './replicated/replicated.reconciler';
@@ -26,6 +27,7 @@ import { VolumeReconciler } from './volume.reconciler';
     ExpandReconciler,
     AttachmentReconciler,
     VolumeCache,
+    CloneSources,
     ReplicatedProvisioner,
     VolumePlacer,
     VolumeReporter,

@@ -15,3 +15,14 @@ export {
 } from './src/objects';
 export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
 export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';
+export { decide, type Machine, REBUILD_AFTER_MS, schedulableNodes, type Situation } from './src/controller/decide';
+export {
+  type Disk,
+  essentialSubvolumes,
+  historyOf,
+  type Inventory,
+  LIVE,
+  type Records,
+  type Subvolume,
+} from './src/node/records';
+export { type Offer, type SnapshotLists, VolumeCopies } from './src/node/volume-copies';

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { newPersistentVolume, newReplicatedVolume, parseSnapshot, type VolumeSpec } from '#volumes/replicated';
+import {
+  newPersistentVolume,
+  newReplicatedVolume,
+  parseSnapshot,
+  VolumeCopies,
+  type VolumeSpec,
+} from '#volumes/replicated';
 import { Bandwidth } from '../../../apps/server/src/volumes/bandwidth';
 import { Housekeeper } from '../../../apps/server/src/volumes/housekeeper';
 import { receiveSnapshot, sendSnapshot } from '../../../apps/server/src/volumes/pool/btrfs';
@@ -16,14 +22,13 @@ import {
   refillImage,
   removePool,
 } from '../../../apps/server/src/volumes/pool/pool-files';
-import { Copies } from '../../../apps/server/src/volumes/protocol/copies';
 import { describeWith } from '../../tools/requirements';
 
 describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
   const { signal } = new AbortController();
   const specs = new Map<string, VolumeSpec>();
   let [folder, directory, time] = ['', { root: '' }, 0];
-  let disk: BtrfsDisk, copies: Copies, housekeeper: Housekeeper;
+  let disk: BtrfsDisk, copies: VolumeCopies, housekeeper: Housekeeper;
   const sh = (script: string): string =>
     execSync(`set -e; ${script}`, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
   const history = (name: string): readonly string[] => copies.statusOf(name)!.history!;
@@ -50,7 +55,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     specs.clear();
     await openPool(directory, '1Gi', 'test');
     disk = new BtrfsDisk(realpathSync(poolPaths(directory).data));
-    copies = new Copies('a', {}, disk, { now: () => time });
+    copies = new VolumeCopies('a', {}, disk, { now: () => time });
     const local = { directory, config: { options: { volumeRebuildRate: 1000 } } } as never;
     housekeeper = new Housekeeper(
       local,

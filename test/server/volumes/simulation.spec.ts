@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { newPersistentVolume, newReplicatedVolume, type ReplicatedVolume, type Switch } from '#volumes/replicated';
-import { decide } from '../../../apps/volume-controller/src/replicated/decide';
-import { Copies, type Offer } from '../../../apps/server/src/volumes/protocol/copies';
-import { type Disk, LIVE, type Records, type Subvolume } from '../../../apps/server/src/volumes/protocol/records';
+import {
+  decide,
+  type Disk,
+  LIVE,
+  newPersistentVolume,
+  newReplicatedVolume,
+  type Offer,
+  type Records,
+  type ReplicatedVolume,
+  type Subvolume,
+  type Switch,
+  VolumeCopies,
+} from '#volumes/replicated';
 
 // Runs the controller's decisions and the protocol of three nodes against each other. One pod appends to two volumes in turn. Views are
 // stale, and a node may crash before or after each operation on its disk.
@@ -17,7 +26,7 @@ class Node implements Disk {
   /** The data is the list of the times of its writes. */
   subvolumes = new Map<string, { data: number[]; createdIn: number; changedIn: number }>();
   saved: Records = {};
-  copies!: Copies;
+  copies!: VolumeCopies;
   view: ReplicatedVolume[] = [];
   /** An offer that it has received, and not acted on. */
   offer?: { from: Node; offer: Offer };
@@ -34,7 +43,7 @@ class Node implements Disk {
   ) {}
 
   start() {
-    this.copies = new Copies(this.name, structuredClone(this.saved), this, { now: () => ++this.world.time });
+    this.copies = new VolumeCopies(this.name, structuredClone(this.saved), this, { now: () => ++this.world.time });
     Object.assign(this, { hasCrashed: false, offer: undefined, view: this.isCut ? [] : this.world.objects });
   }
 

@@ -5,11 +5,10 @@ import { type handleUnaryCall, Server, ServerCredentials, status } from '@grpc/g
 import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { errorMessage } from '#machinery';
 import { NodeCapability, nodeService, registrationService, UsageUnit } from '#protocols/csi';
-import { replicated } from '#volumes/replicated';
+import { LIVE, replicated } from '#volumes/replicated';
 import { LocalServer } from '../machine/local-server';
 import { Mounter } from './mounter';
 import { PoolService } from './pool.service';
-import { LIVE } from './protocol/records';
 
 /** The fields that this driver reads. Each request has some of them. */
 interface Request {

@@ -6,14 +6,13 @@ import { errorMessage, systemClock } from '#machinery';
 import { tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { bytes } from '#terminal';
-import { reservedBytes } from '#volumes/replicated';
+import { essentialSubvolumes, historyOf, LIVE, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { Bandwidth } from './bandwidth';
 import { type OpenPool, PoolService } from './pool.service';
 import { BtrfsError, sendSnapshot } from './pool/btrfs';
 import { refillImage } from './pool/pool-files';
-import { essentialSubvolumes, historyOf, LIVE } from './protocol/records';
 
 /** No volume reserves this part of a pool. btrfs needs it for metadata, and for snapshots whose deletion it has not completed. */
 export const SPARE_SHARE = 0.1;

@@ -2,19 +2,17 @@ import { realpathSync } from 'node:fs';
 import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, systemClock } from '#machinery';
 import { UserError } from '#terminal';
-import { replicated, reservedBytes } from '#volumes/replicated';
+import { LIVE, replicated, reservedBytes, VolumeCopies } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
 import { BtrfsDisk } from './pool/btrfs-disk';
 import { openPool, poolPaths, readRecords } from './pool/pool-files';
-import { Copies } from './protocol/copies';
-import { LIVE } from './protocol/records';
 import { Ticker } from './ticker';
 import { VolumeApi } from './volume-api';
 
 export interface OpenPool {
   readonly disk: BtrfsDisk;
-  readonly copies: Copies;
+  readonly copies: VolumeCopies;
 }
 
 /** Opens this server's pool, and runs a pass of the protocol at each interval and after each change. */
@@ -71,7 +69,7 @@ export class PoolService implements OnApplicationBootstrap {
     const { directory, config, cluster, self } = this.local;
     await openPool(directory, config.options.replicatedVolumes!, `nestor-${cluster.name}-${self.name}`);
     const disk = new BtrfsDisk(realpathSync(poolPaths(directory).data));
-    return { disk, copies: new Copies(self.name, await readRecords(directory), disk, systemClock) };
+    return { disk, copies: new VolumeCopies(self.name, await readRecords(directory), disk, systemClock) };
   }
 }
 

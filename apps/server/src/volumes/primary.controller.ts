@@ -1,11 +1,10 @@
 import { Readable } from 'node:stream';
 import { Body, Controller } from '@nestjs/common';
-import { replicated } from '#volumes/replicated';
+import { type Offer, replicated, type SnapshotLists } from '#volumes/replicated';
 import { CallerSignal, Operation } from '../api/operation';
 import { Bandwidth } from './bandwidth';
 import { PoolService } from './pool.service';
 import { sendSnapshot } from './pool/btrfs';
-import { type Offer, type SnapshotLists } from './protocol/copies';
 import { Seeder } from './seeder';
 
 export interface OfferList {

@@ -6,11 +6,10 @@ import { errorMessage, systemClock } from '#machinery';
 import { removeDirectory, runProgram, measureDirectory } from '#process/host';
 import { findLocalVolumes } from '#snapshot';
 import { UserError } from '#terminal';
-import { type VolumeSpec } from '#volumes/replicated';
+import { LIVE, type VolumeSpec } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
 import { PoolService } from './pool.service';
-import { LIVE } from './protocol/records';
 
 /** Before a copy that has failed starts again, unless the claim is expanded. */
 const RETRY_MS = 60_000;

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, Semaphore, systemClock } from '#machinery';
-import { type CopyStatus, parseSnapshot, replicated, reservedBytes } from '#volumes/replicated';
+import { type CopyStatus, type Offer, parseSnapshot, replicated, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
@@ -10,7 +10,6 @@ import { askServer, streamFromServer } from '../machine/supervisor-client';
 import { PoolService } from './pool.service';
 import { BtrfsError, receiveSnapshot } from './pool/btrfs';
 import { type OfferList, type SendRequest } from './primary.controller';
-import { type Offer } from './protocol/copies';
 import { Ticker } from './ticker';
 
 /** A server whose volumes this one follows. */

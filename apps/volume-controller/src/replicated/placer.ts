@@ -3,8 +3,16 @@ import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { deepEqualSemantic, type EventRecorder, InjectClient, InjectClock, InjectRecorder } from '#controller';
 import { appendTo, type Clock, findCondition, formatTime, ignoring, keyOf, objectKey, type Stored } from '#machinery';
-import { copyAgeMs, isPrimaryLost, replicated, type ReplicatedVolume, type VolumeSpec } from '#volumes/replicated';
-import { decide, schedulableNodes, type Situation } from './decide';
+import {
+  copyAgeMs,
+  decide,
+  isPrimaryLost,
+  replicated,
+  type ReplicatedVolume,
+  schedulableNodes,
+  type Situation,
+  type VolumeSpec,
+} from '#volumes/replicated';
 import { PROVISIONER, VolumeCache } from './volume-cache';
 
 /** Longer than the restart of a server during an upgrade. */

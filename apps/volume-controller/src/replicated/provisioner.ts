@@ -22,9 +22,9 @@ import {
   reservedBytes,
   storageBytes,
   type VolumeSpec,
-  holdersOf,
 } from '#volumes/replicated';
 import { checkSupported } from '../local-path/local-volume';
+import { CloneSources } from './clone-sources';
 import { PROVISIONER, VolumeCache } from './volume-cache';
 
 type Claim = Stored<PersistentVolumeClaim>;
@@ -39,13 +39,13 @@ export class ReplicatedProvisioner {
 
   constructor(
     private readonly cache: VolumeCache,
+    private readonly sources: CloneSources,
     @InjectClock() private readonly clock: Clock,
     @InjectClient() private readonly binder: ObjectClient,
     @InjectClient(PROVISIONER) private readonly client: ObjectClient,
     @InjectRecorder(replicated.driver) private readonly recorder: EventRecorder,
     @InjectLister(resources.storageClasses) private readonly classes: Lister<StorageClass>,
     @InjectLister(resources.persistentVolumes) private readonly volumes: Lister<PersistentVolume>,
-    @InjectLister(resources.persistentVolumeClaims) private readonly claims: Lister<PersistentVolumeClaim>,
   ) {}
 
   /** Creates the ReplicatedVolume of a claim. */
@@ -165,7 +165,7 @@ export class ReplicatedProvisioner {
   /** Prefers the node that the scheduler has selected. If the volume is elsewhere, the scheduler chooses again. @throws */
   private chooseStart(claim: Claim): Pick<VolumeSpec, 'primary' | 'source'> {
     const bytes = storageBytes(claim.spec?.resources?.requests?.storage);
-    const { source = {}, nodes } = this.findSource(claim, bytes) ?? {};
+    const { source = {}, nodes } = this.sources.find(claim, bytes) ?? {};
     const usable = [...this.cache.machines(this.cache.podsOf(claim))]
       .filter(
         ([node, { isReady, isGivenUp, suitsPods }]) => isReady && !isGivenUp && (nodes?.includes(node) ?? suitsPods),
@@ -181,32 +181,5 @@ export class ReplicatedProvisioner {
     throw new Error(
       `it needs ${formatBytes(needed)} for data and snapshots, and no server ${where} has more than ${formatBytes(Math.max(0, usable[0][1].freeBytes))} left in a pool with fewer than ${replicated.maxCopies} volumes; the setting replicatedVolumes enlarges the pools`,
     );
-  }
-
-  /** Sources are claims of the same namespace, so that no tenant reads another's snapshots. @throws */
-  private findSource(
-    { metadata, spec }: Claim,
-    bytes: number,
-  ): { source: VolumeSpec['source']; nodes: string[] } | undefined {
-    const snapshot = metadata.annotations?.[replicated.snapshotAnnotation];
-    if ((spec?.dataSourceRef ?? snapshot) === undefined) return undefined;
-    const { kind, apiGroup, name = '', namespace = metadata.namespace } = spec?.dataSourceRef ?? {};
-    if (kind !== 'PersistentVolumeClaim' || apiGroup || namespace !== metadata.namespace)
-      throw new Error('dataSource must name a PersistentVolumeClaim in the same namespace');
-    const original = this.claims.get(namespace ?? '', name);
-    const volume = this.cache.get(original?.spec?.volumeName ?? '');
-    if (
-      volume === undefined ||
-      this.volumes.get('', volume.metadata.name)?.spec?.claimRef?.uid !== original?.metadata.uid
-    )
-      throw new Error(`the claim ${name} is not bound to a replicated volume`);
-    if (bytes < volume.spec.bytes)
-      throw new Error(`the request is smaller than the ${formatBytes(volume.spec.bytes)} of the claim ${name}`);
-    const nodes = holdersOf(volume).filter((node) => {
-      const { history = [], kept = [] } = volume.status.copies[node] ?? {};
-      return snapshot === undefined ? node === volume.spec.primary : [...history, ...kept].includes(snapshot);
-    });
-    if (nodes.length === 0) throw new Error(`the claim ${name} has no snapshot ${snapshot}`);
-    return { source: { volume: volume.metadata.name, snapshot }, nodes };
   }
 }

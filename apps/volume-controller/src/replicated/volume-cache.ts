@@ -23,14 +23,15 @@ import {
 import { isPodTerminal, requiredNodeAffinity, untoleratedTaint } from '#pods';
 import { claimNameOf } from '#volumes';
 import {
+  freeBytesIn,
+  type Machine,
+  REBUILD_AFTER_MS,
   type ReplicatedVolume,
   replicatedVolumes,
-  freeBytesIn,
   type VolumePool,
   volumePools,
   type VolumeSpec,
 } from '#volumes/replicated';
-import { type Machine, REBUILD_AFTER_MS } from './decide';
 
 export const PROVISIONER = 'local-path-provisioner';
 const BY_CLAIM = 'replicated-claim';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type DataDirectory, pathsIn } from '#cluster';
 import { withHostMutex } from '#process';
 import { type LocalVolume } from '#snapshot';
-import { LIVE } from '../protocol/records';
+import { LIVE } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { pauseMutex, volumeMounts } from './pause';
 import { poolPaths, readRecords } from './pool-files';

@@ -5,7 +5,7 @@ import { pathsIn } from '#cluster';
 import { getOrCreate, systemClock } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { ignoreCodes, runProgram, tryProgram } from '#process/host';
-import { type Disk, type Inventory, LIVE, type Records, type Subvolume } from '../protocol/records';
+import { type Disk, type Inventory, LIVE, type Records, type Subvolume } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { volumeMounts, whileUsersStop } from './pause';
 

@@ -5,7 +5,7 @@ import { type DataDirectory, pathsIn, unmountTree } from '#cluster';
 import { errorMessage, parseQuantity, quantityToNumber } from '#machinery';
 import { hasProgram, ignoreMissing, readOptional, removeDirectory, runProgram, tryProgram } from '#process/host';
 import { bytes, UserError } from '#terminal';
-import { type Records } from '../protocol/records';
+import { type Records } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 
 type Directory = Pick<DataDirectory, 'root'>;

@@ -1,4 +1,6 @@
-import { type CopyStatus, newPersistentVolume, newReplicatedVolume, snapshotName } from '#volumes/replicated';
+import { newPersistentVolume, newReplicatedVolume } from '../new-volume';
+import { type CopyStatus } from '../objects';
+import { snapshotName } from '../snapshot-names';
 import { decide, type Machine, schedulableNodes } from './decide';
 
 // test/server/volumes/simulation.spec.ts checks that no decision loses data. These tests check which decision is made.

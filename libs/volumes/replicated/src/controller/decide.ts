@@ -1,17 +1,7 @@
 import { groupBy } from '#machinery';
-import {
-  copyAgeMs,
-  freshestCopy,
-  isPrimaryLost,
-  isPromotable,
-  type Move,
-  type ReplicatedVolume,
-  reservedBytes,
-  type VolumeSpec,
-  holdersOf,
-  pendingSwitch,
-  type Switch,
-} from '#volumes/replicated';
+import { copyAgeMs, freshestCopy, isPrimaryLost, isPromotable } from '../health';
+import { type Move, pendingSwitch, type ReplicatedVolume, type Switch, type VolumeSpec } from '../objects';
+import { holdersOf, reservedBytes } from '../space';
 
 // The decisions about one group of volumes, without I/O. The caller writes each spec on condition that its object has not changed, and may
 // stop after any of the writes.

@@ -1,4 +1,5 @@
-import { isLaterSnapshot, parseSnapshot, type VolumeSpec } from '#volumes/replicated';
+import { type VolumeSpec } from '../objects';
+import { isLaterSnapshot, parseSnapshot } from '../snapshot-names';
 
 /** The name of the writable subvolume. All others are read-only snapshots. */
 export const LIVE = 'live';

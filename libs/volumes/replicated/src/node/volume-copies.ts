@@ -1,6 +1,7 @@
 import { type Clock, errorMessage, groupBy, Semaphore } from '#machinery';
 import { UserError } from '#terminal';
-import { type CopyStatus, parseSnapshot, snapshotName, type VolumeSpec, pendingSwitch } from '#volumes/replicated';
+import { type CopyStatus, pendingSwitch, type VolumeSpec } from '../objects';
+import { parseSnapshot, snapshotName } from '../snapshot-names';
 import {
   type CopyRecord,
   type Disk,
@@ -42,7 +43,7 @@ interface Pass {
 const PARALLEL_SNAPSHOTS = 8;
 
 /** One node's part of the replication protocol, as primary and as standby. It has no timer and no socket. */
-export class Copies {
+export class VolumeCopies {
   /** The specs of the last pass, by volume. */
   specs: ReadonlyMap<string, VolumeSpec> = new Map();
   /** For the groups whose primary this node is. */
