@@ -4,6 +4,7 @@ export { newPersistentVolume, newReplicatedVolume } from './src/new-volume';
 export {
   type CopyStatus,
   type Move,
+  type UnknownCopy,
   pendingSwitch,
   replicated,
   type Switch,

@@ -60,6 +60,8 @@ export interface Recovery {
   readonly time: string;
   readonly survivor: ServerAddress;
   readonly dropped: readonly ServerAddress[];
+  /** Nestor's version at that time. Absent before 0.3.0, when replicated volumes did not yet take part in recoveries. */
+  readonly version?: string;
 }
 
 export const defaultServerRoot = '/var/lib/nestor';

@@ -21,6 +21,8 @@ export const replicated = {
   intervalMs: 5_000,
   /** For each pool. Every copy costs time in each pass, however small it is. */
   maxCopies: 250,
+  /** For each volume. */
+  maxNamedSnapshots: 32,
 } as const;
 
 /** The parameters of the StorageClass at the time of provisioning. */
@@ -39,31 +41,44 @@ export interface Move {
   readonly to: string;
   /** A failover: the target starts from the copy that it has, without the primary's last writes. */
   readonly isForced?: boolean;
+  /** Why the controller has chosen a failover. Absent if a person has asked for it. */
+  readonly cause?: 'silence' | 'taint';
+  /** A rollback: by volume, the snapshot on the target from which the next generation starts. */
+  readonly snapshots?: Readonly<Record<string, string>>;
+}
+
+/**
+ * A period in which one node writes to a volume. The number alone does not identify it, because after a recovery two clusters count on
+ * from the same value.
+ */
+export interface Generation {
+  /** Grows with each change of the primary, and with each rollback. */
+  readonly generation: number;
+  /** The ID of the move that began it. Empty or absent for the first one, and for those of version 0.2.0. */
+  readonly generationId?: string;
+  /** The only node that may write. */
+  readonly primary: string;
 }
 
 /** The end of a generation. */
-interface Handover {
-  readonly generation: number;
+export interface Handover extends Omit<Generation, 'primary'> {
   readonly from: string;
-  /** The next generation starts from this snapshot. */
+  /** The last state of this generation that the next one has. */
   readonly snapshot: string;
 }
 
 /** The decision to change the primary of a group. It is final once one of the volumes has it, since they cannot be written together. */
 export interface Switch extends Omit<Move, 'id'> {
+  readonly id?: string;
   /** By volume. */
   readonly handovers: Readonly<Record<string, Handover>>;
 }
 
-export interface VolumeSpec {
+export interface VolumeSpec extends Generation {
   /** `namespace/name` */
   readonly claim: string;
   readonly bytes: number;
   readonly policy: VolumePolicy;
-  /** The only node that may write. */
-  readonly primary: string;
-  /** Grows with each change of the primary. */
-  readonly generation: number;
   readonly standbys: readonly string[];
   /** Nodes whose copy is no longer needed. No node deletes a copy merely because it is not listed. */
   readonly retired: readonly string[];
@@ -80,17 +95,26 @@ export interface VolumeSpec {
    * Without it, a primary that lacks the data never starts with an empty volume.
    */
   readonly source?: { readonly volume?: string; readonly snapshot?: string; readonly localVolume?: string };
-  /** Kept snapshots that a person has deleted. */
+  /** The last recovery of the cluster that the controller has taken into account for this volume. */
+  readonly lineage?: string;
+  /** Since that recovery, the primary has not said whether its disk agrees with this spec, which may be from the past. */
+  readonly awaitsPrimary?: boolean;
+  /** Failovers that nobody has confirmed, and whose old primary has not returned to show what is missing. */
+  readonly losses?: readonly { readonly node: string; readonly after: string }[];
+  /** Names for a snapshot that the primary is to take now. The controller removes each when the primary reports it in `named`. */
+  readonly requests?: readonly string[];
+  /** Kept and named snapshots that a person has deleted. The controller removes each when no node reports it. */
   readonly discarded?: readonly string[];
   /** All nodes delete their copies and snapshots. */
   readonly isDeleted?: boolean;
 }
 
-/** What one node has of a volume. */
-export interface CopyStatus {
-  /** The generation and the primary that the node has accepted. */
-  readonly generation: number;
-  readonly primary: string;
+/** What one node has of a volume, in the generation that it has accepted. */
+export interface CopyStatus extends Generation {
+  /** The last recovery that the node knows. Entries with another one are from before that recovery. */
+  readonly lineage?: string;
+  /** How the node's generation came about. Present only while the spec awaits its primary. */
+  readonly handovers?: readonly Handover[];
   readonly isWritable?: boolean;
   /** On the primary. The usage is rounded to three digits. */
   readonly limitBytes?: number;
@@ -103,11 +127,17 @@ export interface CopyStatus {
   readonly isCurrent?: boolean;
   /** The standby cannot reach the primary. */
   readonly isCutOff?: boolean;
+  /** A part of `snapshot` cannot be read. */
+  readonly isDamaged?: boolean;
+  /** The pool is short of space, and the volume's snapshots need more than it has reserved. */
+  readonly isOverdrawn?: boolean;
   readonly readyFor?: string;
   /** Hourly and daily snapshots. */
   readonly history?: readonly string[];
-  /** Snapshots with writes that a failover has left behind. */
+  /** Snapshots with writes that the volume lacks, because a failover or a recovery has left them behind. */
   readonly kept?: readonly string[];
+  /** Snapshots that somebody has asked for, by the name that they gave. Standbys copy them, and they stay until they are discarded. */
+  readonly named?: Readonly<Record<string, string>>;
   readonly error?: string;
 }
 
@@ -118,6 +148,13 @@ export interface ReplicatedVolume extends KubernetesObject {
   readonly status: { readonly copies: Readonly<Record<string, CopyStatus>> };
 }
 
+/** What a disk says about a copy that has no ReplicatedVolume. Copies that version 0.2.0 has left know neither their claim nor their size. */
+export interface UnknownCopy extends Generation, Partial<Pick<VolumeSpec, 'claim' | 'bytes' | 'policy' | 'handovers'>> {
+  readonly volume: string;
+  /** Its latest snapshot. */
+  readonly snapshot?: string;
+}
+
 /** Has the name of its node. */
 export interface VolumePool extends KubernetesObject {
   readonly status: {
@@ -125,6 +162,8 @@ export interface VolumePool extends KubernetesObject {
     readonly allocatableBytes: number;
     /** Volumes in the pool that have no object, for example after the store was restored from a backup. */
     readonly unknownVolumes: readonly string[];
+    /** Describes those of `unknownVolumes` that have data. */
+    readonly unknownCopies?: readonly UnknownCopy[];
     readonly error?: string;
   };
 }

@@ -15,6 +15,10 @@ export interface CopyRecord {
   snapshots: string[];
   /** Those of `snapshots` that only a person deletes. */
   kept: string[];
+  /** Those of `snapshots` that somebody has asked for, by name. */
+  named?: Record<string, string>;
+  /** Whose data this is, as the spec last said. With it, a volume can be adopted after the store has lost its object. */
+  owner?: Pick<VolumeSpec, 'claim' | 'bytes' | 'policy'>;
   /** On the primary, by standby: the snapshots that its next increment may be based on. */
   pins: Record<string, string[]>;
   /** On a standby: when it last read the whole copy. */
