@@ -6,7 +6,7 @@ export {
   listBackups,
 } from './src/backup/backup-catalog';
 export { type BackupState, dueAt, scheduleOf } from './src/backup/backup-state';
-export { checkPoolRoom, listClusterVolumes, listReplicatedVolumes, localVolumeOf } from './src/backup/cluster-volumes';
+export { listClusterVolumes, listReplicatedVolumes } from './src/backup/cluster-volumes';
 export { decrypt } from './src/backup/encryption';
 export { exportVolumes } from './src/backup/export-volumes';
 export { type LocationOptions, locationOptionsOf, readKey, withLocation } from './src/backup/open-location';
@@ -25,6 +25,10 @@ export { createEncryptionKey } from './src/keys/encryption-key';
 export { type EarlierOptions, readEarlierOptions } from './src/keys/earlier-options';
 export { rotate } from './src/keys/rotation';
 export { ServerCluster } from './src/keys/server-cluster';
+export { findClaim, findVolume, readClaim, readReadiness, waitUntil } from './src/lifecycle/cluster-volumes';
+export { applyMigration } from './src/lifecycle/migrate/apply';
+export { collectMigration, type MigrateOptions } from './src/lifecycle/migrate/collect';
+export { describeMigration, planMigration } from './src/lifecycle/migrate/plan';
 export { killComponents } from './src/machine/kill-components';
 export { LocalServer, readLocalServer, updateIdentity } from './src/machine/local-server';
 export { checkOverlay, findOverlayPort } from './src/machine/overlay-checks';

@@ -3,8 +3,7 @@ import { type ServerDirectory, someOf } from '#cluster';
 import { errorMessage } from '#machinery';
 import { UserError } from '#terminal';
 import { isPrimaryLost } from '#volumes/replicated';
-import { listReplicatedVolumes, readRecords } from '../../../server';
-import { readReadiness, waitUntil } from '../volume/cluster-volumes';
+import { listReplicatedVolumes, readReadiness, readRecords, waitUntil } from '../../../server';
 
 const advice = 'or add --delete-volumes to lose that data';
 

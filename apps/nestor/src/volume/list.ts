@@ -2,8 +2,7 @@ import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { systemClock } from '#machinery';
 import { alignColumns, bytes, type OutputOptions, printJson, terminalText } from '#terminal';
 import { copyAgeMs, describeAge, findVolumeProblem, type ReplicatedVolume } from '#volumes/replicated';
-import { listReplicatedVolumes } from '../../../server';
-import { readReadiness } from './cluster-volumes';
+import { listReplicatedVolumes, readReadiness } from '../../../server';
 
 /** A replicated volume in the JSON output of `nestor volume list` and `nestor status`. */
 export interface VolumeSummary {

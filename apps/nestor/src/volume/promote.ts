@@ -3,9 +3,9 @@ import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { formatTime, ignoring, objectKey, systemClock } from '#machinery';
 import { UserError } from '#terminal';
 import { describeAge, freshestCopy, isPrimaryLost, type Move, replicatedVolumes } from '#volumes/replicated';
-import { listReplicatedVolumes } from '../../../server';
+import { listReplicatedVolumes, readClaim, readReadiness, waitUntil } from '../../../server';
+import { parseClaim } from '../options/claim-name';
 import { isConfirmed } from '../options/confirmation';
-import { readClaim, readReadiness, waitUntil } from './cluster-volumes';
 
 /** Includes the election of another controller, if the lost machine had the leader. */
 const SWITCH_MS = 90_000;
@@ -16,7 +16,10 @@ export function promoteVolume(
   options: AdministratorOptions & { readonly to?: string; readonly yes: boolean },
 ): Promise<void> {
   return asAdministrator(options, async (client) => {
-    const [{ volume }, isReady] = await Promise.all([readClaim(client, claim), readReadiness(client)]);
+    const [{ volume }, isReady] = await Promise.all([
+      readClaim(client, parseClaim(claim, 'default')),
+      readReadiness(client),
+    ]);
     const { primary, generation } = volume.spec;
     const readRemaining = async () =>
       (await listReplicatedVolumes(client)).filter(

@@ -3,8 +3,8 @@ import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { durationMs, formatTime, groupBy, ignoring, objectKey, systemClock } from '#machinery';
 import { alignColumns, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
 import { parseSnapshot, replicated, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
+import { findClaim, findVolume, readClaim, waitUntil } from '../../../server';
 import { parseClaim } from '../options/claim-name';
-import { findClaim, findVolume, readClaim, waitUntil } from './cluster-volumes';
 
 interface Snapshot {
   readonly name: string;
@@ -18,7 +18,9 @@ const WAIT_MS = 60_000;
 
 /** `nestor volume snapshots`. */
 export async function listSnapshots(claim: string, options: AdministratorOptions & OutputOptions): Promise<void> {
-  const all = snapshotsOf((await asAdministrator(options, (client) => readClaim(client, claim))).volume);
+  const all = snapshotsOf(
+    (await asAdministrator(options, (client) => readClaim(client, parseClaim(claim, 'default')))).volume,
+  );
   if (options.output === 'json') return printJson(all);
   if (all.length === 0)
     return console.log(`${claim} has no snapshots. Each hour's last state becomes one when that hour is over.`);
@@ -33,7 +35,7 @@ export function restoreSnapshot(
   options: AdministratorOptions & { readonly as: string },
 ): Promise<void> {
   return asAdministrator(options, async (client) => {
-    const { claim, volume } = await readClaim(client, name);
+    const { claim, volume } = await readClaim(client, parseClaim(name, 'default'));
     const [original, snapshot] = [objectKey(claim), findSnapshot(volume, wanted)];
     const key = parseClaim(options.as, original.namespace);
     if (key.namespace !== original.namespace)
@@ -67,11 +69,11 @@ export function restoreSnapshot(
 /** `nestor volume delete-snapshot`. */
 export function deleteSnapshot(claim: string, name: string, options: AdministratorOptions): Promise<void> {
   return asAdministrator(options, async (client) => {
-    const snapshot = findSnapshot((await readClaim(client, claim)).volume, name);
+    const snapshot = findSnapshot((await readClaim(client, parseClaim(claim, 'default'))).volume, name);
     if (snapshot.kind !== 'kept')
       throw new UserError(`${snapshot.name} is an hourly or daily snapshot, which expires by itself`);
     await waitUntil(WAIT_MS, async () => {
-      const { volume } = await readClaim(client, claim);
+      const { volume } = await readClaim(client, parseClaim(claim, 'default'));
       const { discarded = [] } = volume.spec;
       if (!snapshotsOf(volume).some((one) => one.name === name && one.kind === 'kept')) return undefined;
       if (!discarded.includes(name))

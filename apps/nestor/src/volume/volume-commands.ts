@@ -28,5 +28,6 @@ export function addVolumeCommands(volume: Command): void {
   forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume')
     .option('--class <name>', 'the new StorageClass', 'replicated')
     .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
+    .option('--dry-run', 'only print what would be done', false)
     .action(lazyCommand(async () => (await import('./migrate.js')).migrateClaim));
 }

@@ -46,12 +46,17 @@ export async function listReplicatedVolumes(
   return items.filter(({ spec }) => includesDeleted || !spec.isDeleted) as ReplicatedVolume[];
 }
 
+/** What no volume has reserved in the node's pool. Undefined if the node has no working pool. */
+export async function readPoolRoom(client: ObjectClient, node: string): Promise<number | undefined> {
+  const pool = await ignoring(client.get(volumePools, { namespace: '', name: node }), 'NotFound');
+  if (pool === undefined || pool.status.error !== undefined) return undefined;
+  return Math.max(0, freeBytesIn(pool, await listReplicatedVolumes(client)));
+}
+
 /** @throws UserError unless the node has a working pool in which `needed` bytes are not reserved */
 export async function checkPoolRoom(client: ObjectClient, node: string, needed: number): Promise<void> {
-  const pool = await ignoring(client.get(volumePools, { namespace: '', name: node }), 'NotFound');
-  if (pool === undefined || pool.status.error !== undefined)
-    throw new UserError(`${node} has no working pool for replicated volumes`);
-  const free = Math.max(0, freeBytesIn(pool, await listReplicatedVolumes(client)));
+  const free = await readPoolRoom(client, node);
+  if (free === undefined) throw new UserError(`${node} has no working pool for replicated volumes`);
   if (free < needed)
     throw new UserError(`data and snapshots need ${bytes(needed)}, and the pool on ${node} has ${bytes(free)} left`);
 }

@@ -105,6 +105,8 @@ export interface VolumeSpec extends Generation {
   readonly requests?: readonly string[];
   /** Kept and named snapshots that a person has deleted. The controller removes each when no node reports it. */
   readonly discarded?: readonly string[];
+  /** When the claim was deleted. The volume has no PersistentVolume, and its copies stay for `nestor volume undelete`. */
+  readonly deletedAt?: string;
   /** All nodes delete their copies and snapshots. */
   readonly isDeleted?: boolean;
 }

@@ -1,0 +1,104 @@
+import { type PersistentVolumeClaim, type Pod, resources } from '#api';
+import { type ObjectClient } from '#client';
+import {
+  type DeepReadonly,
+  delay,
+  errorMessage,
+  ignoring,
+  isConditionTrue,
+  type ObjectKey,
+  objectKey,
+  systemClock,
+} from '#machinery';
+import { UserError } from '#terminal';
+import { claimNameOf, volumeAnnotations } from '#volumes';
+import { type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
+
+export type Claim = DeepReadonly<PersistentVolumeClaim>;
+
+const POLL_MS = 250;
+const CLAIM_MS = 60_000;
+
+/** @throws UserError */
+export async function readClaim(
+  client: ObjectClient,
+  key: ObjectKey,
+): Promise<{ claim: Claim; volume: ReplicatedVolume }> {
+  const claim = await findClaim(client, key);
+  if (claim === undefined)
+    throw new UserError(`there is no claim ${key.namespace}/${key.name}; nestor volume list prints the claims`);
+  const volume = claim.status?.phase === 'Bound' ? await findVolume(client, claim.spec?.volumeName ?? '') : undefined;
+  if (volume === undefined)
+    throw new UserError(`the claim ${key.namespace}/${key.name} is not bound to a replicated volume`);
+  return { claim, volume };
+}
+
+export function findClaim(client: ObjectClient, key: ObjectKey): Promise<Claim | undefined> {
+  return ignoring(client.get(resources.persistentVolumeClaims, key), 'NotFound');
+}
+
+export async function findVolume(client: ObjectClient, name: string): Promise<ReplicatedVolume | undefined> {
+  return (await ignoring(client.get(replicatedVolumes, { namespace: '', name }), 'NotFound')) as
+    ReplicatedVolume | undefined;
+}
+
+export async function readReadiness(client: ObjectClient): Promise<(node: string) => boolean> {
+  const { items } = await client.list(resources.nodes);
+  return (node) => items.some(({ metadata, status }) => metadata?.name === node && isConditionTrue(status, 'Ready'));
+}
+
+/** @param check returns what has not happened yet, or undefined. @throws UserError with its last result */
+export async function waitUntil(limitMs: number, check: () => Promise<string | undefined>): Promise<void> {
+  const deadline = systemClock.monotonic() + limitMs;
+  for (;;) {
+    const missing = await check();
+    if (missing === undefined) return;
+    if (systemClock.monotonic() > deadline) throw new UserError(missing);
+    await delay(systemClock, POLL_MS);
+  }
+}
+
+export async function listClaimUsers(client: ObjectClient, key: ObjectKey): Promise<DeepReadonly<Pod>[]> {
+  const { items } = await client.list(resources.pods, { namespace: key.namespace });
+  return items.filter((pod) => pod.spec?.volumes?.some((volume) => claimNameOf(pod, volume) === key.name));
+}
+
+export async function retainVolume(client: ObjectClient, name: string): Promise<void> {
+  const retain = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
+  await client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', retain);
+}
+
+/** Resolves when the claim with this UID is gone. @throws UserError */
+export async function deleteClaim(client: ObjectClient, key: ObjectKey, uid: string): Promise<void> {
+  await ignoring(client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } }), 'NotFound');
+  await waitUntil(CLAIM_MS, async () =>
+    (await findClaim(client, key))?.metadata?.uid === uid
+      ? 'the old claim is still in use; stop its pods, and run this command again'
+      : undefined,
+  );
+}
+
+/** A claim that replaces `old`, with its labels, owners, access modes and the annotations of its users. */
+export function successorOf(key: ObjectKey, old: Claim | undefined, spec: Claim['spec']): Claim {
+  const { labels, annotations = {}, ownerReferences } = old?.metadata ?? {};
+  const ofBinder: readonly string[] = Object.values(volumeAnnotations);
+  const own = Object.fromEntries(Object.entries(annotations).filter(([name]) => !ofBinder.includes(name)));
+  return {
+    metadata: { ...key, labels, annotations: own, ownerReferences },
+    spec: { accessModes: old?.spec?.accessModes ?? ['ReadWriteOnce'], ...spec },
+  };
+}
+
+/** Creates the claim unless it exists, and waits until it is bound to the volume that it names. @throws UserError */
+export function createBoundClaim(client: ObjectClient, claim: Claim): Promise<void> {
+  const volume = claim.spec?.volumeName;
+  return waitUntil(CLAIM_MS, async () => {
+    const found = await findClaim(client, objectKey(claim));
+    if (found?.status?.phase === 'Bound' && found.spec?.volumeName === volume) return undefined;
+    // A ResourceQuota counts the old claim for a moment longer.
+    const refusal = found
+      ? undefined
+      : await client.create(resources.persistentVolumeClaims, claim).then(() => undefined, errorMessage);
+    return `${refusal ?? `the claim is not bound to ${volume}`}; correct that, and run this command again`;
+  });
+}

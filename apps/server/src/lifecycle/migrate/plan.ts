@@ -1,0 +1,105 @@
+import { errorMessage } from '#machinery';
+import { bytes } from '#terminal';
+import { newPersistentVolume, newReplicatedVolume, type ReplicatedVolume, reservedBytes } from '#volumes/replicated';
+
+/** What `nestor volume migrate` was asked for, and what it has found. */
+export interface MigrationFacts {
+  /** `namespace/name` */
+  readonly claim: string;
+  readonly className: string;
+  /** The value of `--size`. */
+  readonly size?: string;
+  /** Absent unless the class exists and provides replicated volumes. */
+  readonly classParameters?: Readonly<Record<string, string>>;
+  /** The claim that has this name now. */
+  readonly current?: {
+    readonly uid: string;
+    readonly size: string;
+    readonly isReplicated?: boolean;
+    /** Its volume of `local-path`. */
+    readonly local?: LocalSource;
+    /** The name of a pod that uses it. */
+    readonly user?: string;
+  };
+  /** An earlier run of the command has recorded this, and has not finished. */
+  readonly begun?: Pick<MigrationPlan, 'oldClaimUid' | 'volume'>;
+}
+
+export interface LocalSource {
+  readonly name: string;
+  readonly node: string;
+  readonly isReady: boolean;
+  /** What no volume has reserved in the node's pool. Absent if the node has no working pool. */
+  readonly freeBytes?: number;
+  /** The size that the files need. Absent if it was not measured. */
+  readonly neededBytes?: number;
+}
+
+/**
+ * Each step can be repeated.
+ * - `record` creates the new PersistentVolume, with an annotation from which a later run continues.
+ * - `release` sets the old volume to `Retain`, and deletes the old claim. From then on no pod can write to the old files.
+ * - `create` creates the ReplicatedVolume, whose primary copies the files.
+ * - `bind` creates the new claim.
+ * - `expand` raises the size of a claim that was too small.
+ * - `finish` waits for the copy, and removes the annotation.
+ */
+export type MigrationStep = 'record' | 'release' | 'create' | 'bind' | 'expand' | 'finish';
+
+export interface MigrationPlan {
+  readonly oldClaimUid: string;
+  readonly volume: ReplicatedVolume;
+  readonly steps: readonly MigrationStep[];
+}
+
+/** The class of a claim cannot change, so the plan creates the claim anew. It deletes no data. */
+export function planMigration(facts: MigrationFacts): MigrationPlan | { readonly refusal: string } {
+  const { claim, className, classParameters, current, begun } = facts;
+  const inUse = { refusal: `the pod ${current?.user} uses the claim; scale its workload to 0, or delete it` };
+  if (begun !== undefined) {
+    const hasOldClaim = current?.uid === begun.oldClaimUid;
+    if (hasOldClaim && current.user !== undefined) return inUse;
+    const steps: MigrationStep[] = hasOldClaim ? ['release', 'create', 'bind'] : ['create', 'bind'];
+    if (facts.size !== undefined) steps.push('expand');
+    return { oldClaimUid: begun.oldClaimUid, volume: begun.volume, steps: [...steps, 'finish'] };
+  }
+  if (current === undefined) return { refusal: `there is no claim ${claim}` };
+  if (current.isReplicated) return { refusal: `the claim ${claim} is replicated already` };
+  const { local, uid } = current;
+  if (local === undefined) return { refusal: `the claim ${claim} is not bound to a volume of local-path` };
+  if (classParameters === undefined)
+    return {
+      refusal: `there is no StorageClass ${className} for replicated volumes; the setting replicatedVolumes creates one`,
+    };
+  if (current.user !== undefined) return inUse;
+  const storage = facts.size ?? current.size;
+  let volume: ReplicatedVolume;
+  try {
+    const persistent = newPersistentVolume(`replicated-${uid}`, { capacity: { storage } }, classParameters);
+    volume = newReplicatedVolume(persistent, { claim, primary: local.node, source: { localVolume: local.name } });
+  } catch (error) {
+    return { refusal: `cannot create a volume of ${storage} in the class ${className}: ${errorMessage(error)}` };
+  }
+  const refusal = checkSource(local, volume);
+  if (refusal !== undefined) return { refusal };
+  return { oldClaimUid: uid, volume, steps: ['record', 'release', 'create', 'bind', 'finish'] };
+}
+
+function checkSource(local: LocalSource, { spec }: ReplicatedVolume): string | undefined {
+  const { node, isReady, freeBytes, neededBytes = 0 } = local;
+  if (!isReady) return `the files are on ${node}, which is not ready`;
+  if (freeBytes === undefined) return `${node} has no working pool for replicated volumes`;
+  if (freeBytes < reservedBytes(spec))
+    return `data and snapshots need ${bytes(reservedBytes(spec))}, and the pool on ${node} has ${bytes(freeBytes)} left`;
+  if (neededBytes > spec.bytes)
+    return `its files need --size ${Math.ceil(neededBytes / 2 ** 20)}Mi or more. Nothing was changed`;
+  return undefined;
+}
+
+export function describeMigration({ volume: { metadata, spec }, steps }: MigrationPlan): string[] {
+  return [
+    ...(steps.includes('release') ? [`Deletes the claim ${spec.claim}, and creates it again.`] : []),
+    `Copies its files on ${spec.primary} to the replicated volume ${metadata.name}.`,
+    `Keeps the old files, in the volume ${spec.source?.localVolume}.`,
+  ];
+}
