@@ -1,9 +1,10 @@
 import { execSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { systemClock } from '#machinery';
 import {
   newPersistentVolume,
   newReplicatedVolume,
@@ -11,8 +12,10 @@ import {
   VolumeCopies,
   type VolumeSpec,
 } from '#volumes/replicated';
+import { askServer, streamFromServer } from '../../../apps/server/src/machine/supervisor-client';
 import { Bandwidth } from '../../../apps/server/src/volumes/bandwidth';
 import { Housekeeper } from '../../../apps/server/src/volumes/housekeeper';
+import { applyLimits } from '../../../apps/server/src/volumes/pool.service';
 import { receiveSnapshot, sendSnapshot } from '../../../apps/server/src/volumes/pool/btrfs';
 import { BtrfsDisk } from '../../../apps/server/src/volumes/pool/btrfs-disk';
 import {
@@ -22,7 +25,13 @@ import {
   refillImage,
   removePool,
 } from '../../../apps/server/src/volumes/pool/pool-files';
+import { PrimaryController, type SendRequest } from '../../../apps/server/src/volumes/primary.controller';
+import { StandbyService } from '../../../apps/server/src/volumes/standby.service';
+import { Ticker } from '../../../apps/server/src/volumes/ticker';
+import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
+
+jest.mock('../../../apps/server/src/machine/supervisor-client');
 
 describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
   const { signal } = new AbortController();
@@ -140,6 +149,108 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     await openPool(directory, '1Gi', 'test');
     await housekeeper.verify({ disk, copies });
     expect([copies.statusOf('v')!.snapshot, copies.basesOf('v')]).toEqual([undefined, []]);
+  });
+
+  describe('with a standby', () => {
+    let standby: { disk: BtrfsDisk; copies: VolumeCopies };
+    let isRefused: (request: SendRequest) => boolean;
+    let stop: () => Promise<void>;
+    let pass: () => Promise<void>;
+
+    /** Runs passes until the standby has the latest snapshot. */
+    const catchUp = (): Promise<void> =>
+      eventually(async () => {
+        await pass();
+        expect(standby.copies.records['v']?.current).toBe(copies.records['v']!.current);
+      }, 30_000);
+
+    beforeEach(async () => {
+      await create('v');
+      specs.set('v', { ...specs.get('v')!, standbys: ['b'] });
+      const second = new BtrfsDisk(join(disk.root, '../second'));
+      mkdirSync(second.path(), { recursive: true });
+      standby = { disk: second, copies: new VolumeCopies('b', {}, second, { now: () => time }) };
+      const [passes, stopping, loops] = [new Ticker(), new AbortController(), [] as Promise<void>[]];
+      const unlimited = { limit: (chunks: unknown) => chunks };
+      const primary = new PrimaryController(
+        { passes, require: () => ({ disk, copies }) } as never,
+        unlimited as never,
+        {} as never,
+      );
+      isRefused = () => false;
+      jest
+        .mocked(askServer)
+        .mockImplementation((...call) => primary.offers((call[3] as { pass: number }).pass, stopping.signal));
+      jest.mocked(streamFromServer).mockImplementation(async (...call) => {
+        const request = call[3] as SendRequest;
+        if (isRefused(request)) throw new Error('btrfs send: Input/output error');
+        return (await primary.send(request, stopping.signal)) as never;
+      });
+      new StandbyService(
+        { self: { name: 'b' } } as never,
+        { current: () => [{ name: 'a', address: 'mocked' }] } as never,
+        { passes, open: standby, require: () => standby } as never,
+        housekeeper,
+        { signal: stopping.signal, track: (loop: Promise<void>) => loops.push(loop) } as never,
+      ).onApplicationBootstrap();
+      // Each pass is a minute later, so that no back-off lasts.
+      let monotonic = 0;
+      const clock = jest.spyOn(systemClock, 'monotonic').mockImplementation(() => monotonic);
+      pass = async () => {
+        await standby.copies.pass(specs, true);
+        await standby.copies.exclusively(() => applyLimits(standby));
+        monotonic += 60_000;
+        passes.tick();
+      };
+      stop = async () => {
+        stopping.abort();
+        await Promise.all(loops);
+        clock.mockRestore();
+      };
+      await write('v', 'first');
+      await catchUp();
+    });
+    afterEach(() => stop());
+
+    it('gets a full copy if the primary cannot send the increment', async () => {
+      isRefused = ({ has }) => has['v']!.length > 0;
+      await write('v', 'second');
+      await catchUp();
+    });
+
+    it('returns to increments if the full copy fails too', async () => {
+      let hasAskedForAll = false;
+      isRefused = ({ has }) => {
+        hasAskedForAll ||= has['v']!.length === 0;
+        return !hasAskedForAll || has['v']!.length === 0;
+      };
+      await write('v', 'second');
+      await catchUp();
+    });
+
+    it('gets a full copy if the increment has a large hole as data', async () => {
+      sh(`cd ${disk.path('v/live/data')}; truncate -s 200M file; echo end >>file`);
+      await copies.pass(specs, true);
+      await catchUp();
+    });
+
+    it('copies a volume that a compressing file system lets hold more than twice its size', async () => {
+      sh(`mount -o remount,compress=zstd ${disk.root}/..`);
+      for (let part = 0; part < 10; part++)
+        sh(`cd ${disk.path('v/live/data')}; head -c 4M /dev/zero >>file; sync -f .`);
+      await copies.pass(specs, true);
+      await catchUp();
+    });
+
+    it('deletes its own old snapshots if they leave no room for the increment', async () => {
+      for (let hour = 0; hour < 6; hour++) {
+        await write('v', Buffer.alloc(7 << 20));
+        await catchUp();
+      }
+      await write('v', Buffer.alloc(7 << 20));
+      expect(() => sh(`cat /dev/zero >${disk.root}/filler`)).toThrow('No space left');
+      await catchUp();
+    });
   });
 
   it('names what a machine lacks', async () => {

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -69,6 +70,32 @@ export class Housekeeper implements OnApplicationBootstrap {
     }
     await refillImage(this.local.directory);
     if (bavail < (blocks * SPARE_SHARE) / 2) throw new Error(`the pool of ${bytes(blocks * bsize)} is almost full`);
+  }
+
+  /**
+   * For a standby whose pool has no room for the next snapshot: deletes the older half of the volume's snapshots that nobody has asked for.
+   * They stay if the volume leaves half of its reservation for the transfer, because then something else has filled the pool.
+   */
+  async makeRoomForTransfer({ copies, disk }: OpenPool, name: string): Promise<void> {
+    const spec = copies.specs.get(name);
+    if (spec === undefined || !(await this.exceeds(disk, name, reservedBytes(spec) / 2))) return;
+    await copies.exclusively(async () => {
+      const record = copies.records[name];
+      if (record === undefined || record.hasLive) return;
+      const wanted = [
+        ...record.kept,
+        ...Object.values(record.named ?? {}),
+        copies.specs.get(name)?.move?.snapshots?.[name],
+        ...[...copies.specs.values()].map(({ source }) => (source?.volume === name ? source.snapshot : undefined)),
+      ];
+      const unwanted = record.snapshots.filter((one) => !wanted.includes(one) && existsSync(disk.path(name, one)));
+      const older = unwanted.filter((one) => one !== (record.current ?? unwanted.at(-1)));
+      const doomed = older.slice(0, Math.ceil(older.length / 2));
+      if (doomed.length === 0) return;
+      this.logger.warn(`the pool has no room for the copy of ${spec.claim}: deleting ${doomed.join(', ')}`);
+      // A full pool cannot save its records. The next pass finds that the snapshots are gone.
+      await disk.remove(doomed.map((one) => `${name}/${one}`));
+    });
   }
 
   /** Nothing else reads a standby's data, so only this checks its checksums before a failover needs it. */

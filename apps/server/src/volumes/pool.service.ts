@@ -74,17 +74,20 @@ export class PoolService implements OnApplicationBootstrap {
 }
 
 /**
- * A pod that still runs on a former primary has no quota left, so its writes fail. On a standby, the next snapshot inherits the limit of the
- * current one. That limit is wider, because an increment may add files before it deletes others.
+ * A pod that still runs on a former primary has no quota left, so its writes fail. On a standby, the next snapshot inherits the limit of its
+ * base, which may be any snapshot. That limit is wider, because an increment may add files before it deletes others.
  */
-async function applyLimits({ disk, copies }: OpenPool): Promise<void> {
+export async function applyLimits({ disk, copies }: OpenPool): Promise<void> {
   const mounted = await disk.mounted();
   for (const [volume, spec] of copies.specs) {
-    const { hasLive, current = '', generation = 0 } = copies.records[volume] ?? {};
+    const { hasLive, generation = 0 } = copies.records[volume] ?? {};
     const isFenced = generation < spec.generation && mounted.has(volume);
-    const [name, limit] = hasLive ? [LIVE, isFenced ? 1 : spec.bytes] : [current, reservedBytes(spec)];
-    const subvolume = disk.inventory.get(volume)?.get(name);
-    if (subvolume !== undefined && subvolume.limitBytes !== limit && !spec.isDeleted)
-      await disk.limit(volume, name, limit);
+    const liveLimit = isFenced ? 1 : spec.bytes;
+    const limit = hasLive ? liveLimit : reservedBytes(spec);
+    for (const name of hasLive ? [LIVE] : copies.basesOf(volume)) {
+      const subvolume = disk.inventory.get(volume)?.get(name);
+      if (subvolume !== undefined && subvolume.limitBytes !== limit && !spec.isDeleted)
+        await disk.limit(volume, name, limit);
+    }
   }
 }

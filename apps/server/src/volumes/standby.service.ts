@@ -1,12 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { errorMessage, Semaphore, systemClock } from '#machinery';
+import { errorMessage, getOrCreate, Semaphore, systemClock } from '#machinery';
 import { type CopyStatus, type Offer, parseSnapshot, replicated, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
-import { askServer, streamFromServer } from '../machine/supervisor-client';
+import { askServer, NoResponseError, streamFromServer } from '../machine/supervisor-client';
+import { Housekeeper } from './housekeeper';
 import { PoolService } from './pool.service';
 import { BtrfsError, receiveSnapshot } from './pool/btrfs';
 import { type OfferList, type SendRequest } from './primary.controller';
@@ -24,12 +25,26 @@ interface Primary {
   transfers: AbortController;
 }
 
+/** Why a volume is behind, since its last complete transfer. */
+interface Failure {
+  message: string;
+  /** The attempts that have failed, for any volume of the group. */
+  count: number;
+  /** Those attempts in which this volume's own stream has failed for a reason that the other kind of stream may avoid. */
+  badStreams: number;
+  /** Monotonic. */
+  retryAt: number;
+  readonly circumstances: string;
+}
+
 const RETRY_MS = 1_000;
 const CUT_OFF_MS = 2 * replicated.intervalMs;
 /** `btrfs send` is silent while it compares two snapshots. */
 const SILENCE_MS = 600_000;
 const PARALLEL_INCREMENTS = 8;
 const MAX_RETRY_MS = 60_000;
+/** Increments are tried so often before each attempt at a full copy. Either kind can fail for ever while the other would work. */
+const INCREMENT_ATTEMPTS = 3;
 
 /** Fetches the snapshots of the volumes whose standby this server is. */
 @Injectable()
@@ -37,10 +52,7 @@ export class StandbyService implements OnApplicationBootstrap {
   /** Ticks after each pass, and whenever the result of `describe` may have changed. */
   readonly changes = new Ticker();
   private readonly primaries = new Map<string, Primary>();
-  private readonly failures = new Map<
-    string,
-    { message: string; count: number; retryAt: number; needsFullCopy: boolean }
-  >();
+  private readonly failures = new Map<string, Failure>();
   /** Volumes with a transfer that runs or waits. */
   private readonly busy = new Set<string>();
   private readonly tasks = new Set<Promise<void>>();
@@ -51,13 +63,15 @@ export class StandbyService implements OnApplicationBootstrap {
     private readonly local: LocalServer,
     private readonly servers: ServerList,
     private readonly pool: PoolService,
+    private readonly housekeeper: Housekeeper,
     private readonly lifetime: Lifetime,
   ) {}
 
   onApplicationBootstrap(): void {
     const running = this.pool.passes.each(this.lifetime.signal, () => {
       for (const name of this.wantedPrimaries()) if (!this.primaries.has(name)) this.start(this.poll(name));
-      for (const name of this.failures.keys()) if (this.primaryOf(name) === undefined) this.failures.delete(name);
+      for (const [name, { circumstances }] of this.failures)
+        if (circumstances !== this.circumstancesOf(name)) this.failures.delete(name);
       for (const primary of this.primaries.values()) this.fetchOffers(primary);
       this.changes.tick();
     });
@@ -74,7 +88,7 @@ export class StandbyService implements OnApplicationBootstrap {
       volumes.some((one) => one.name === volume && one.snapshot === snapshot),
     );
     const isIdle = isLatest && Date.parse(asOf) - parseSnapshot(snapshot!).time > CUT_OFF_MS;
-    const error = status.error ?? this.failures.get(volume)?.message;
+    const error = status.error ?? (this.failures.get(volume)?.message || undefined);
     if (isIdle && !primary.isFailing && now - primary.advancedAt < CUT_OFF_MS && status.readyFor === undefined)
       return { ...status, error, isCurrent: true, asOf: undefined };
     return { ...status, error, isCutOff: primary.isFailing && now - primary.heardAt >= CUT_OFF_MS };
@@ -166,28 +180,38 @@ export class StandbyService implements OnApplicationBootstrap {
         for (const name of names) this.failures.delete(name);
       }
     } catch (error) {
-      for (const name of names) {
-        const { count = 0, needsFullCopy = false } = this.failures.get(name) ?? {};
-        this.failures.set(name, {
-          message: `copying from ${primary.name} fails: ${errorMessage(error)}`,
-          count: count + 1,
-          retryAt: systemClock.monotonic() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** count),
-          // An increment that btrfs refuses twice does not fit the copy here, which stays until a full one has arrived.
-          needsFullCopy: needsFullCopy || (count > 0 && error instanceof BtrfsError && !error.isOutOfSpace),
-        });
+      // A transfer that was ended on purpose must not delay the one from the next primary.
+      for (const name of names.filter((one) => this.primaryOf(one) === primary.name)) {
+        const failure = this.failureOf(name);
+        failure.message = `copying from ${primary.name} fails: ${errorMessage(error)}`;
+        failure.retryAt = systemClock.monotonic() + Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** failure.count);
+        failure.count++;
       }
     } finally {
       for (const name of names) this.busy.delete(name);
     }
   }
 
+  private failureOf(volume: string): Failure {
+    const empty = { message: '', count: 0, badStreams: 0, retryAt: 0, circumstances: this.circumstancesOf(volume) };
+    return getOrCreate(this.failures, volume, () => empty);
+  }
+
+  /** When these change, earlier failures say nothing about the next attempt. */
+  private circumstancesOf(volume: string): string {
+    const spec = this.pool.open?.copies.specs.get(volume);
+    return JSON.stringify([this.primaryOf(volume), spec?.generation, spec?.bytes]);
+  }
+
+  /** Empty when a full copy is due. The copy here stays until that has arrived. */
   private basesOf(volume: string): readonly string[] {
-    return this.failures.get(volume)?.needsFullCopy ? [] : this.pool.require().copies.basesOf(volume);
+    const badStreams = this.failures.get(volume)?.badStreams ?? 0;
+    const needsFullCopy = badStreams % (INCREMENT_ATTEMPTS + 1) === INCREMENT_ATTEMPTS;
+    return needsFullCopy ? [] : this.pool.require().copies.basesOf(volume);
   }
 
   private async fetch(primary: Primary, offer: Offer): Promise<void> {
-    const { copies, disk } = this.pool.require();
-    const { signal } = primary.transfers;
+    const { copies } = this.pool.require();
     if (!copies.follows(primary.name, offer)) return;
     const has = Object.fromEntries(offer.volumes.map(({ name }) => [name, this.basesOf(name)]));
     const paths = offer.volumes.flatMap(({ name, snapshot }) =>
@@ -197,25 +221,38 @@ export class StandbyService implements OnApplicationBootstrap {
       for (const [index, { name, snapshot }] of offer.volumes.entries()) {
         if (copies.records[name]?.current === snapshot) continue;
         if (copies.records[name] === undefined) await copies.register(name);
-        await mkdir(disk.path(name), { recursive: true });
-        await disk.remove([`${name}/${snapshot}`]);
-        const request: SendRequest = { standby: copies.node, offer, index, has };
-        const options = { signal, timeoutMs: SILENCE_MS };
-        const maxBytes = reservedBytes(copies.specs.get(name)!);
-        const stream = await streamFromServer(
-          this.local.directory,
-          this.addressOf(primary.name),
-          'volumes/send',
-          request,
-          options,
-        );
-        await receiveSnapshot(Readable.from(atMost(stream, maxBytes)), disk.path(name), signal).finally(() =>
-          stream.destroy(),
-        );
-        await disk.sync();
+        await this.receive(primary, { standby: copies.node, offer, index, has });
       }
       await copies.accept(primary.name, offer, has);
     });
+  }
+
+  /** Receives one snapshot. After a failure, it prepares for an attempt that has a better chance. */
+  private async receive(primary: Primary, request: SendRequest): Promise<void> {
+    const pool = this.pool.require();
+    const { copies, disk } = pool;
+    const { signal } = primary.transfers;
+    const { name, snapshot } = request.offer.volumes[request.index]!;
+    const maxBytes = reservedBytes(copies.specs.get(name)!);
+    await mkdir(disk.path(name), { recursive: true });
+    await disk.remove([`${name}/${snapshot}`]);
+    try {
+      const address = this.addressOf(primary.name);
+      const options = { signal, timeoutMs: SILENCE_MS };
+      const stream = await streamFromServer(this.local.directory, address, 'volumes/send', request, options);
+      // A full copy inherits no quota. The stream's length is no measure, because it has compressed and cloned ranges as plain data.
+      const chunks = whenLongerThan(stream, maxBytes, () => disk.limit(name, snapshot, maxBytes));
+      await receiveSnapshot(Readable.from(chunks), disk.path(name), signal).finally(() => stream.destroy());
+      await disk.sync();
+    } catch (error) {
+      const isPoolFull = error instanceof BtrfsError && error.isOutOfSpace;
+      const isIncrement = request.has[name]!.length > 0;
+      // A full copy would need more space than an increment, and a connection for longer.
+      const shouldRepeat = isIncrement && (isPoolFull || signal.aborted || error instanceof NoResponseError);
+      if (!shouldRepeat) this.failureOf(name).badStreams++;
+      if (isPoolFull) await this.housekeeper.makeRoomForTransfer(pool, name);
+      throw error;
+    }
   }
 }
 
@@ -223,12 +260,16 @@ function namesIn({ volumes }: Offer): string[] {
   return volumes.map(({ name }) => name);
 }
 
-/** btrfs may send cloned ranges and holes as data, so a small volume could fill the standby's pool. */
-async function* atMost(chunks: AsyncIterable<Buffer>, maxBytes: number): AsyncGenerator<Buffer> {
-  let left = maxBytes;
+/** Passes the chunks on, and calls `act` once when more than `maxBytes` have passed. */
+async function* whenLongerThan(
+  chunks: AsyncIterable<Buffer>,
+  maxBytes: number,
+  act: () => Promise<void>,
+): AsyncGenerator<Buffer> {
+  let total = 0;
   for await (const chunk of chunks) {
-    if ((left -= chunk.length) < 0)
-      throw new Error('the snapshot has more than twice the size of the claim; expand the claim');
+    if (total <= maxBytes && total + chunk.length > maxBytes) await act();
+    total += chunk.length;
     yield chunk;
   }
 }

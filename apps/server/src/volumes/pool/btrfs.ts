@@ -7,8 +7,9 @@ import { runProgram } from '#process/host';
 
 /** btrfs itself has refused a stream or a snapshot, as opposed to a connection that has failed. */
 export class BtrfsError extends Error {
+  /** The pool is full. An exceeded quota does not count. */
   get isOutOfSpace(): boolean {
-    return /No space left|quota exceeded/i.test(this.message);
+    return /No space left/i.test(this.message);
   }
 }
 
