@@ -26,6 +26,7 @@ export {
 } from './src/data-directory/cluster-names';
 export { ask, type ClusterReport, type ContextReport, ControlSocket } from './src/data-directory/control-socket';
 export {
+  checkSocketPath,
   createDataDirectory,
   dataDirectory,
   type DataDirectory,
@@ -54,6 +55,7 @@ export {
   namespaceVariable,
   ownNamespace,
 } from './src/data-directory/rootless';
+export { stopHolder } from './src/data-directory/stop-holder';
 export {
   describeVolumes,
   hasOnlyVolumes,

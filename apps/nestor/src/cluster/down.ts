@@ -1,25 +1,19 @@
 import { existsSync, statSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  ask,
   commandFor,
   dataDirectory,
   type DataDirectory,
   type DirectoryContents,
   hasNamespace,
-  holderOf,
   inspectDirectory,
-  isSameProcess,
   namespaceFolder,
   ownNamespace,
-  type ProcessIdentity,
   removeEmptyParent,
   someOf,
+  stopHolder,
 } from '#cluster';
 import { systemClock } from '#machinery';
 import { UserError } from '#terminal';
-
-const POLL_MS = 25;
 
 /**
  * Stops the control plane. With `purge`, also removes everything that `up` created. Succeeds if no cluster is running.
@@ -35,7 +29,8 @@ export async function down(options: { dataDir: string; purge: boolean; timeout: 
   }
   const contents = options.purge ? await contentsToPurge(directory) : undefined;
   if (contents !== undefined && ownNamespace() !== undefined) return removeAll(directory, contents);
-  const stopped = await stopHolder(directory, options);
+  const onKill = (problem: string): void => console.log(`  killing the cluster: ${problem}`);
+  const stopped = await stopHolder(directory, options.timeout, options.purge ? onKill : undefined);
   await endDatabase(directory);
   console.log(stopped ? 'Stopped.' : `No cluster is running on ${directory.root}.`);
   if (contents !== undefined) {
@@ -55,7 +50,7 @@ export async function down(options: { dataDir: string; purge: boolean; timeout: 
 
 /** Stops the control plane, if it runs, and prints nothing. @throws UserError if it has not stopped after 30 s */
 export async function stopCluster(directory: DataDirectory): Promise<void> {
-  await stopHolder(directory, { purge: false, timeout: 30 });
+  await stopHolder(directory);
   await endDatabase(directory);
 }
 
@@ -97,28 +92,4 @@ async function endDatabase(directory: DataDirectory): Promise<void> {
 async function removeAll(directory: DataDirectory, contents: DirectoryContents): Promise<void> {
   const { purge } = await import('#cluster');
   await purge(directory, contents, 'all', (activity) => console.log(`  ${activity}`));
-}
-
-async function stopHolder(
-  directory: DataDirectory,
-  { purge, timeout }: { purge: boolean; timeout: number },
-): Promise<boolean> {
-  const holder = await holderOf(directory);
-  if (holder === undefined) return false;
-  if ((await ask(directory.socket, 'stop')) === undefined) process.kill(holder.pid, 'SIGTERM');
-  if (await hasEnded(directory, holder, timeout)) return true;
-  const problem = `process ${holder.pid} has not stopped within ${timeout} s`;
-  if (!purge) throw new UserError(`${problem}; look at ${directory.logFile}`);
-  console.log(`  killing the cluster: ${problem}`);
-  process.kill(holder.pid, 'SIGKILL');
-  if (!(await hasEnded(directory, holder, timeout))) throw new UserError(`process ${holder.pid} cannot be killed`);
-  return true;
-}
-
-/** Waits until the process has exited and the lock is released. False after the timeout. */
-async function hasEnded(directory: DataDirectory, holder: ProcessIdentity, seconds: number): Promise<boolean> {
-  for (const deadline = Date.now() + seconds * 1000; Date.now() < deadline; await sleep(POLL_MS)) {
-    if (!isSameProcess(holder) && (await holderOf(directory)) === undefined) return true;
-  }
-  return false;
 }

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import {
   ask,
+  checkSocketPath,
   type ClusterReport,
   dataDirectory,
   type DataDirectory,
@@ -8,13 +9,11 @@ import {
   isUnprivileged,
 } from '#cluster';
 import { DiskReserve } from '#store/reserve';
-import { type OutputOptions, printJson, reserveStandardOutput, UserError } from '#terminal';
+import { type OutputOptions, printJson, reserveStandardOutput } from '#terminal';
 import { type ConfigFlags, type ResolvedConfig } from '../../../composition';
 import { describe, describeChanges, startDetached, summarize } from '../../../local';
 
 export type UpOptions = ConfigFlags & OutputOptions & { readonly dataDir: string; readonly detach?: boolean };
-
-const MAX_SOCKET_PATH_BYTES = 103;
 
 /** Starts a cluster, or prints the status of the one that already runs on the data directory. */
 export async function up(options: UpOptions): Promise<void> {
@@ -75,10 +74,4 @@ async function reportRunning(
   console.log(
     `A cluster is already running here.\n\n${describe(report, Date.now())}\n${describeChanges(`\n${title}`, ignored)}`.trimEnd(),
   );
-}
-
-/** Longer socket paths are truncated without an error, see unix(7). */
-export function checkSocketPath({ socket, root }: DataDirectory): void {
-  if (process.platform === 'win32' || Buffer.byteLength(socket) <= MAX_SOCKET_PATH_BYTES) return;
-  throw new UserError(`the path ${root} is too long: ${socket} must have at most ${MAX_SOCKET_PATH_BYTES} bytes`);
 }

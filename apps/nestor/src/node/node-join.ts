@@ -32,9 +32,11 @@ import {
   restartVariable,
   runChild,
   writeWorkerNetwork,
+  checkedRuntime,
+  checkWorkerSystemd,
+  hasWorkerUnit,
+  installWorkerUnit,
 } from '../../../server';
-import { checkedRuntime } from '../server/setup/machine-checks';
-import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../server/setup/systemd';
 import { checkKubeletMode, kubeletFileProblems } from './kubelet-checks';
 
 export interface JoinOptions {

@@ -15,8 +15,7 @@ import {
 } from '#cluster';
 import { UserError } from '#terminal';
 import { KubeletFiles } from '../../../composition';
-import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../../../server';
-import { hasWorkerUnit, removeWorkerUnit } from '../server/setup/systemd';
+import { hasWorkerUnit, lockWorker, readWorkerNetwork, removeWorkerUnit, type WorkerNetwork } from '../../../server';
 
 /** What a node agent creates in its `DATA_DIR`. */
 const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];

@@ -71,7 +71,8 @@ export function addBackupCommands(
   withS3Options(creating('restore', 'make this empty machine the first server of the cluster in a backup'))
     .argument('<backup>', 'a file, or s3://bucket/prefix/name')
     .option('--key-file <file>', 'file with the key of an encrypted backup')
-    .action(lazyCommand(async () => (await import('./server-restore.js')).restoreServer));
+    .option('--dry-run', 'check the backup and this machine, and only print the plan', false)
+    .action(lazyCommand(async () => (await import('./server-lifecycle.js')).lifecycle.restore));
   server
     .command('installed', { hidden: true })
     .addOption(dataDir())

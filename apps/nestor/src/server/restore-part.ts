@@ -3,6 +3,7 @@ import { addAbortSignal, Readable } from 'node:stream';
 import { isDns1123Label, isDns1123Subdomain } from '#machinery';
 import { countOf, terminalText, UserError, withInterruption } from '#terminal';
 import {
+  backupAt,
   type BackupReader,
   locationOptionsOf,
   type LocationOptions,
@@ -14,7 +15,6 @@ import {
   withLocation,
 } from '../../../server';
 import { parseClaim, validName } from '../options/claim-name';
-import { backupAt } from './server-backup';
 
 interface RestorePartOptions extends Omit<LocationOptions, 'location'> {
   readonly dataDir: string;

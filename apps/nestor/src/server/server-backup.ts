@@ -15,7 +15,9 @@ import {
   withInterruption,
 } from '#terminal';
 import {
+  absoluteLocation,
   allProblems,
+  backupAt,
   askServer,
   type BackupState,
   type BackupSummary,
@@ -152,19 +154,6 @@ export async function printBackup(
   await withLocation({ ...options, location }, (opened) =>
     pipeline(decrypt(opened.read(name), key, url), process.stdout, { end: false }),
   );
-}
-
-/** Splits the URL or path of a backup. @throws UserError if it names a folder */
-export function backupAt(backup: string): { readonly url: string; readonly location: string; readonly name: string } {
-  const url = absoluteLocation(backup);
-  const [, location = '', name = ''] = /^(.*[^/]\/+|\/)([^/]*)$/.exec(url) ?? [];
-  if (name === '' || location.endsWith('://'))
-    throw new UserError(`${url} does not name a backup; nestor server backup list ${url} prints them`);
-  return { url, location, name };
-}
-
-function absoluteLocation(location: string): string {
-  return location.includes('://') ? location : resolve(location);
 }
 
 /** Asks every server, since each may have a directory of its own. */

@@ -13,6 +13,7 @@ const changesDirectory = /^(up|down|snapshot \w+|node join|store trio)$/;
 /** Adds `nestor server`. Its `--data-dir` has no default here: `addServerDirectory` supplies it. */
 export function addServerCommands(root: Command): void {
   const server = root.command('server').description('run a cluster for production, with one command on each machine');
+  const lifecycle = async () => (await import('./server-lifecycle.js')).lifecycle;
   const dataDir = (): Option =>
     new Option(
       '--data-dir <directory>',
@@ -53,10 +54,10 @@ export function addServerCommands(root: Command): void {
     .option('--dashboard', 'start the dashboard, too')
     .option('--log-level <level>', 'trace, debug, info, warn (default), error or silent')
     .addHelpText('after', '\nIf --data-dir has a stopped cluster of nestor up, that cluster becomes the first server.')
-    .action(lazyCommand(async () => (await import('./server-init.js')).initServer));
+    .action(lazyCommand(async () => (await lifecycle()).init));
   creating('join', 'make this machine another server')
     .argument('<token>', 'from nestor server init or nestor server token')
-    .action(lazyCommand(async () => (await import('./server-join.js')).joinServer));
+    .action(lazyCommand(async () => (await lifecycle()).join));
   command('token', 'print a new command that joins a machine as a server')
     .option('--ttl <duration>', 'lifetime of the token: 30m, 24h (default), 7d', durationMs)
     .action(lazyCommand(async () => (await import('./server-token.js')).printJoinCommand));
@@ -70,10 +71,12 @@ export function addServerCommands(root: Command): void {
     )
     .option('--delete-volumes', 'also delete local volumes, and replicated data that only this server may have', false)
     .option('--force', 'evict nothing, and clean this machine even if it is the last server or cannot leave', false)
-    .action(lazyCommand(async () => (await import('./server-leave.js')).leaveCluster));
+    .option('--dry-run', 'only print the plan', false)
+    .action(lazyCommand(async () => (await lifecycle()).leave));
   command('remove', 'take a lost server out of the cluster')
     .argument('<name>', 'its name or address')
-    .action(lazyCommand(async () => (await import('./server-leave.js')).removeFromCluster));
+    .option('--dry-run', 'only print the plan', false)
+    .action(lazyCommand(async () => (await lifecycle()).remove));
   const maintaining = (name: string, description: string): Command =>
     command(name, description)
       .option('--address <ip>', 'the new IPv4 address of this machine')
@@ -81,11 +84,13 @@ export function addServerCommands(root: Command): void {
   maintaining('recover', 'make this server a cluster again, after most servers were lost')
     .option('--from-backup <backup>', 'if no store is intact: take the store from this backup, and keep the volumes')
     .option('--yes', 'do not ask for confirmation', false)
-    .action(lazyCommand(async () => (await import('./server-recover.js')).recoverCluster));
+    .option('--dry-run', 'only print the plan', false)
+    .action(lazyCommand(async () => (await lifecycle()).recover));
   maintaining('repair', 'rejoin with the volumes after damage to the store, a change of address, or a recovery')
     .option('--servers <name=ip,...>', 'the new addresses, if several servers have changed theirs')
     .option('--from <ip>', "replace the store, even an intact one, with a copy from that server's cluster")
-    .action(lazyCommand(async () => (await import('./server-repair.js')).repairServer));
+    .option('--dry-run', 'only print the plan', false)
+    .action(lazyCommand(async () => (await lifecycle()).repair));
   command('run', "run this machine's server in the foreground, as its systemd unit does").action(
     lazyCommand(async () => (await import('../../../server/index.js')).runServer),
   );

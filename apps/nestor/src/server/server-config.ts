@@ -7,6 +7,7 @@ import { ClusterConfig, keys, readNamedFiles, readValues } from '../../../compos
 import {
   checkNewVirtualAddress,
   checkServerSettings,
+  checkSupportedKeys,
   type ConfiguredCluster,
   type LocalServer,
   machineKeys,
@@ -17,7 +18,6 @@ import {
   withClusterLock,
 } from '../../../server';
 import { restartedServers } from './restarted-servers';
-import { checkSupportedKeys } from './setup/machine-checks';
 
 interface ConfigOptions {
   readonly dataDir: string;

@@ -15,6 +15,7 @@ import {
   inspectDirectory,
   someOf,
   storedVolumes,
+  checkSocketPath,
 } from '#cluster';
 import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
@@ -38,7 +39,6 @@ import { alignColumns, bytes, countOf, type OutputOptions, printJson, UserError 
 import { planConfig, readSavedConfig } from '../../../composition';
 import { completeRestore, type PendingRestore, runOnClusterFiles } from '../../../local';
 import { stopCluster } from '../cluster/down';
-import { checkSocketPath } from '../cluster/up';
 
 type SaveOptions = Pick<ExportRequest, 'images' | 'pause'> & { readonly dataDir: string; readonly force: boolean };
 

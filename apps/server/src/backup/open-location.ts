@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { isAbsolute } from 'node:path';
+import { isAbsolute, resolve } from 'node:path';
 import { errorMessage } from '#machinery';
 import { UserError } from '#terminal';
 import { type LocalServer } from '../machine/local-server';
@@ -89,4 +89,17 @@ function readSetting(file: string, what: string): Promise<string> {
   return readFile(file, 'utf8').catch((error: unknown) => {
     throw new UserError(`cannot read ${what}: ${errorMessage(error)}`, { cause: error });
   });
+}
+
+/** Splits the URL or path of a backup. @throws UserError if it names a folder */
+export function backupAt(backup: string): { readonly url: string; readonly location: string; readonly name: string } {
+  const url = absoluteLocation(backup);
+  const [, location = '', name = ''] = /^(.*[^/]\/+|\/)([^/]*)$/.exec(url) ?? [];
+  if (name === '' || location.endsWith('://'))
+    throw new UserError(`${url} does not name a backup; nestor server backup list ${url} prints them`);
+  return { url, location, name };
+}
+
+export function absoluteLocation(location: string): string {
+  return location.includes('://') ? location : resolve(location);
 }

@@ -1,33 +1,62 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { pathsIn, peerUrl, type ServerAddress, type ServerDirectory, volumeFolders } from '#cluster';
 import { readOptional, removeDirectory, runProgram, exists } from '#process/host';
-import { type BackupManifest, type Manifest, revisionsPerMs, stagingOf, storeEntry, unpack } from '#snapshot';
+import {
+  type BackupManifest,
+  type Manifest,
+  readArchive,
+  revisionsPerMs,
+  stagingOf,
+  storeEntry,
+  unpack,
+} from '#snapshot';
 import { restoreSnapshot } from '#store';
 import { type BackupGaps } from './backup-catalog';
 import { type BackupLocation } from './location';
-import { gapsOf, machinesOf, readBackup, reportFile, type ServerReport } from './read-backup';
+import { gapsOf, machinesOf, readBackup, reportFile, reportPath, type ServerReport } from './read-backup';
 import { heldFolder } from './restored-volumes';
 
 export type StagedBackup = Manifest & BackupGaps & { readonly backup: BackupManifest };
 
+interface BackupSource {
+  readonly location: BackupLocation;
+  readonly name: string;
+  readonly key: Buffer | undefined;
+}
+
+/** Verifies a backup as `stageBackup` does, and writes nothing. */
+export async function inspectBackup({ location, name, key }: BackupSource, signal: AbortSignal): Promise<StagedBackup> {
+  const reports = new Map<string, ServerReport>();
+  const manifest = await readBackup(location, name, key, (archive) =>
+    readArchive(untilAborted(archive, signal), async ({ header: { path }, content }) => {
+      const [, machine = ''] = path.split('/');
+      if (path === reportPath(machine)) reports.set(machine, (await json(content)) as ServerReport);
+    }),
+  );
+  return { ...manifest, ...gapsOf(manifest.backup, reports) };
+}
+
+async function* untilAborted(archive: AsyncIterable<Buffer>, signal: AbortSignal): AsyncGenerator<Buffer> {
+  for await (const chunk of archive) {
+    signal.throwIfAborted();
+    yield chunk;
+  }
+}
+
 /** Unpacks and verifies a backup in the folder `restore` of the directory. The caller removes that folder after a failure. */
 export async function stageBackup(
   directory: ServerDirectory,
-  source: { readonly location: BackupLocation; readonly name: string; readonly key: Buffer | undefined },
+  { location, name, key }: BackupSource,
   warn: (message: string) => void,
   signal: AbortSignal,
 ): Promise<StagedBackup> {
   const { unpacked, scratch } = stagingOf(directory);
   for (const folder of [unpacked, scratch]) await mkdir(folder, { recursive: true, mode: 0o700 });
-  async function* untilAborted(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of archive) {
-      signal.throwIfAborted();
-      yield chunk;
-    }
-  }
-  const { location, name, key } = source;
-  const manifest = await readBackup(location, name, key, (archive) => unpack(untilAborted(archive), directory, warn));
+  const manifest = await readBackup(location, name, key, (archive) =>
+    unpack(untilAborted(archive, signal), directory, warn),
+  );
   const reports = new Map<string, ServerReport>();
   for (const machine of machinesOf(manifest.backup)) {
     const text = await readOptional(join(unpacked, 'nodes', machine, reportFile));

@@ -1,3 +1,5 @@
+import { UserError } from '#terminal';
+
 /** The result of a plan if the command must not run. Nothing has been changed. */
 export interface Refusal<Reason extends string = string> {
   readonly kind: 'refusal';
@@ -26,4 +28,24 @@ export interface DataItem {
 
 export function refuse<Reason extends string>(reason: Reason, message: string): Refusal<Reason> {
   return { kind: 'refusal', reason, message };
+}
+
+/** @throws UserError if the outcome of a plan is a refusal */
+export function unlessRefused<Outcome extends { readonly kind: string }>(outcome: Outcome): Exclude<Outcome, Refusal> {
+  if (outcome.kind === 'refusal' && 'message' in outcome) throw new UserError(String(outcome.message));
+  return outcome as Exclude<Outcome, Refusal>;
+}
+
+export function describeItem({ kind, volume, claim, snapshot }: DataItem): string {
+  const name = claim ?? volume;
+  const descriptions: Record<DataItem['kind'], string> = {
+    'local-volume': claim === undefined ? `the local volume ${volume}` : `the local volume of ${claim} (${volume})`,
+    'held-volume': `the restored volume ${volume}, which waits for its machine`,
+    'only-copy': `the copy of ${name}, which may be the only one with its last writes`,
+    'unknown-copy': `the copy ${volume}${claim === undefined ? '' : ` of ${claim}`}, which the cluster does not know`,
+    'kept-snapshot': `the kept snapshot ${snapshot} of ${name}`,
+    'named-snapshot': `the named snapshot ${snapshot} of ${name}`,
+    'deleted-claim': `the retained data of the deleted claim ${name}`,
+  };
+  return descriptions[kind];
 }

@@ -2,20 +2,23 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathsIn, readServerIdentity, type ServerDirectory } from '#cluster';
+import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { readOptionalSync, runProgram } from '#process/host';
-import { damageFile } from '#store';
+import { damageFile, inspectMember, type MemberSummary } from '#store';
 
 // Staged and replaced stores stay inside the folder `store`: it may be a mount point, and a rename cannot cross file systems.
 
 /** The log moves first: a snapshot without a log counts as damage, so no member starts from half a store. */
 const parts = ['wal', 'snapshot'];
+/** A write of the running member may look like damage, but not repeatedly. */
+const READ_ATTEMPTS = 3;
 
 /** Where a recovery writes its store, before `server.json` lists that recovery. */
 export const stagedStore = ({ store }: ServerDirectory, recovery: string): string => join(store, 'staged', recovery);
 export const replacedStore = ({ store }: ServerDirectory, id: string): string => join(store, `replaced-${id}`);
 
-export function hasStoreLog({ store }: ServerDirectory): boolean {
+function hasStoreLog({ store }: ServerDirectory): boolean {
   return pathsIn(join(store, 'wal')).some((file) => file.endsWith('.wal'));
 }
 
@@ -24,6 +27,19 @@ export function findStoreDamage(directory: ServerDirectory): string | undefined 
   if (!hasStoreLog(directory) && readServerIdentity(directory).hasStore)
     return `${directory.store} is missing or empty`;
   return readOptionalSync(damageFile(directory.store));
+}
+
+/** Verifies the files of this server's store, which may be running. @returns their summary, or what is wrong with them */
+export async function inspectOwnStore(directory: ServerDirectory): Promise<MemberSummary | string> {
+  if (!hasStoreLog(directory)) return `${directory.store} is missing or empty`;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await inspectMember(directory.store);
+    } catch (error) {
+      if (!['corrupt', 'ENOENT', 'EIO'].includes(String((error as { code?: string }).code))) throw error;
+      if (attempt === READ_ATTEMPTS) return errorMessage(error);
+    }
+  }
 }
 
 /** Moves the files of a stopped store to `replacedStore`. */

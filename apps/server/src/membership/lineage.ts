@@ -33,12 +33,25 @@ export function readOwnLineage({ cluster, directory, self }: LocalServer): Linea
 }
 
 /** Tells the supervisor at `address` this server's lineage. @returns its lineage, or why it is no server of this cluster */
-export async function exchangeLineage(
+export function exchangeLineage(
   local: LocalServer,
   address: string,
   options: AskOptions = {},
 ): Promise<Lineage | UserError> {
-  const own = readOwnLineage(local);
+  return sendLineage(local, address, readOwnLineage(local), options);
+}
+
+/** As `exchangeLineage`, but it names no recovery, so that the other server never stands down. */
+export function askLineage(local: LocalServer, address: string, options: AskOptions): Promise<Lineage | UserError> {
+  return sendLineage(local, address, { cluster: local.cluster.name, recoveries: [] }, options);
+}
+
+async function sendLineage(
+  local: LocalServer,
+  address: string,
+  own: Lineage,
+  options: AskOptions,
+): Promise<Lineage | UserError> {
   try {
     const other = await askServer<Lineage>(local.directory, address, 'membership/lineage', own, {
       timeoutMs: RESPONSE_MS,

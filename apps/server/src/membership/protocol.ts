@@ -43,3 +43,6 @@ export type Admission = {
 
 /** A restore sets it on the Nodes of the backup's other servers. A machine may join under the name of such a Node. */
 export const restoredServerAnnotation = 'nestor.dev/restored-server';
+
+/** The time limit of `membership/leave`. The processes of a server may each take their time to stop. */
+export const LEAVE_MS = 180_000;

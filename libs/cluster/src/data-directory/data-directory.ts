@@ -108,3 +108,11 @@ async function createFolder(path: string): Promise<void> {
     if (error.code !== 'EEXIST' || statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
   });
 }
+
+const MAX_SOCKET_PATH_BYTES = 103;
+
+/** Longer socket paths are truncated without an error, see unix(7). */
+export function checkSocketPath({ socket, root }: DataDirectory): void {
+  if (process.platform === 'win32' || Buffer.byteLength(socket) <= MAX_SOCKET_PATH_BYTES) return;
+  throw new UserError(`the path ${root} is too long: ${socket} must have at most ${MAX_SOCKET_PATH_BYTES} bytes`);
+}

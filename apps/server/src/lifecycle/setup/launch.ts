@@ -6,17 +6,13 @@ import { asAdministrator, createDataDirectory, holderOf, readServerIdentity, typ
 import { ApiError, delay, errorMessage, findCondition, systemClock } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { UserError } from '#terminal';
-import {
-  askServer,
-  findAddressProblem,
-  findStoreDamage,
-  NoResponseError,
-  type RunningServer,
-  type ServerStatus,
-  serveUntilStopped,
-  startServer,
-  pollDelayMs,
-} from '../../../../server';
+import { findAddressProblem } from '../../machine/own-address';
+import { findStoreDamage } from '../../machine/store-files';
+import { askServer, NoResponseError } from '../../machine/supervisor-client';
+import { pollDelayMs } from '../../processes/poll-delay';
+import { type ServerStatus } from '../../processes/server-status';
+import { type RunningServer, serveUntilStopped, startServer } from '../../run-server';
+import { type Dialog } from '../dialog';
 import { removeIncompleteServer, removeServer, withSetupLock } from './removal';
 import { installUnit, journalTail, removeUnit } from './systemd';
 
@@ -53,6 +49,7 @@ const LOG_LINES = 5;
  * @param plan checks the machine, while no other command creates a server in the directory
  */
 export async function launchServer(
+  dialog: Dialog,
   directory: ServerDirectory,
   plan: () => Promise<Setup>,
   isForeground: boolean,
@@ -61,13 +58,14 @@ export async function launchServer(
   const running = await withSetupLock(directory, async () => {
     if (existsSync(directory.serverFile))
       throw new UserError(`another command has just created a server in ${directory.root}`);
-    await removeIncompleteServer(directory);
-    return launch(directory, await plan(), isForeground, signal);
+    await removeIncompleteServer(dialog, directory);
+    return launch(dialog, directory, await plan(), isForeground, signal);
   });
   if (running !== undefined) await serveUntilStopped(running, directory.root, signal);
 }
 
 async function launch(
+  dialog: Dialog,
   directory: ServerDirectory,
   setup: Setup,
   isForeground: boolean,
@@ -82,13 +80,13 @@ async function launch(
     await rm(directory.incompleteFile, { force: true });
     if (isForeground) running = await startServer(directory.root);
     else await installUnit(directory);
-    await waitUntilReady(directory, isForeground, signal);
+    await waitUntilReady(dialog, directory, isForeground, signal);
   } catch (error) {
     try {
       await setup.withdraw?.();
       running?.stop();
       await (running?.stopped ?? removeUnit(directory));
-      await (setup.undo?.() ?? removeServer(directory, copiedVolumes));
+      await (setup.undo?.() ?? removeServer(dialog, directory, copiedVolumes));
     } catch (failure) {
       running?.stop();
       const advice = 'nestor server leave --force cleans this machine';
@@ -96,7 +94,7 @@ async function launch(
     }
     throw new UserError(`${errorMessage(error)}\nAll changes were rolled back.`, { cause: error });
   }
-  await setup.finish().catch(printError);
+  await setup.finish().catch((error: unknown) => printError(dialog, error));
   return running;
 }
 
@@ -105,11 +103,12 @@ async function launch(
  * @param finish what that command had left to do; called when the server is ready
  */
 export async function resumeServer(
+  dialog: Dialog,
   directory: ServerDirectory,
   flags: MachineFlags,
   signal: AbortSignal,
   finish = async (): Promise<void> =>
-    console.log('It is ready. nestor server token prints the command for another server.'),
+    dialog.say('It is ready. nestor server token prints the command for another server.'),
 ): Promise<void> {
   const { name, address, runtime } = readServerIdentity(directory);
   if ((flags.address ?? address) !== address || (flags.nodeName ?? name) !== name)
@@ -118,16 +117,17 @@ export async function resumeServer(
     );
   if (![undefined, 'auto', runtime].includes(flags.runtime))
     throw new UserError(`${directory.root} has a server with the runtime ${runtime}, which cannot be changed`);
-  console.log(`This machine is the server ${name} already.`);
+  dialog.say(`This machine is the server ${name} already.`);
   if (!flags.foreground) {
     if ((await holderOf(directory)) === undefined) await installUnit(directory);
-    return waitUntilReady(directory, false, signal).then(finish);
+    return waitUntilReady(dialog, directory, false, signal).then(finish);
   }
-  await serveInForeground(directory, signal, finish);
+  await serveInForeground(dialog, directory, signal, finish);
 }
 
 /** Runs an existing server in this process until it stops. @param finish called when the server is ready */
 export async function serveInForeground(
+  dialog: Dialog,
   directory: ServerDirectory,
   signal: AbortSignal,
   finish: () => Promise<void>,
@@ -135,19 +135,20 @@ export async function serveInForeground(
   const running = await startServer(directory.root);
   const ended = new AbortController();
   // It keeps running if it is not ready: the other servers may start much later.
-  const waiting = waitUntilReady(directory, true, ended.signal)
+  const waiting = waitUntilReady(dialog, directory, true, ended.signal)
     .then(finish)
-    .catch((error: unknown) => ended.signal.aborted || printError(error));
+    .catch((error: unknown) => ended.signal.aborted || printError(dialog, error));
   await serveUntilStopped(running, directory.root, signal).finally(() => ended.abort());
   await waiting;
 }
 
-function printError(error: unknown): void {
-  console.error(`nestor: ${errorMessage(error)}`);
+function printError(dialog: Dialog, error: unknown): void {
+  dialog.warn(`nestor: ${errorMessage(error)}`);
 }
 
 /** @throws UserError with the end of the log of the process that does not get ready */
 export async function waitUntilReady(
+  dialog: Dialog,
   directory: ServerDirectory,
   isForeground: boolean,
   signal: AbortSignal,
@@ -177,7 +178,7 @@ export async function waitUntilReady(
     if (!reported.has(subject)) {
       reported.add(subject);
       deadline = systemClock.monotonic() + READY_MS;
-      console.log(`  waiting for: ${subject}`);
+      dialog.say(`  waiting for: ${subject}`);
     }
     const restartsBefore = earlier?.processes.find((one) => one.name === subject)?.restarts ?? 0;
     const keepsExiting =

@@ -5,6 +5,7 @@ import { serverDirectory } from '#cluster';
 import { resumeServer } from './launch';
 
 const directory = serverDirectory(mkdtempSync(join(tmpdir(), 'nestor-server-')));
+const dialog = { say: jest.fn(), warn: jest.fn(), confirm: jest.fn() };
 afterAll(() => rmSync(directory.root, { recursive: true }));
 
 it.each([
@@ -14,5 +15,7 @@ it.each([
 ])('refuses to resume a server with %j', async (flags, message) => {
   mkdirSync(directory.server, { recursive: true });
   writeFileSync(directory.serverFile, JSON.stringify({ name: 'a', address: '10.0.0.1', runtime: 'native' }));
-  await expect(resumeServer(directory, { ...flags, foreground: true }, AbortSignal.abort())).rejects.toThrow(message);
+  await expect(resumeServer(dialog, directory, { ...flags, foreground: true }, AbortSignal.abort())).rejects.toThrow(
+    message,
+  );
 });

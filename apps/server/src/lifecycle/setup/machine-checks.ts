@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import {
+  checkSocketPath,
   compareVersions,
   hasOnlyVolumes,
   inspectDirectory,
@@ -18,7 +19,6 @@ import { hasProgram, tryProgram } from '#process/host';
 import { connectToDocker, RuntimeError } from '#runtime';
 import { UserError } from '#terminal';
 import { type ClusterConfig, labelOf } from '../../../../composition';
-import { checkSocketPath } from '../../cluster/up';
 import { checkSystemd } from './systemd';
 
 // These checks only read. Each throws a UserError with the cause and the next step.

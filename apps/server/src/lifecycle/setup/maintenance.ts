@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import {
   holderOf,
   isSameProcess,
@@ -12,26 +13,24 @@ import { delay, errorMessage, formatTime, systemClock } from '#machinery';
 import { holdHostMutex } from '#process';
 import { runProgram } from '#process/host';
 import { UserError, withInterruption } from '#terminal';
-import {
-  findAddressProblem,
-  installStagedStore,
-  killComponents,
-  type LocalServer,
-  readLocalServer,
-} from '../../../../server';
-import { stopCluster } from '../../cluster/down';
+import { killComponents } from '../../machine/kill-components';
+import { type LocalServer, readLocalServer } from '../../machine/local-server';
+import { findAddressProblem } from '../../machine/own-address';
+import { installStagedStore, stagedStore } from '../../machine/store-files';
+import { type Dialog, dryRunNote } from '../dialog';
 import { serveInForeground, waitUntilReady } from './launch';
 import { checkedAddress, checkMachine } from './machine-checks';
-import { withSetupLock } from './removal';
+import { stopServer, withSetupLock } from './removal';
 import { installUnit, unitName } from './systemd';
 
 export interface MaintenanceOptions {
   readonly dataDir: string;
   readonly address?: string;
   readonly foreground: boolean;
+  readonly dryRun: boolean;
 }
 
-export interface MaintenanceResult {
+interface MaintenanceResult {
   /** Printed when the server is ready. */
   readonly advice?: string;
   /** The server cannot become ready before the command has run on other machines. */
@@ -44,29 +43,40 @@ const STORE_EXIT_MS = 40_000;
 const SUPERVISOR_EXIT_MS = 2_000;
 const POLL_MS = 200;
 
-/** Runs `change` on an existing server, then starts the server unless it runs, and waits until it is ready. */
+/** Runs `change` on an existing server, then starts the server unless it runs, and waits until it is ready. A dry run only calls `change`. */
 export async function maintainServer(
-  { dataDir, foreground }: MaintenanceOptions,
+  dialog: Dialog,
+  { dataDir, foreground, dryRun }: MaintenanceOptions,
   change: (local: LocalServer) => Promise<MaintenanceResult>,
 ): Promise<void> {
   const directory = serverDirectory(dataDir);
   const local = await readLocalServer(dataDir);
   await checkMachine(directory, foreground);
-  const { advice = '', awaitsOthers } = await withSetupLock(directory, async () => {
+  const run = async (): Promise<MaintenanceResult> => {
     // An earlier recovery may have been killed after it took effect.
     const lock = await lockDirectory(directory);
     if (lock !== undefined) await installStagedStore(directory).finally(() => lock.release());
     return change(local);
-  }).catch((error: unknown) => {
-    throw toUserError(error);
-  });
-  const finish = async (): Promise<void> => console.log(`The server ${local.self.name} is ready. ${advice}`.trim());
+  };
+  const preview = async (): Promise<MaintenanceResult> => {
+    const last = local.self.recoveries?.at(-1);
+    if (last === undefined || !existsSync(stagedStore(directory, last.id))) return change(local);
+    dialog.say(`This first completes the interrupted recovery of ${last.time}.`);
+    return {};
+  };
+  const { advice = '', awaitsOthers } = await (dryRun ? preview() : withSetupLock(directory, run)).catch(
+    (error: unknown) => {
+      throw toUserError(error);
+    },
+  );
+  if (dryRun) return dialog.say(dryRunNote);
+  const finish = async (): Promise<void> => dialog.say(`The server ${local.self.name} is ready. ${advice}`.trim());
   await withInterruption(async (signal) => {
     const isRunning = (await holderOf(directory)) !== undefined;
-    if (foreground && !isRunning) return serveInForeground(directory, signal, finish);
+    if (foreground && !isRunning) return serveInForeground(dialog, directory, signal, finish);
     // Installing the unit again would replace its environment with this shell's.
     if (!isRunning) await (unitRoot() === directory.root ? controlUnit('start') : installUnit(directory));
-    if (!awaitsOthers) await waitUntilReady(directory, foreground, signal).then(finish);
+    if (!awaitsOthers) await waitUntilReady(dialog, directory, foreground, signal).then(finish);
   });
 }
 
@@ -88,7 +98,7 @@ export async function whileStopped(
   }, POLL_MS);
   try {
     if (unitRoot() === directory.root) await controlUnit('stop');
-    await stopCluster(directory);
+    await stopServer(directory);
   } finally {
     clearInterval(killing);
   }

@@ -6,7 +6,8 @@ import { errorMessage } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { readOptionalSync, runProgram, tryProgram } from '#process/host';
 import { UserError } from '#terminal';
-import { identityDirectory, RESTART_CODE, restartVariable } from '../../../../server';
+import { RESTART_CODE, restartVariable } from '../../run-server';
+import { identityDirectory } from '../../worker/node-process';
 
 export const unitName = 'nestor-server';
 const workerUnitName = 'nestor-worker';

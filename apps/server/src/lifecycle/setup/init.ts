@@ -12,18 +12,17 @@ import {
 import { makePrivateDirectory, writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { UserError, withInterruption } from '#terminal';
-import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../composition';
-import {
-  checkNewVirtualAddress,
-  checkServerSettings,
-  createEncryptionKey,
-  withServerPorts,
-  checkPool,
-  checkOverlay,
-} from '../../../server';
-import { DEFAULT_TOKEN_TTL_MS, joinCommand } from './server-token';
-import { Adoption } from './setup/adoption';
-import { launchServer, resumeServer, type Setup } from './setup/launch';
+import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../../composition';
+import { createEncryptionKey } from '../../keys/encryption-key';
+import { checkOverlay } from '../../machine/overlay-checks';
+import { withServerPorts } from '../../machine/port-checks';
+import { checkServerSettings } from '../../settings/check-settings';
+import { checkNewVirtualAddress } from '../../virtual-address/address-checks';
+import { checkPool } from '../../volumes/pool/pool-files';
+import { type Dialog } from '../dialog';
+import { joinCommand } from './join-command';
+import { Adoption } from './adoption';
+import { launchServer, resumeServer, type Setup } from './launch';
 import {
   checkedAddress,
   checkedName,
@@ -32,9 +31,9 @@ import {
   checkMachine,
   checkNetworks,
   checkSupportedKeys,
-} from './setup/machine-checks';
+} from './machine-checks';
 
-export type InitOptions = ConfigFlags & {
+type InitOptions = ConfigFlags & {
   readonly dataDir: string;
   readonly address?: string;
   readonly nodeName?: string;
@@ -42,27 +41,33 @@ export type InitOptions = ConfigFlags & {
 };
 
 /** Makes this machine the first server of a new cluster, or of the cluster of `nestor up` in the data directory. */
-export async function initServer(options: InitOptions): Promise<void> {
+export async function initServer(dialog: Dialog, options: InitOptions): Promise<void> {
   const directory = serverDirectory(options.dataDir);
   await checkMachine(directory, options.foreground);
   await withInterruption(async (signal) => {
     try {
-      if (existsSync(directory.serverFile)) await resume(directory, options, signal);
-      else await launchServer(directory, () => planServer(directory, options), options.foreground, signal);
+      if (existsSync(directory.serverFile)) await resume(dialog, directory, options, signal);
+      else
+        await launchServer(dialog, directory, () => planServer(dialog, directory, options), options.foreground, signal);
     } catch (error) {
       throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
     }
   });
 }
 
-async function resume(directory: ServerDirectory, options: InitOptions, signal: AbortSignal): Promise<void> {
+async function resume(
+  dialog: Dialog,
+  directory: ServerDirectory,
+  options: InitOptions,
+  signal: AbortSignal,
+): Promise<void> {
   const [stored, wanted] = [await resolveConfig(directory, {}, {}), await resolveConfig(directory, options, {})];
   if (wanted.changes.join() !== stored.changes.join())
     throw new UserError('this machine is a server already; nestor server config set changes its settings');
-  await resumeServer(directory, options, signal);
+  await resumeServer(dialog, directory, options, signal);
 }
 
-async function planServer(directory: ServerDirectory, options: InitOptions): Promise<Setup> {
+async function planServer(dialog: Dialog, directory: ServerDirectory, options: InitOptions): Promise<Setup> {
   const adoption = await Adoption.of(directory);
   if (adoption === undefined) await checkEmptyDirectory(directory);
   // Variables of the shell do not become settings.
@@ -85,7 +90,7 @@ async function planServer(directory: ServerDirectory, options: InitOptions): Pro
   await checkNewVirtualAddress(config, self);
   await withServerPorts(config, () => Promise.resolve());
 
-  console.log(`Creating the server ${self.name} at ${self.address}, in ${directory.root}`);
+  dialog.say(`Creating the server ${self.name} at ${self.address}, in ${directory.root}`);
   const prepare = async (): Promise<void> => {
     await makePrivateDirectory(directory.root);
     await writeFileAtomically(directory.clusterFile, `${JSON.stringify(cluster)}\n`);
@@ -98,11 +103,11 @@ async function planServer(directory: ServerDirectory, options: InitOptions): Pro
   };
   const finish = async (): Promise<void> => {
     await adoption?.finish();
-    console.log(`The server ${self.name} is ready.
+    dialog.say(`The server ${self.name} is ready.
 
 Add two more servers, so that any one machine may fail. Within 24 hours, run on each:
 
-  ${await joinCommand(directory, DEFAULT_TOKEN_TTL_MS)}
+  ${await joinCommand(directory)}
 
 Workers:  sudo nestor token create
 kubectl:  export KUBECONFIG=${directory.kubeconfig}`);

@@ -6,7 +6,7 @@ import { commandFor, holderOf, namespaceFolder, runtimeCandidates, type ServerDi
 import { nodeNameOf } from '#machinery';
 import { frontProxyCa, makePrivateDirectory, readClusterInfo, readPrivateFile, writeFileAtomically } from '#pki';
 import { UserError } from '#terminal';
-import { identityDirectory } from '../../../../server';
+import { identityDirectory } from '../../worker/node-process';
 
 /** Turns a cluster of `nestor up` into the first server. Its store, pods and volumes stay where they are. */
 export class Adoption {

@@ -15,21 +15,17 @@ import { makePrivateDirectory, writeFileAtomically } from '#pki';
 import { SettingsError } from '#process';
 import { type SavedConfig } from '#snapshot';
 import { UserError, withInterruption } from '#terminal';
-import { ClusterConfig, ConfigFile } from '../../../composition';
-import {
-  askServer,
-  checkVirtualAddress,
-  findOverlayPort,
-  JoinClient,
-  type JoinToken,
-  NoResponseError,
-  parseJoinToken,
-  withServerPorts,
-  checkOverlay,
-  checkPool,
-} from '../../../server';
-import { LEAVE_MS, quorumNote } from './server-leave';
-import { launchServer, resumeServer, type Setup } from './setup/launch';
+import { ClusterConfig, ConfigFile } from '../../../../composition';
+import { checkOverlay, findOverlayPort } from '../../machine/overlay-checks';
+import { withServerPorts } from '../../machine/port-checks';
+import { askServer, NoResponseError } from '../../machine/supervisor-client';
+import { JoinClient } from '../../membership/join-client';
+import { type JoinToken, parseJoinToken } from '../../membership/join-token';
+import { LEAVE_MS } from '../../membership/protocol';
+import { checkVirtualAddress } from '../../virtual-address/address-checks';
+import { checkPool } from '../../volumes/pool/pool-files';
+import { type Dialog, quorumNote } from '../dialog';
+import { launchServer, resumeServer, type Setup } from './launch';
 import {
   checkedAddress,
   checkedName,
@@ -37,7 +33,7 @@ import {
   checkEmptyDirectory,
   checkMachine,
   checkNetworks,
-} from './setup/machine-checks';
+} from './machine-checks';
 
 export interface ServerJoinOptions {
   readonly dataDir: string;
@@ -51,21 +47,28 @@ export interface ServerJoinOptions {
 const inviterKeys = /^components\.(node-agent\.NODE_(NAME|IP)|dashboard\.LISTEN_ADDRESS)$/;
 
 /** Makes this machine a server of an existing cluster. */
-export async function joinServer(text: string, options: ServerJoinOptions): Promise<void> {
+export async function joinServer(dialog: Dialog, text: string, options: ServerJoinOptions): Promise<void> {
   const token = parseJoinToken(text);
   const directory = serverDirectory(options.dataDir);
   await checkMachine(directory, options.foreground);
   await withInterruption(async (signal) => {
     if (!existsSync(directory.serverFile))
-      return launchServer(directory, () => planServer(directory, token, options, signal), options.foreground, signal);
+      return launchServer(
+        dialog,
+        directory,
+        () => planServer(dialog, directory, token, options, signal),
+        options.foreground,
+        signal,
+      );
     const self = readServerIdentity(directory);
     if (!readKnownServers(directory, self).some(({ address }) => token.addresses.includes(address)))
       throw new UserError(`this machine is the server ${self.name} of another cluster; run nestor server leave first`);
-    await resumeServer(directory, options, signal);
+    await resumeServer(dialog, directory, options, signal);
   });
 }
 
 async function planServer(
+  dialog: Dialog,
   directory: ServerDirectory,
   token: JoinToken,
   options: ServerJoinOptions,
@@ -89,7 +92,7 @@ async function planServer(
   await withServerPorts(config, () => client.checkPorts(self, invitation.servers, config.options.port, overlayPort));
   signal.throwIfAborted();
 
-  console.log(`Joining as the server ${name} at ${address}, in ${directory.root}`);
+  dialog.say(`Joining as the server ${name} at ${address}, in ${directory.root}`);
   const prepare = async (): Promise<void> => {
     await write(directory.clusterFile, `${JSON.stringify(invitation.cluster)}\n`);
     const { keys, servers } = await client.admit(self, signal);
@@ -106,11 +109,11 @@ async function planServer(
       });
     }
     await client.withdraw(self).catch((error: unknown) => {
-      console.error(`nestor: the cluster will forget this machine in a minute: ${errorMessage(error)}`);
+      dialog.warn(`nestor: the cluster will forget this machine in a minute: ${errorMessage(error)}`);
     });
   };
   const finish = (): Promise<void> => {
-    console.log(`The server ${name} is ready. ${quorumNote(readKnownServers(directory, self).length)}`);
+    dialog.say(`The server ${name} is ready. ${quorumNote(readKnownServers(directory, self).length)}`);
     return Promise.resolve();
   };
   return { prepare, withdraw, finish };

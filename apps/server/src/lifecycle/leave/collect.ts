@@ -1,0 +1,72 @@
+import { join } from 'node:path';
+import {
+  holderOf,
+  pathsIn,
+  readCredentials,
+  readKnownServers,
+  readServerIdentity,
+  type ServerDirectory,
+  storedVolumes,
+  withCluster,
+} from '#cluster';
+import { errorMessage } from '#machinery';
+import { heldFolder } from '../../backup/restored-volumes';
+import { readPool, surveyMembers, surveyVolumes } from '../survey';
+import { type LeaveFacts } from './plan';
+
+export interface LeaveOptions {
+  readonly dataDir: string;
+  readonly force: boolean;
+  readonly deleteVolumes: boolean;
+  readonly dryRun: boolean;
+  /** For each wait, in milliseconds: for evictions, for moves of volumes, and for new standbys. */
+  readonly timeout: number;
+}
+
+export async function collectLeave(directory: ServerDirectory, options: LeaveOptions): Promise<LeaveFacts> {
+  const self = readServerIdentity(directory);
+  const others = readKnownServers(directory, self).slice(1);
+  const isLast = others.length === 0;
+  const members = isLast ? 'this is the last server' : await surveyMembers(directory, others).catch(errorMessage);
+  const isRunning = (await holderOf(directory)) !== undefined;
+  const { force, deleteVolumes, dryRun } = options;
+  return collectData(directory, { self, force, deleteVolumes, isLast, isRunning, members }, dryRun);
+}
+
+/** Adds the facts about data, which change while the server leaves, or replaces them. */
+export async function collectData(
+  directory: ServerDirectory,
+  facts: Pick<LeaveFacts, 'self' | 'force' | 'deleteVolumes' | 'isLast' | 'isRunning' | 'members'>,
+  isDryRun = false,
+): Promise<LeaveFacts> {
+  return {
+    ...facts,
+    localVolumes: storedVolumes(directory.nodes),
+    heldVolumes: storedVolumes(heldFolder(directory)),
+    deletedVolumes: pathsIn(directory.nodes).flatMap((node) => pathsIn(join(node, 'deleted-volumes'))),
+    records: await readPool(directory, isDryRun),
+    cluster: await askCluster(directory, facts),
+  };
+}
+
+/** Asks the other servers, because this server's gateway stops when it leaves the store. */
+async function askCluster(
+  { root }: ServerDirectory,
+  { self, members, isLast, isRunning }: Pick<LeaveFacts, 'self' | 'members' | 'isLast' | 'isRunning'>,
+): Promise<LeaveFacts['cluster']> {
+  const listed = typeof members === 'string' ? [] : members;
+  const others = listed.filter(({ address, isUp }) => isUp && address !== self.address);
+  let problem = 'no other server responds';
+  for (const { address } of isLast && isRunning ? [self] : others) {
+    try {
+      const access = await readCredentials({ dataDir: root });
+      return await withCluster(
+        { ...access, server: `https://${address}:${new URL(access.server).port || 443}` },
+        surveyVolumes,
+      );
+    } catch (error) {
+      problem = errorMessage(error);
+    }
+  }
+  return problem;
+}

@@ -1,0 +1,64 @@
+import { statSync } from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { pathsIn } from '#cluster';
+import { errorMessage, formatTime } from '#machinery';
+import { readArchive, storeEntry } from '#snapshot';
+import { backupAt, locationOptionsOf, readKey, withLocation } from '../../backup/open-location';
+import { readBackup } from '../../backup/read-backup';
+import { type LocalServer } from '../../machine/local-server';
+import { inspectOwnStore } from '../../machine/store-files';
+import { chooseAddress, type MaintenanceOptions } from '../setup/maintenance';
+import { listOtherServers, readPool, refusal, surveyPeers } from '../survey';
+import { type RecoverFacts } from './plan';
+
+export interface RecoverOptions extends MaintenanceOptions {
+  readonly yes: boolean;
+  readonly fromBackup?: string;
+}
+
+export async function collectRecover(local: LocalServer, options: RecoverOptions): Promise<RecoverFacts> {
+  const { directory, self } = local;
+  const address = await chooseAddress(local, options.address);
+  const store = await inspectOwnStore(directory);
+  const segments = pathsIn(join(directory.store, 'wal')).filter((file) => file.endsWith('.wal'));
+  return {
+    self,
+    address,
+    isFromBackup: options.fromBackup !== undefined,
+    store,
+    writtenAt: typeof store === 'string' ? undefined : formatTime(statSync(segments.sort().at(-1)!).mtimeMs),
+    peers: await surveyPeers(local, listOtherServers(local)),
+    records: await readPool(directory, options.dryRun),
+  };
+}
+
+/**
+ * Verifies a backup of this cluster.
+ * @param file gets the snapshot of its store
+ * @returns the time of the backup
+ * @throws UserError
+ */
+export async function readSavedStore(local: LocalServer, backup: string, file?: string): Promise<string> {
+  const { directory, cluster, config } = local;
+  const { url, location, name } = backupAt(backup);
+  const key = await readKey(name.endsWith('.enc') ? config.options.backupKeyFile : undefined);
+  let savedCa: string | undefined;
+  const { createdAt } = await withLocation({ ...locationOptionsOf(local), location }, (opened) =>
+    readBackup(opened, name, key, (archive) =>
+      readArchive(archive, async ({ header: { path }, content }) => {
+        if (path === 'pki/ca.key') savedCa = await text(content);
+        else if (path === storeEntry && file !== undefined) await writeFile(file, content);
+      }),
+    ),
+  ).catch((error: unknown) => {
+    throw refusal(errorMessage(error));
+  });
+  // Either is enough, because the file may have been renamed, or the CA rotated.
+  const isOwn =
+    name.startsWith(`nestor-${cluster.name}-`) ||
+    savedCa === (await readFile(join(directory.authority, 'ca.key'), 'utf8'));
+  if (!isOwn) throw refusal(`${url} is a backup of another cluster; nestor server restore puts it on an empty machine`);
+  return createdAt;
+}
