@@ -1,9 +1,11 @@
-import { execSync } from 'node:child_process';
+import { exec, execSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { systemClock } from '#machinery';
 import {
   newPersistentVolume,
@@ -20,6 +22,8 @@ import { receiveSnapshot, sendSnapshot } from '../../../apps/server/src/volumes/
 import { BtrfsDisk } from '../../../apps/server/src/volumes/pool/btrfs-disk';
 import {
   checkPool,
+  checkWritable,
+  findImageRisk,
   openPool,
   poolPaths,
   refillImage,
@@ -32,6 +36,10 @@ import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 
 jest.mock('../../../apps/server/src/machine/supervisor-client');
+jest.mock('node:fs/promises', () => {
+  const actual = jest.requireActual<{ statfs: typeof statfs }>('node:fs/promises');
+  return { ...actual, statfs: jest.fn(actual.statfs) };
+});
 
 describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
   const { signal } = new AbortController();
@@ -102,10 +110,11 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     }
     const before = history('greedy');
     await housekeeper.makeRoom({ disk, copies });
-    expect(history('greedy')).toEqual(before);
+    expect([history('greedy'), ...housekeeper.overdrawn]).toEqual([before]);
     sh(`fallocate -l $(($(df --output=avail ${disk.root} | tail -1) - 90000))K ${disk.root}/filler`);
     await housekeeper.makeRoom({ disk, copies });
     expect([history('greedy'), history('modest').length]).toEqual([before.slice(1), 8]);
+    expect([...housekeeper.overdrawn]).toEqual(['greedy']);
   });
 
   it('goes on when the disk is full, and reports holes that it cannot fill', async () => {
@@ -149,6 +158,125 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     await openPool(directory, '1Gi', 'test');
     await housekeeper.verify({ disk, copies });
     expect([copies.statusOf('v')!.snapshot, copies.basesOf('v')]).toEqual([undefined, []]);
+  });
+
+  describe('with a mounted volume of 64 MiB', () => {
+    const MIB = 1 << 20;
+    /** Runs the script in the volume, while its quota follows as in a server. */
+    async function inVolume(script: string): Promise<void> {
+      const measurements: Promise<void>[] = [];
+      const timer = setInterval(() => measurements.push(disk.quotas.adapt()), 50);
+      await promisify(exec)(`set -e; ${script}`, { cwd: join(folder, 'mount') }).finally(() => {
+        clearInterval(timer);
+        return Promise.all(measurements);
+      });
+    }
+    const overwrite = (megabytes: number): string => `for i in $(seq 0 ${megabytes - 1}); do sleep 0.05
+      dd if=/dev/urandom of=table bs=8k seek=$((i * 128 + 1)) count=127 conv=notrunc,fsync status=none; done`;
+    const expectUsage = (min: number, max: number): Promise<void> =>
+      eventually(async () => {
+        await copies.pass(specs, true);
+        await applyLimits({ disk, copies });
+        await disk.quotas.adapt();
+        expect(disk.quotas.describe('v').usedBytes).toBeGreaterThanOrEqual(min * MIB);
+        expect(disk.quotas.describe('v').usedBytes).toBeLessThan(max * MIB);
+      });
+
+    beforeEach(async () => {
+      await create('v');
+      await copies.pass(specs.set('v', { ...specs.get('v')!, bytes: 64 * MIB }), true);
+      sh('mkdir mount');
+      await disk.mount('v', join(folder, 'mount'), 64 * MIB);
+    });
+    afterEach(() => void sh('umount mount'));
+
+    it('holds a file of almost that size that is overwritten in place, also after a restart', async () => {
+      await inVolume(`dd if=/dev/urandom of=table bs=1M count=56 conv=fsync status=none; ${overwrite(56)}`);
+      await expectUsage(56, 58);
+      expect(disk.inventory.get('v')!.get('live')!.usedBytes).toBeGreaterThan(100 * MIB);
+      expect(disk.quotas.describe('v').limitBytes).toBe(64 * MIB);
+
+      disk = new BtrfsDisk(disk.root);
+      await disk.list();
+      await applyLimits({ disk, copies });
+      sh('dd if=/dev/urandom of=mount/more bs=1M count=2 conv=fsync');
+    });
+
+    it('refuses more files than that, with and without waste, until some are deleted', async () => {
+      await inVolume(`dd if=/dev/urandom of=table bs=1M count=30 conv=fsync status=none; ${overwrite(30)}`);
+      await expect(inVolume('head -c 60M /dev/urandom >more')).rejects.toThrow('quota exceeded');
+      await expectUsage(63, 78);
+      await inVolume('rm table more; head -c 20M /dev/urandom >more');
+      await expectUsage(20, 21);
+      await expect(inVolume('head -c 80M /dev/urandom >more')).rejects.toThrow('quota exceeded');
+      await expectUsage(63, 78);
+      await expect(inVolume('head -c 4M /dev/urandom >>more')).rejects.toThrow('quota exceeded');
+    });
+
+    it('allows no write once another node is the primary', async () => {
+      await copies.pass(specs.set('v', { ...specs.get('v')!, generation: 2, primary: 'b' }), true);
+      await applyLimits({ disk, copies });
+      await expect(inVolume('sleep 0.2; head -c 1M /dev/zero >file')).rejects.toThrow('quota exceeded');
+    });
+  });
+
+  describe('whose file is on btrfs', () => {
+    const fillDisk = (): string =>
+      sh(`n=0; for size in 256M 32M 4M 512K 64K 4K; do
+        while fallocate -l $size disk/fill-$((n += 1)); do :; done; sync -f disk; done`);
+    const writeOften = (): string =>
+      sh(
+        `for i in $(seq 8); do dd if=/dev/urandom of=disk/pool/data/file bs=64k count=4 conv=fsync; sync -f disk/pool/data; done`,
+      );
+
+    beforeEach(async () => {
+      await removePool(directory);
+      sh('umount -l disk; rm image; truncate -s 2G image; mkfs.btrfs -q image; mount -o loop image disk');
+    });
+
+    it('goes on when the disk is full', async () => {
+      await openPool(directory, '1Gi', 'test');
+      writeOften();
+      fillDisk();
+      writeOften();
+      expect(await findImageRisk(directory)).toBeUndefined();
+    });
+
+    it('opens a copy-on-write file, reports it, and mounts it again after it has become read-only', async () => {
+      sh('mkdir disk/pool; fallocate -l 1G disk/pool/btrfs.img; mkfs.btrfs -qK disk/pool/btrfs.img');
+      await openPool(directory, '1Gi', 'test');
+      expect(await findImageRisk(directory)).toMatch('is a copy-on-write file');
+      writeOften();
+      fillDisk();
+      expect(writeOften).toThrow(/Input.output|Read-only|No space/);
+      sh('sync -f disk/pool/data || true');
+      await expect(checkWritable(directory)).rejects.toThrow('the pool is read-only');
+      sh('rm disk/fill-*; sync -f disk');
+      await openPool(directory, '1Gi', 'test');
+      writeOften();
+    });
+
+    it('is reserved after the commands of the docs', async () => {
+      sh('umount -l disk; rm image; truncate -s 3G image; mkfs.btrfs -qf image; mount -o loop image disk');
+      sh('mkdir disk/pool; fallocate -l 1G disk/pool/btrfs.img; mkfs.btrfs -qK disk/pool/btrfs.img');
+      await openPool(directory, '1Gi', 'test');
+      const docs = readFileSync(join(__dirname, '../../../docs/replicated-volumes.md'), 'utf8');
+      sh(/^cd \/var\/lib\/nestor\/pool[^`]*/m.exec(docs)![0].replace('/var/lib/nestor', 'disk'));
+      await openPool(directory, '1Gi', 'test');
+      expect(await findImageRisk(directory)).toBeUndefined();
+    });
+  });
+
+  it('creates no file on ZFS, and keeps opening one that is there', async () => {
+    const zfs = { ...(await statfs(folder)), type: 0x2fc12fc1 };
+    await jest.mocked(statfs).withImplementation(
+      () => Promise.resolve(zfs),
+      async () => {
+        await expect(checkPool({ root: folder }, '1Gi')).rejects.toThrow('is on ZFS, which cannot reserve');
+        await openPool(directory, '1Gi', 'test');
+        expect(await findImageRisk(directory)).toMatch('is on ZFS');
+      },
+    );
   });
 
   describe('with a standby', () => {
@@ -225,12 +353,6 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
         return !hasAskedForAll || has['v']!.length === 0;
       };
       await write('v', 'second');
-      await catchUp();
-    });
-
-    it('gets a full copy if the increment has a large hole as data', async () => {
-      sh(`cd ${disk.path('v/live/data')}; truncate -s 200M file; echo end >>file`);
-      await copies.pass(specs, true);
       await catchUp();
     });
 

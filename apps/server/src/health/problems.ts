@@ -237,7 +237,7 @@ class ProblemFinder {
     }
     for (const {
       metadata: { name = '' } = {},
-      status: { error, unknownVolumes },
+      status: { error, risk, unknownVolumes },
     } of pools) {
       if (!isReady(name)) continue;
       const { data, volumes } = poolPaths(this.directory);
@@ -246,6 +246,12 @@ class ProblemFinder {
           `nodes/${name}/pool`,
           `${name}: its pool of replicated volumes: ${error}`,
           `run df -h ${data} and dmesg there; nestor server config set replicatedVolumes=<size> enlarges pools`,
+        );
+      if (risk !== undefined)
+        this.add(
+          `nodes/${name}/pool-file`,
+          `${name}: a full disk would make its pool read-only, because ${risk}`,
+          `replace the pool's file, as "The pool's file" in docs/replicated-volumes.md describes`,
         );
       if (unknownVolumes.length > 0)
         this.add(

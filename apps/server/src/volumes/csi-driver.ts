@@ -5,7 +5,7 @@ import { type handleUnaryCall, Server, ServerCredentials, status } from '@grpc/g
 import { Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { errorMessage } from '#machinery';
 import { NodeCapability, nodeService, registrationService, UsageUnit } from '#protocols/csi';
-import { LIVE, replicated } from '#volumes/replicated';
+import { replicated } from '#volumes/replicated';
 import { LocalServer } from '../machine/local-server';
 import { Mounter } from './mounter';
 import { PoolService } from './pool.service';
@@ -70,7 +70,7 @@ export class CsiDriver implements OnApplicationBootstrap, OnApplicationShutdown 
 
   private measure(volume: string): object {
     const { disk, copies } = this.pool.require();
-    const used = disk.inventory.get(volume)?.get(LIVE)?.usedBytes;
+    const used = disk.quotas.describe(volume).usedBytes;
     const total = copies.specs.get(volume)?.bytes;
     if (used === undefined || total === undefined) throw new Error(`the volume ${volume} has not been measured`);
     return {

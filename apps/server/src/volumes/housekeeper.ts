@@ -7,13 +7,13 @@ import { errorMessage, systemClock } from '#machinery';
 import { tryProgram } from '#process/host';
 import { type Logger } from '#telemetry';
 import { bytes } from '#terminal';
-import { essentialSubvolumes, historyOf, LIVE, reservedBytes } from '#volumes/replicated';
+import { essentialSubvolumes, historyOf, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { Bandwidth } from './bandwidth';
 import { type OpenPool, PoolService } from './pool.service';
 import { BtrfsError, sendSnapshot } from './pool/btrfs';
-import { refillImage } from './pool/pool-files';
+import { findImageRisk, refillImage } from './pool/pool-files';
 
 /** No volume reserves this part of a pool. btrfs needs it for metadata, and for snapshots whose deletion it has not completed. */
 export const SPARE_SHARE = 0.1;
@@ -26,6 +26,10 @@ const MEASURE_MS = 300_000;
 export class Housekeeper implements OnApplicationBootstrap {
   /** By task. */
   readonly errors: Partial<Record<'makeRoom' | 'verify', string>> = {};
+  /** The volumes that use more than they have reserved, while the pool is short of space. */
+  readonly overdrawn = new Set<string>();
+  /** Why a full disk would harm this pool. */
+  risk: string | undefined;
 
   constructor(
     private readonly local: LocalServer,
@@ -54,13 +58,19 @@ export class Housekeeper implements OnApplicationBootstrap {
       copies.records[name] ? { name, spec, record: copies.records[name] } : [],
     );
     const growth = held.reduce((sum, { name, spec, record }) => {
-      const used = disk.inventory.get(name)?.get(record.hasLive ? LIVE : (record.current ?? ''))?.usedBytes ?? 0;
-      return sum + Math.max(0, spec.bytes - used);
+      const copy = record.hasLive ? disk.quotas.describe(name) : disk.inventory.get(name)?.get(record.current ?? '');
+      return sum + Math.max(0, spec.bytes - (copy?.usedBytes ?? 0));
     }, 0);
-    for (const { name, spec, record } of (bavail - blocks * SPARE_SHARE) * bsize < growth ? held : []) {
+    const isShort = (bavail - blocks * SPARE_SHARE) * bsize < growth;
+    const greedy: typeof held = [];
+    for (const copy of isShort ? held : [])
+      if (await this.exceeds(disk, copy.name, reservedBytes(copy.spec))) greedy.push(copy);
+    this.overdrawn.clear();
+    for (const { name } of greedy) this.overdrawn.add(name);
+    for (const { name, spec, record } of greedy) {
       const essential = essentialSubvolumes(record, spec);
       const oldest = historyOf(record, spec, systemClock.now()).find((snapshot) => !essential.includes(snapshot));
-      if (oldest === undefined || !(await this.exceeds(disk, name, reservedBytes(spec)))) continue;
+      if (oldest === undefined) continue;
       this.logger.warn(
         `the pool is short of space, and ${spec.claim} uses more than twice its size: deleting its snapshot ${oldest}`,
       );
@@ -68,6 +78,7 @@ export class Housekeeper implements OnApplicationBootstrap {
         if (latest) latest.snapshots = latest.snapshots.filter((snapshot) => snapshot !== oldest);
       });
     }
+    this.risk = await findImageRisk(this.local.directory);
     await refillImage(this.local.directory);
     if (bavail < (blocks * SPARE_SHARE) / 2) throw new Error(`the pool of ${bytes(blocks * bsize)} is almost full`);
   }

@@ -1,12 +1,13 @@
 import { realpathSync } from 'node:fs';
-import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, systemClock } from '#machinery';
+import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
-import { LIVE, replicated, reservedBytes, VolumeCopies } from '#volumes/replicated';
+import { replicated, reservedBytes, VolumeCopies } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer } from '../machine/local-server';
+import { LocalServer, LOGGER } from '../machine/local-server';
 import { BtrfsDisk } from './pool/btrfs-disk';
-import { openPool, poolPaths, readRecords } from './pool/pool-files';
+import { checkWritable, openPool, poolPaths, readRecords } from './pool/pool-files';
 import { Ticker } from './ticker';
 import { VolumeApi } from './volume-api';
 
@@ -14,6 +15,8 @@ export interface OpenPool {
   readonly disk: BtrfsDisk;
   readonly copies: VolumeCopies;
 }
+
+const QUOTA_CHECK_MS = 200;
 
 /** Opens this server's pool, and runs a pass of the protocol at each interval and after each change. */
 @Injectable()
@@ -31,11 +34,13 @@ export class PoolService implements OnApplicationBootstrap {
     private readonly local: LocalServer,
     private readonly api: VolumeApi,
     private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   onApplicationBootstrap(): void {
     this.lifetime.track(this.api.follow(() => this.requests.tick()));
     this.lifetime.track(this.run());
+    this.lifetime.track(this.adaptQuotas());
   }
 
   /** @throws UserError */
@@ -51,9 +56,19 @@ export class PoolService implements OnApplicationBootstrap {
       // Timers may fire a little early.
       const isDue = now + 10 >= dueAt;
       if (isDue) dueAt = now + replicated.intervalMs;
-      this.error = await this.pass(isDue).then(() => undefined, errorMessage);
+      this.error = await this.pass(isDue)
+        .finally(() => checkWritable(this.local.directory))
+        .then(() => undefined, errorMessage);
       this.passes.tick();
       await this.requests.after(seen, dueAt - systemClock.monotonic(), signal);
+    }
+  }
+
+  /** A pod can use up the headroom of a small volume long before the next pass. */
+  private async adaptQuotas(): Promise<void> {
+    while (!this.lifetime.signal.aborted) {
+      this.open?.disk.quotas.adapt().catch((err: unknown) => this.logger.warn({ err }, 'cannot measure a volume'));
+      await this.lifetime.pause(QUOTA_CHECK_MS);
     }
   }
 
@@ -82,12 +97,12 @@ export async function applyLimits({ disk, copies }: OpenPool): Promise<void> {
   for (const [volume, spec] of copies.specs) {
     const { hasLive, generation = 0 } = copies.records[volume] ?? {};
     const isFenced = generation < spec.generation && mounted.has(volume);
-    const liveLimit = isFenced ? 1 : spec.bytes;
-    const limit = hasLive ? liveLimit : reservedBytes(spec);
-    for (const name of hasLive ? [LIVE] : copies.basesOf(volume)) {
+    if (spec.isDeleted) continue;
+    if (hasLive) await disk.quotas.enforce(volume, isFenced ? 0 : spec.bytes, mounted.has(volume));
+    for (const name of hasLive ? [] : copies.basesOf(volume)) {
       const subvolume = disk.inventory.get(volume)?.get(name);
-      if (subvolume !== undefined && subvolume.limitBytes !== limit && !spec.isDeleted)
-        await disk.limit(volume, name, limit);
+      if (subvolume !== undefined && subvolume.limitBytes !== reservedBytes(spec))
+        await disk.limit(volume, name, reservedBytes(spec));
     }
   }
 }

@@ -5,7 +5,7 @@ import { formatGroupVersion } from '#api';
 import { type ObjectClient } from '#client';
 import { ignoring, objectKey, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type CopyStatus, LIVE, type ReplicatedVolume, replicatedVolumes, volumePools } from '#volumes/replicated';
+import { type CopyStatus, type ReplicatedVolume, replicatedVolumes, volumePools } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { Housekeeper, SPARE_SHARE } from './housekeeper';
@@ -67,6 +67,7 @@ export class StatusWriter implements OnApplicationBootstrap {
     const status = {
       allocatableBytes: Math.floor(blocks * (1 - SPARE_SHARE)) * bsize,
       unknownVolumes,
+      risk: this.housekeeper.risk,
       error: error?.slice(0, MAX_ERROR_LENGTH),
     };
     if (isDeepStrictEqual(status, this.written.status) && systemClock.monotonic() - this.written.at < POOL_REFRESH_MS)
@@ -88,12 +89,12 @@ export class StatusWriter implements OnApplicationBootstrap {
     if (!open.copies.specs.has(name)) return previous;
     const copy = open.copies.statusOf(name);
     if (copy === undefined) return undefined;
-    const live = copy.isWritable ? open.disk.inventory.get(name)?.get(LIVE) : undefined;
+    const live = copy.isWritable ? open.disk.quotas.describe(name) : undefined;
     const described = this.standby.describe(name, copy);
     const fields = Object.entries({
       ...described,
       limitBytes: live?.limitBytes,
-      usedBytes: live && Number(live.usedBytes.toPrecision(3)),
+      usedBytes: live?.usedBytes && Number(live.usedBytes.toPrecision(3)),
       error: (poolError ?? described.error ?? this.seeder.errorOf(name))?.slice(0, MAX_ERROR_LENGTH),
     });
     return Object.fromEntries(

@@ -118,7 +118,7 @@ export interface CopyStatus extends Generation {
   /** How the node's generation came about. Present only while the spec awaits its primary. */
   readonly handovers?: readonly Handover[];
   readonly isWritable?: boolean;
-  /** On the primary. The usage is rounded to three digits. */
+  /** On the primary: the size that it enforces, and what the files take, rounded to three digits. */
   readonly limitBytes?: number;
   readonly usedBytes?: number;
   /** On a standby: the last snapshot that it has received completely. */
@@ -166,6 +166,8 @@ export interface VolumePool extends KubernetesObject {
     readonly unknownVolumes: readonly string[];
     /** Describes those of `unknownVolumes` that have data. */
     readonly unknownCopies?: readonly UnknownCopy[];
+    /** Why a full disk would harm the pool. Unlike one with an `error`, it is used as usual. */
+    readonly risk?: string;
     readonly error?: string;
   };
 }

@@ -5,17 +5,10 @@ import { pathsIn } from '#cluster';
 import { getOrCreate, systemClock } from '#machinery';
 import { writeFileAtomically } from '#pki';
 import { ignoreCodes, runProgram, tryProgram } from '#process/host';
-import { type Disk, type Inventory, LIVE, type Records, type Subvolume } from '#volumes/replicated';
+import { type Disk, type Inventory, LIVE, type Records } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { volumeMounts, whileUsersStop } from './pause';
-
-/** A subvolume with its quota group. */
-interface MeasuredSubvolume extends Subvolume {
-  readonly usedBytes: number;
-  /** What no other subvolume shares. */
-  readonly exclusiveBytes: number;
-  readonly limitBytes: number | undefined;
-}
+import { type MeasuredSubvolume, VolumeQuotas } from './volume-quotas';
 
 const PAUSE_RETRY_MS = 60_000;
 
@@ -23,6 +16,7 @@ const PAUSE_RETRY_MS = 60_000;
 export class BtrfsDisk implements Disk {
   /** The result of the last `list`. */
   inventory: Inventory<MeasuredSubvolume> = new Map();
+  readonly quotas: VolumeQuotas = new VolumeQuotas(this);
   /** By group. Waiting for a pod that does not stop delays the snapshots of all volumes, so not every pass tries again. */
   private readonly unstoppable = new Map<string, { error: unknown; retryAt: number }>();
 
@@ -46,6 +40,7 @@ export class BtrfsDisk implements Disk {
       const [pool, folder, volume = '', name = ''] = path.split('/').slice(-4);
       if (pool !== basename(this.root) || folder !== 'volumes') continue;
       const subvolume = {
+        id,
         createdIn: Number(createdIn),
         changedIn: Number(changedIn),
         usedBytes,
@@ -129,13 +124,16 @@ export class BtrfsDisk implements Disk {
    * Mounts the data through an overlay with an empty lower layer, which passes no ioctl to btrfs. On btrfs itself, any user can create
    * subvolumes and snapshots, which no quota counts and no standby gets.
    */
-  async mount(volume: string, target: string, limitBytes: number): Promise<void> {
+  async mount(volume: string, target: string, bytes: number): Promise<void> {
     const live = join('volumes', volume, LIVE);
     const options = `noatime,index=off,lowerdir=empty,upperdir=${live}/data,workdir=${live}/work`;
+    // The subvolume may be newer than the last pass.
+    await this.list();
+    await this.quotas.enforce(volume, bytes, true);
     // On a full volume the overlay could not create its work directory, and would be read-only.
-    await this.limit(volume, LIVE, 'none');
-    await runProgram('mount', ['-t', 'overlay', '-o', options, `nestor:${volume}`, target], { cwd: this.root });
-    await this.limit(volume, LIVE, limitBytes);
+    await this.quotas.whileUnlimited(volume, () =>
+      runProgram('mount', ['-t', 'overlay', '-o', options, `nestor:${volume}`, target], { cwd: this.root }),
+    );
   }
 
   async sync(): Promise<void> {
@@ -143,7 +141,7 @@ export class BtrfsDisk implements Disk {
   }
 
   /** Flushes all writes. @returns the referenced, exclusive and allowed bytes by subvolume ID */
-  private async readQuotas(): Promise<Map<string, number[]>> {
+  async readQuotas(): Promise<Map<string, number[]>> {
     const { code, stdout, stderr } = await tryProgram('btrfs', ['qgroup', 'show', '--sync', '--raw', '-r', this.root]);
     if (code !== 0) throw new Error(`cannot read the quotas of the pool: ${stderr.trim()}`);
     // The kernel stops counting when it deletes a very large snapshot.

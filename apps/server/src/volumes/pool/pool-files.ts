@@ -1,16 +1,31 @@
-import { existsSync, realpathSync, statSync } from 'node:fs';
-import { mkdir, readlink, rename, rm, statfs, symlink } from 'node:fs/promises';
+import { constants, existsSync, realpathSync, statSync } from 'node:fs';
+import { access, mkdir, readlink, rename, rm, statfs, symlink, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { type DataDirectory, pathsIn, unmountTree } from '#cluster';
 import { errorMessage, parseQuantity, quantityToNumber } from '#machinery';
-import { hasProgram, ignoreMissing, readOptional, removeDirectory, runProgram, tryProgram } from '#process/host';
+import {
+  hasProgram,
+  ignoreMissing,
+  pathDirectories,
+  readOptional,
+  removeDirectory,
+  runProgram,
+  tryProgram,
+} from '#process/host';
 import { bytes, UserError } from '#terminal';
 import { type Records } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
+import { volumeMounts } from './pause';
 
 type Directory = Pick<DataDirectory, 'root'>;
 
 const BTRFS_MAGIC = 0x9123683e;
+/** The file systems that write each change to a new place, without a way to turn that off for one file. */
+const COPY_ON_WRITE = new Map([
+  [0x2fc12fc1, 'ZFS'],
+  [0xca451a4e, 'bcachefs'],
+  [0x3434, 'NILFS'],
+]);
 const MIN_POOL_BYTES = 2 ** 30;
 /** The node agent evicts pods when less of the disk is free. */
 const MIN_FREE_SHARE = 0.15;
@@ -64,7 +79,13 @@ export async function checkPool(directory: Directory, setting: string | undefine
   if (size < present) throw new UserError(`the pool has ${bytes(present)}, and cannot shrink to ${setting}`);
   let parent = dirname(image);
   while (!existsSync(parent)) parent = dirname(parent);
-  const { bavail, blocks, bsize } = await statfs(parent);
+  const { bavail, blocks, bsize, type } = await statfs(parent);
+  if (present === 0 && COPY_ON_WRITE.has(type >>> 0))
+    throw new UserError(
+      `${parent} is on ${COPY_ON_WRITE.get(type >>> 0)}, which cannot reserve space for the pool's file. Mount btrfs from a device of its own, such as a zvol, and set replicatedVolumes to that directory`,
+    );
+  if (present === 0 && (await isBtrfs(parent)) && !pathDirectories().some((one) => existsSync(join(one, 'chattr'))))
+    throw new UserError("a pool's file on btrfs needs the program chattr, from the package e2fsprogs");
   const room = Math.max(0, bavail - blocks * MIN_FREE_SHARE) * bsize;
   if (size - present > room)
     throw new UserError(
@@ -102,6 +123,23 @@ export async function refillImage(directory: Directory): Promise<void> {
   });
 }
 
+/** Why the space of the pool's file is not reserved. Version 0.2.0 has created such files. */
+export async function findImageRisk(directory: Directory): Promise<string | undefined> {
+  const { image } = poolPaths(directory);
+  if (!existsSync(image)) return undefined;
+  const fileSystem = COPY_ON_WRITE.get((await statfs(image)).type >>> 0);
+  if (fileSystem !== undefined) return `${image} is on ${fileSystem}, which cannot reserve its space`;
+  if (!(await isBtrfs(image))) return undefined;
+  const { stdout } = await tryProgram('lsattr', [image]);
+  return /^\S*C/.test(stdout) ? undefined : `${image} is a copy-on-write file on btrfs`;
+}
+
+/** @throws if the pool is read-only, which is how btrfs reacts to a write that has failed */
+export async function checkWritable(directory: Directory): Promise<void> {
+  if (await isReadOnly(poolPaths(directory).data))
+    throw new Error('the pool is read-only; check dmesg and the free space of its disk, and then reboot the machine');
+}
+
 /** Empty without a pool. Mounts the pool's file if necessary. @throws if there is a pool that cannot be read */
 export async function readRecords(directory: Directory): Promise<Records> {
   const { data, image, records, volumes } = poolPaths(directory);
@@ -135,13 +173,19 @@ async function openImage(directory: Directory, size: number): Promise<void> {
   if (!existsSync(image)) {
     // Only a new file is ever formatted.
     const draft = `${image}.draft`;
+    await writeFile(draft, '');
+    // Otherwise btrfs reserves only the first write of each block. The attribute works only for an empty file.
+    if (await isBtrfs(draft)) await runProgram('chattr', ['+C', draft]);
     await allocate(draft);
     await runProgram('mkfs.btrfs', ['--quiet', '--nodiscard', draft]);
     await rename(draft, image);
     await runProgram('sync', [image, dirname(image)]);
   }
   if (statSync(image).size < size) await allocate(image);
+  // After an error, only a new mount makes btrfs writable. That is impossible while a pod has one of its volumes.
+  if ((await isReadOnly(imageMount)) && (await volumeMounts()).length === 0) await tryProgram('umount', [imageMount]);
   await mountImage(directory);
+  await checkWritable(directory);
   const device = (
     await runProgram('findmnt', ['--noheadings', '--first-only', '--output', 'SOURCE', imageMount])
   ).trim();
@@ -156,6 +200,13 @@ async function mountImage(directory: Directory): Promise<void> {
   await mkdir(imageMount, { recursive: true });
   if (statSync(imageMount).dev === statSync(dirname(imageMount)).dev)
     await runProgram('mount', ['-t', 'btrfs', '-o', 'loop,noatime,nodiscard', image, imageMount]);
+}
+
+function isReadOnly(path: string): Promise<boolean> {
+  return access(path, constants.W_OK).then(
+    () => false,
+    (error: NodeJS.ErrnoException) => error.code === 'EROFS',
+  );
 }
 
 async function isBtrfs(path: string): Promise<boolean> {
