@@ -34,6 +34,8 @@ export { applyMigration } from './src/lifecycle/migrate/apply';
 export { collectMigration, type MigrateOptions } from './src/lifecycle/migrate/collect';
 export { describeMigration, planMigration } from './src/lifecycle/migrate/plan';
 export { leaveCluster } from './src/lifecycle/leave/apply';
+export { planPromote } from './src/lifecycle/promote/plan';
+export { applyMove, collectGroup } from './src/lifecycle/volume-move';
 export { recoverCluster } from './src/lifecycle/recover/apply';
 export { removeFromCluster } from './src/lifecycle/remove/apply';
 export { repairServer } from './src/lifecycle/repair/apply';

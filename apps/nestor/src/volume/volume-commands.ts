@@ -14,6 +14,7 @@ export function addVolumeCommands(volume: Command): void {
   forClaim('promote', 'continue from a standby, without the last writes of a lost machine')
     .option('--to <server>', 'default: the server with the youngest copy')
     .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only print what may be lost', false)
     .action(lazyCommand(async () => (await import('./promote.js')).promoteVolume));
   forClaim('snapshots', 'print the hourly and daily snapshots, and those that failovers have kept')
     .addOption(outputOption())

@@ -124,15 +124,7 @@ export class Housekeeper implements OnApplicationBootstrap {
           isDamaged = true;
         });
       });
-      await copies.update(({ [name]: record }) => {
-        if (record) record.verifiedAt = systemClock.now();
-        if (record && isDamaged && !record.hasLive)
-          Object.assign(record, {
-            isDamaged,
-            current: undefined,
-            snapshots: record.snapshots.filter((one) => one !== record.current),
-          });
-      });
+      await copies.recordCheck(name, isDamaged);
     }
   }
 

@@ -151,6 +151,19 @@ export class VolumeCopies {
     });
   }
 
+  /** On a standby that has read its whole copy. */
+  recordCheck(name: string, isDamaged: boolean): Promise<void> {
+    return this.update(({ [name]: record }) => {
+      if (record) record.verifiedAt = this.clock.now();
+      if (record && isDamaged && !record.hasLive)
+        Object.assign(record, {
+          isDamaged,
+          current: undefined,
+          snapshots: record.snapshots.filter((one) => one !== record.current),
+        });
+    });
+  }
+
   /** The snapshots that an increment can be based on, the oldest first. The record may also list some that the last pass has deleted. */
   basesOf(name: string): string[] {
     const [record, spec] = [this.records[name], this.specs.get(name)];
