@@ -1,0 +1,241 @@
+import { ignoring } from '#machinery';
+import {
+  type CopyStatus,
+  type Machine,
+  REBUILD_AFTER_MS,
+  replicated,
+  type ReplicatedVolume,
+  type VolumePool,
+  type VolumeSpec,
+} from '#volumes/replicated';
+import { VolumePlacer } from '../../../apps/volume-controller/src/replicated/placer';
+import { type Host } from './host';
+import { VisibleWrites } from './promises';
+import { type World } from './world';
+import { empty } from './writes';
+
+export const CLAIM = 'default/data';
+
+export interface NodeState {
+  readonly heartbeatAt: number;
+  readonly notReadySince?: number;
+  readonly isCordoned?: boolean;
+  readonly isOutOfService?: boolean;
+}
+
+/** The contents of the store. Values are replaced, and never changed, so that `copyState` is cheap. */
+export interface State {
+  members: readonly string[];
+  nodes: Map<string, NodeState>;
+  volumes: Map<string, ReplicatedVolume>;
+  pools: Map<string, VolumePool>;
+  /** `node` is present for the class `local-path`. */
+  claim?: { readonly uid: string; readonly volume: string; readonly node?: string };
+  migration?: { readonly oldClaimUid: string; readonly volume: ReplicatedVolume };
+  /** The only pod of a StatefulSet. */
+  pod?: { readonly uid: number; readonly node: string; readonly isTerminating?: boolean };
+  isScaledDown?: boolean;
+}
+
+/** The files of a store member. */
+export interface Replica {
+  /** What it had when it fell behind. Absent while it is in the majority. */
+  readonly behind?: {
+    readonly state: State;
+    readonly committed: number;
+    readonly lastIndex: number;
+    readonly term: number;
+  };
+}
+
+export function copyState(state: State): State {
+  return { ...state, nodes: new Map(state.nodes), volumes: new Map(state.volumes), pools: new Map(state.pools) };
+}
+
+/** One Raft group with its control plane. Each recovery founds another, while the old one may go on. */
+export class Cluster {
+  /** Empty without a majority. */
+  majority: readonly Host[] = [];
+  index = 0;
+  term = 1;
+  visible = new VisibleWrites();
+  private readonly placer: VolumePlacer;
+
+  constructor(
+    readonly id: bigint,
+    readonly state: State,
+    private readonly world: World,
+  ) {
+    const clock = { now: () => world.now(), monotonic: () => world.now() };
+    const recorder = { event: () => undefined };
+    this.placer = new VolumePlacer(
+      this.createCache() as never,
+      this.createClient() as never,
+      clock as never,
+      recorder as never,
+    );
+  }
+
+  get volume(): ReplicatedVolume | undefined {
+    return this.state.volumes.get(this.state.claim?.volume ?? '');
+  }
+
+  readonly isReady = (name: string): boolean => {
+    const node = this.state.nodes.get(name);
+    return node !== undefined && node.notReadySince === undefined;
+  };
+
+  /** Whether the machine reaches the API. */
+  serves(host: Host): boolean {
+    const isIn = host.isWorker || this.state.members.includes(host.name);
+    return host.cluster === this && host.isWorking && isIn && host.side === this.majority[0]?.side;
+  }
+
+  elect(): void {
+    const members = this.state.members.map((name) => this.world.host(name));
+    const voters = members.filter((host) => host.cluster === this && host.isWorking && host.replica !== undefined);
+    const majority = voters.filter(({ side }) => 2 * voters.filter((one) => one.side === side).length > members.length);
+    for (const host of this.majority) {
+      if (majority.includes(host) || host.cluster !== this || host.replica === undefined) continue;
+      // A deposed leader has entries that will never be committed.
+      const lastIndex = this.index + (host === this.majority[0] ? 20 : 0);
+      host.replica = { behind: { state: copyState(this.state), committed: this.index, lastIndex, term: this.term } };
+    }
+    for (const host of majority) if (host.replica?.behind) host.replica = {};
+    if (majority[0] !== undefined && majority[0] !== this.majority[0]) {
+      this.term++;
+      this.placer.leadingSince = this.world.now();
+    }
+    this.majority = majority;
+  }
+
+  updateNode(name: string, change: Partial<NodeState>): void {
+    const node = this.state.nodes.get(name);
+    if (node !== undefined) this.state.nodes.set(name, { ...node, ...change });
+  }
+
+  deleteNode(name: string): void {
+    this.state.nodes.delete(name);
+    if (this.state.pod?.node === name) this.state.pod = undefined;
+  }
+
+  writeVolume(volume: ReplicatedVolume, change: Partial<VolumeSpec> = {}): void {
+    const metadata = { name: volume.metadata.name, resourceVersion: String(this.world.now()) };
+    this.state.volumes.set(metadata.name, { metadata, spec: { ...volume.spec, ...change }, status: volume.status });
+  }
+
+  writeStatus(name: string, node: string, status: CopyStatus | undefined): void {
+    const volume = this.state.volumes.get(name);
+    if (volume === undefined) return;
+    const copies = { ...volume.status.copies, [node]: status! };
+    if (status === undefined) delete copies[node];
+    this.writeVolume({ ...volume, status: { copies } });
+  }
+
+  writePool(name: string, status: VolumePool['status']): void {
+    this.state.pools.set(name, { metadata: { name }, status });
+  }
+
+  /** One pass of the node controller, the volume controller, the StatefulSet controller and the scheduler. */
+  async control(): Promise<void> {
+    const { state, placer } = this;
+    const now = this.world.now();
+    this.index++;
+    for (const host of this.world.hosts) {
+      const node = state.nodes.get(host.name);
+      if (this.serves(host)) state.nodes.set(host.name, { ...node, heartbeatAt: now, notReadySince: undefined });
+      else if (node && now - node.heartbeatAt > 10_000)
+        this.updateNode(host.name, { notReadySince: node.notReadySince ?? now });
+    }
+    for (const volume of state.volumes.values()) await placer.place([volume]);
+    for (const volume of state.volumes.values()) await ignoring(placer.deleteFencedPods(volume), 'NotFound');
+    for (const volume of state.volumes.values()) await placer.forgetRemovedNodes(volume);
+    if (state.pod === undefined && state.claim !== undefined && !state.isScaledDown) this.schedule(state.claim);
+  }
+
+  /** The node agent. */
+  runPod(host: Host): void {
+    const { state } = this;
+    const { pod, claim } = state;
+    const isHere = pod?.node === host.name;
+    if (!isHere || pod.isTerminating || host.container?.pod !== pod.uid) host.container = undefined;
+    if (isHere && pod.isTerminating) state.pod = undefined;
+    if (!isHere || pod.isTerminating || claim === undefined) return;
+    if (host.container === undefined) {
+      const isUsable =
+        claim.node === undefined
+          ? host.copies.whyNotMountable(claim.volume) === undefined
+          : host.localVolumes.has(claim.volume);
+      if (!isUsable) return;
+      host.container = { pod: pod.uid, volume: claim.volume };
+    }
+    this.visible.serve(host.files(claim.volume)?.data ?? empty, host.name);
+  }
+
+  private schedule({ volume, node }: NonNullable<State['claim']>): void {
+    const labels = this.placer.wantedLabels();
+    const [chosen] = [...this.state.nodes].find(
+      ([name, { isCordoned, isOutOfService }]) =>
+        (name === node || labels.get(name)?.includes(replicated.nodeLabel + volume)) &&
+        this.isReady(name) &&
+        !isCordoned &&
+        !isOutOfService,
+    ) ?? [undefined];
+    if (chosen !== undefined) this.state.pod = { uid: this.world.now(), node: chosen };
+  }
+
+  private machines(): Map<string, Machine> {
+    const machines = new Map<string, Machine>();
+    for (const [name, { status }] of this.state.pools) {
+      const node = this.state.nodes.get(name);
+      if (node === undefined) continue;
+      const { notReadySince = Infinity, isCordoned = false, isOutOfService = false } = node;
+      machines.set(name, {
+        isReady: this.isReady(name),
+        isOutOfService,
+        isGivenUp: this.world.now() - notReadySince > REBUILD_AFTER_MS || isOutOfService || status.error !== undefined,
+        isCordoned: isCordoned || isOutOfService,
+        suitsPods: true,
+        freeBytes: status.allocatableBytes,
+      });
+    }
+    return machines;
+  }
+
+  private createCache() {
+    const { state } = this;
+    const claim = { metadata: { namespace: 'default', name: 'data' } };
+    return {
+      isReady: this.isReady,
+      hasNode: (name: string) => state.nodes.has(name),
+      machines: () => this.machines(),
+      groups: () => [...state.volumes.values()].map((volume) => [volume]),
+      claimOf: ({ metadata }: ReplicatedVolume) => (metadata.name === state.claim?.volume ? claim : undefined),
+      podsOf: (bound: unknown) =>
+        bound && state.pod ? [{ metadata: { name: 'db-0' }, spec: { nodeName: state.pod.node } }] : [],
+      write: async (volume: ReplicatedVolume, change: Partial<VolumeSpec> = {}) => {
+        const { generation = 0, lastSwitch } = change;
+        if (
+          generation > volume.spec.generation &&
+          lastSwitch !== volume.spec.lastSwitch &&
+          lastSwitch &&
+          volume === this.volume
+        )
+          this.visible.noteSwitch(volume.spec, state.nodes.get(volume.spec.primary), this.world);
+        this.writeVolume(volume, change);
+      },
+    };
+  }
+
+  private createClient() {
+    const { state } = this;
+    return {
+      get: async (_: unknown, { name }: { name: string }) => ({
+        spec: { renewTime: new Date(state.nodes.get(name)!.heartbeatAt).toISOString() },
+      }),
+      delete: async (_: unknown, __: unknown, { gracePeriodSeconds }: { gracePeriodSeconds?: number }) => {
+        state.pod = gracePeriodSeconds === 0 ? undefined : state.pod && { ...state.pod, isTerminating: true };
+      },
+    };
+  }
+}

@@ -1,0 +1,287 @@
+import { version } from '#cluster';
+import { formatTime } from '#machinery';
+import {
+  findDrainObstacle,
+  type LeaveFacts,
+  mayDeletePool,
+  planLeave,
+} from '../../../apps/server/src/lifecycle/leave/plan';
+import { type DataItem } from '../../../apps/server/src/lifecycle/outcome';
+import { planRecover } from '../../../apps/server/src/lifecycle/recover/plan';
+import { planRemove } from '../../../apps/server/src/lifecycle/remove/plan';
+import { chooseSource, planRepair } from '../../../apps/server/src/lifecycle/repair/plan';
+import { type MemberFacts, type OwnStore, type Peer } from '../../../apps/server/src/lifecycle/store-facts';
+import { type VolumeFacts } from '../../../apps/server/src/lifecycle/volume-facts';
+import { CLAIM, type Cluster, copyState, type State } from './cluster';
+import { type Host } from './host';
+import { type World } from './world';
+import { BrokenPromise, contains, type Write } from './writes';
+
+export interface Backup {
+  readonly state: State;
+  readonly data: Write;
+}
+
+const idOf = (name: string): bigint => BigInt(name.at(-1)!);
+
+/** `nestor server …`: collects the facts from the model, calls the real plan, and applies it to the model. */
+export class ServerCommands {
+  backup?: Backup;
+
+  constructor(private readonly world: World) {}
+
+  takeBackup({ state, volume }: Cluster): void {
+    const { claim, migration } = state;
+    const host = claim && this.world.host(volume?.spec.primary ?? claim.node ?? 'host1');
+    const data = host?.isWorking ? host.files(claim!.volume)?.data : undefined;
+    if (data !== undefined && migration === undefined) this.backup = { state: copyState(state), data };
+  }
+
+  *recover(host: Host, isFromBackup: boolean): Generator<void> {
+    const { world } = this;
+    const others = this.knownServers(host);
+    const peers = others.map((other) => this.ask(host, other));
+    const self = this.identify(host);
+    const plan = planRecover({ self, isFromBackup, store: this.readStore(host), peers, records: host.saved });
+    if (plan.kind === 'refusal') return world.log(plan.message);
+    if (plan.kind === 'already-recovered') return host.powerOn();
+    const old = host.cluster!;
+    const committed = ({ replica }: Host): number => replica?.behind?.committed ?? -1;
+    const isAhead = (other: Host) => other.cluster === old && other.isWorking && committed(other) > committed(host);
+    if (others.some((other) => host.reaches(other) && isAhead(other)))
+      throw new BrokenPromise(1, `${host.name} was recovered, although another survivor has more committed entries`);
+    const state = copyState(isFromBackup ? this.backup!.state : (host.replica!.behind?.state ?? old.state));
+    host.isServerRunning = false;
+    yield;
+    const recovery = {
+      id: `r${world.now()}`,
+      time: formatTime(world.now()),
+      survivor: self,
+      dropped: plan.dropped,
+      version,
+    };
+    host.recoveries = [...host.recoveries, recovery];
+    const cluster = world.found({ ...state, members: [host.name] }, [host]);
+    // The person accepts the loss of what the other servers did without this one.
+    const own = host.holdings();
+    const isKnown = ({ volume, generation }: Write): boolean =>
+      volume === state.claim?.volume && generation <= (state.volumes.get(volume)?.spec.generation ?? 0);
+    cluster.visible = old.visible.copy();
+    cluster.visible.excuse((write) => !isKnown(write) && !own.some((data) => contains(data, write)));
+    world.count(isFromBackup ? 'recoveries from a backup' : 'recoveries');
+    yield;
+    host.startServer();
+  }
+
+  *repair(host: Host, from?: Host): Generator<void> {
+    const { world } = this;
+    const known = this.knownServers(host);
+    const peers = (from ? [from] : known).map((other) => this.ask(host, other));
+    const facts = { self: this.identify(host), hasFrom: from !== undefined, peers };
+    const source = chooseSource(facts);
+    const cluster = source && world.host(source.name).cluster;
+    const members = cluster && this.listMembers(cluster);
+    const plan = planRepair({ ...facts, known, store: this.readStore(host), members, records: host.saved });
+    if (plan.kind === 'refusal') return world.log(plan.message);
+    if (plan.kind === 'keep-store') return host.powerOn();
+    const { state } = cluster!;
+    state.members = state.members.filter((name) => name !== host.name);
+    yield;
+    Object.assign(host, { isServerRunning: false, replica: undefined });
+    yield;
+    if (!host.reaches(cluster!.majority[0] ?? host) || cluster!.majority.length === 0) return;
+    state.members = [...new Set([...state.members, host.name])];
+    Object.assign(host, { cluster, replica: {}, recoveries: plan.recoveries, isSuperseded: false });
+    host.startServer();
+    world.count('repairs');
+  }
+
+  /** @param followsAdvice after a refusal that names data, the person repeats the command with `--delete-volumes` */
+  *leave(host: Host, force: boolean, followsAdvice: boolean): Generator<void> {
+    const { world } = this;
+    let deleteVolumes = false;
+    const collect = (): LeaveFacts => {
+      const cluster = host.cluster!;
+      const hasMajority = cluster.majority[0]?.side === host.side;
+      return {
+        self: this.identify(host),
+        force,
+        deleteVolumes,
+        isLast: this.knownServers(host).length === 0,
+        isRunning: host.isServerRunning,
+        localVolumes: [...host.localVolumes.keys()],
+        records: host.saved,
+        members: hasMajority ? this.listMembers(cluster) : 'no majority',
+        cluster: cluster.serves(host) ? this.readVolumes(cluster) : 'no API',
+      };
+    };
+    let plan = planLeave(collect());
+    let named: readonly DataItem[] = [];
+    if (plan.kind === 'refusal' && plan.atStake !== undefined && followsAdvice) {
+      named = plan.atStake;
+      deleteVolumes = true;
+      plan = planLeave(collect());
+    }
+    if (plan.kind === 'refusal') return world.log(plan.message);
+    const cluster = host.cluster!;
+    if (plan.departure === 'drain') {
+      this.drain(cluster, host);
+      for (let round = 0; cluster.state.pod?.node === host.name || findDrainObstacle(plan, collect()); round++) {
+        if (round === 8 && cluster.serves(host)) cluster.updateNode(host.name, { isCordoned: false });
+        if (round === 8) return world.log(findDrainObstacle(plan, collect()) ?? 'the pod stays');
+        yield;
+      }
+    }
+    if (plan.departure !== 'none' && cluster.serves(host)) this.dropMember(cluster, host);
+    else if (plan.departure !== 'none') return;
+    Object.assign(host, { isServerRunning: false, container: undefined });
+    yield;
+    this.clean(host, named, deleteVolumes, mayDeletePool(plan, collect()));
+    world.count('departures');
+  }
+
+  remove(host: Host, target: Host): void {
+    const cluster = host.cluster!;
+    const { claim } = cluster.state;
+    const plan = planRemove({
+      self: this.identify(host),
+      target: target.name,
+      members: this.listMembers(cluster),
+      localVolumes: claim?.node ? [{ name: claim.volume, node: claim.node, claim: CLAIM }] : [],
+      cluster: this.readVolumes(cluster),
+    });
+    if (plan.kind === 'refusal') return this.world.log(plan.message);
+    this.dropMember(cluster, target);
+    this.world.count('removals');
+  }
+
+  join(host: Host, cluster: Cluster): void {
+    const { state, majority } = cluster;
+    if (host.cluster !== undefined || state.members.includes(host.name) || majority[0]?.side !== host.side) return;
+    state.members = [...state.members, host.name];
+    Object.assign(host, { cluster, replica: {}, recoveries: majority[0].recoveries, isSuperseded: false });
+    host.startServer();
+  }
+
+  /** After the loss of all machines. The others join under their old names. */
+  restore(first: Host): void {
+    const { world } = this;
+    const { state, data } = this.backup!;
+    for (const host of world.hosts) {
+      host.powerOff();
+      this.erase(host);
+      host.erasePool();
+      host.localVolumes.clear();
+      Object.assign(host, { side: 0, isFull: false }).powerOn();
+    }
+    const survivor = this.identify(first);
+    first.recoveries = [{ id: `r${world.now()}`, time: formatTime(world.now()), survivor, dropped: [], version }];
+    Object.assign(world, { clusters: [], running: [] });
+    const cluster = world.found({ ...copyState(state), members: [first.name] }, [first]);
+    cluster.visible.last = data;
+    for (const host of world.hosts) if (host.isWorker) host.cluster = cluster;
+    const { volume, node = state.volumes.get(volume)!.spec.primary } = state.claim!;
+    world.host(node).localVolumes.set(volume, { data });
+    world.count('restores');
+  }
+
+  drain(cluster: Cluster, { name }: Host): void {
+    const { state } = cluster;
+    cluster.updateNode(name, { isCordoned: true });
+    if (state.pod?.node === name) state.pod = { ...state.pod, isTerminating: true };
+  }
+
+  /** The servers in this machine's own list. */
+  knownServers(host: Host): Host[] {
+    const { members } = host.replica?.behind?.state ?? host.cluster!.state;
+    const survivor = host.isSuperseded ? [host.recoveries.at(-1)!.survivor.name] : [];
+    return [...new Set([...survivor, ...members])]
+      .filter((name) => name !== host.name)
+      .map((name) => this.world.host(name));
+  }
+
+  private clean(host: Host, named: readonly DataItem[], deletesVolumes: boolean, deletesPool: boolean): void {
+    const isNamed = (volume: string, name?: string): boolean =>
+      named.some((item) => item.volume === volume && (item.snapshot ?? name) === name);
+    const all = [
+      ...[...host.localVolumes].map(([volume, { data }]) => ({ data, isNamed: isNamed(volume) })),
+      ...[...host.subvolumes].flatMap(([volume, subvolumes]) =>
+        [...subvolumes].flatMap(([name, { data, isRecorded }]) =>
+          isRecorded ? { data, isNamed: isNamed(volume, name) } : [],
+        ),
+      ),
+    ];
+    if (deletesVolumes) host.localVolumes.clear();
+    if (deletesPool) host.erasePool();
+    this.erase(host);
+    const [spoken, unnamed] = [all.filter((one) => one.isNamed), all.filter((one) => !one.isNamed)];
+    const isCovered = ({ data }: { data: Write }) => spoken.some((one) => contains(one.data, data));
+    const deleted = unnamed.filter((one) => !isCovered(one)).map(({ data }) => data);
+    this.world.checkDeletion(deleted, `${host.name} has left`);
+  }
+
+  private erase(host: Host): void {
+    Object.assign(host, { cluster: undefined, replica: undefined, recoveries: [], isSuperseded: false });
+  }
+
+  private dropMember(cluster: Cluster, { name }: Host): void {
+    cluster.state.members = cluster.state.members.filter((member) => member !== name);
+    cluster.deleteNode(name);
+  }
+
+  private identify({ name, address, recoveries, isSuperseded }: Host) {
+    return { name, address, recoveries, isSuperseded };
+  }
+
+  private readStore({ name, cluster, replica }: Host): OwnStore | string {
+    if (replica === undefined) return 'its log has a wrong checksum';
+    const { state, lastIndex, term } = replica.behind ?? {
+      state: cluster!.state,
+      lastIndex: cluster!.index,
+      term: cluster!.term,
+    };
+    const members = state.members.map((member) => ({ id: idOf(member), name: member, isLearner: false }));
+    return {
+      clusterId: cluster!.id,
+      memberId: idOf(name),
+      members,
+      lastIndex,
+      lastTerm: term,
+      revision: 0,
+      undecidedEntries: 0,
+    };
+  }
+
+  private ask(host: Host, other: Host): Peer {
+    const { name, address, recoveries, cluster } = other;
+    if (!host.reaches(other) || cluster === undefined) return { name, address, isServing: false, state: 'no response' };
+    const store = other.isSuperseded ? 'stood down' : this.readStore(other);
+    if (typeof store === 'string')
+      return { name, address, lineage: { recoveries, needsRepair: true }, isServing: false, state: store };
+    return {
+      name,
+      address,
+      lineage: { recoveries },
+      store,
+      isServing: cluster.majority.includes(other),
+      state: 'it runs',
+    };
+  }
+
+  private listMembers({ state, majority }: Cluster): MemberFacts[] {
+    return state.members.map((name) => {
+      const host = this.world.host(name);
+      return { name, address: host.address, id: idOf(name), isLearner: false, isUp: majority.includes(host) };
+    });
+  }
+
+  private readVolumes({ state, isReady }: Cluster): VolumeFacts {
+    const nodes = [...state.nodes];
+    return {
+      volumes: [...state.volumes.values()],
+      pools: [...state.pools.values()],
+      readyNodes: nodes.map(([name]) => name).filter(isReady),
+      cordonedNodes: nodes.flatMap(([name, { isCordoned }]) => (isCordoned ? name : [])),
+    };
+  }
+}

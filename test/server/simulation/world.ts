@@ -1,0 +1,210 @@
+import { Random } from '#testing';
+import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
+import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
+import { CLAIM, Cluster, type State } from './cluster';
+import { Host } from './host';
+import { checkDeletion } from './promises';
+import { type Fault, type Role, type Sequence, type Setup, type Step } from './steps';
+import { empty, missingIn, type Write } from './writes';
+
+/** Automatic failovers happen in the first minute after a fault. */
+const minute = [15, 10, 15, 5, 5, 10];
+/** The seconds of the rounds into which a pause is divided. Each ends with short rounds, in which the protocol catches up. */
+const rounds: Record<Step['seconds'], readonly number[]> = {
+  0: [],
+  5: [5],
+  15: [5, 5, 5],
+  50: minute.slice(0, -1),
+  90: [...minute, 20, 5, 5],
+  400: [...minute, 325, 5, 5, 5],
+  7200: [...minute, 3600, 3530, 5, 5],
+};
+
+/** A command that runs on a machine. It advances to its next `yield` in each round, and can be killed there. */
+export interface RunningCommand {
+  readonly host: Host;
+  readonly progress: Generator<void>;
+}
+
+/** Machines, their network, and time. */
+export class World {
+  readonly hosts: Host[];
+  readonly setup: Setup;
+  /** The oldest first. */
+  clusters: Cluster[] = [];
+  running: RunningCommand[] = [];
+  /** How often things have happened, so that a test can tell that it reaches them. */
+  readonly counts = new Map<string, number>();
+  /** Rounds since a fault, or since a command has changed something. */
+  quietRounds = 0;
+  isWriting = true;
+  private time = Date.UTC(2026, 2, 1);
+  private readonly random: Random;
+
+  /** @param log gets a line for each command and refusal */
+  constructor(
+    { seed, setup }: Sequence,
+    readonly log: (line: string) => void,
+  ) {
+    const { servers, workers, storageClass, hasOtherVolumes } = setup;
+    this.setup = setup;
+    this.random = new Random(seed);
+    // Empty machines can join.
+    const count = Math.max(3, servers + 1);
+    this.hosts = Array.from(
+      { length: count + workers },
+      (_, index) => new Host(`host${index + 1}`, index >= count, this),
+    );
+    const members = this.hosts.slice(0, servers);
+    const state: State = {
+      members: members.map(({ name }) => name),
+      nodes: new Map(),
+      volumes: new Map(),
+      pools: new Map(),
+    };
+    const cluster = this.found(state, members);
+    for (const host of this.hosts) if (host.isWorker) host.cluster = cluster;
+    if (hasOtherVolumes) for (const host of members) host.localVolumes.set(`other-${host.name}`, { data: empty });
+    // The last machine of a cluster with workers is a worker.
+    const home = workers > 1 ? this.hosts.at(-1)! : members[seed % servers]!;
+    const isLocal = storageClass === 'local-path';
+    state.claim = { uid: 'first', volume: 'pvc-first', node: isLocal ? home.name : undefined };
+    if (isLocal) home.localVolumes.set('pvc-first', { data: empty });
+    else {
+      const start = { claim: CLAIM, primary: members[seed % servers]!.name, source: {} };
+      cluster.writeVolume(newReplicatedVolume(newPersistentVolume('pvc-first', {}, this.parameters), start));
+    }
+  }
+
+  /** Of the StorageClass. */
+  get parameters(): Record<string, string> {
+    const { storageClass, standbys } = this.setup;
+    return { standbys: String(standbys), ...(storageClass === 'replicated-failover' && { failoverMaxAge: '1m' }) };
+  }
+
+  /** The cluster that was founded last. */
+  get latest(): Cluster {
+    return this.clusters.at(-1)!;
+  }
+
+  /** No two calls return the same time. */
+  now(): number {
+    return ++this.time;
+  }
+
+  count(what: string): void {
+    this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
+  }
+
+  host(name: string): Host {
+    return this.hosts[Number(name.at(-1)) - 1]!;
+  }
+
+  found(state: State, members: readonly Host[]): Cluster {
+    const cluster = new Cluster(BigInt(this.now()), state, this);
+    for (const host of members) Object.assign(host, { cluster, replica: {}, isSuperseded: false });
+    cluster.majority = members;
+    this.clusters.push(cluster);
+    return cluster;
+  }
+
+  select(role: Role): Host[] {
+    const { state, volume, majority } = this.latest;
+    const used = this.hosts.filter(({ cluster }) => cluster !== undefined);
+    const primary = volume?.spec.primary ?? state.claim?.node;
+    if (typeof role === 'number') return [this.hosts[role % this.hosts.length]!];
+    if (role === 'primary') return used.filter(({ name }) => name === primary);
+    if (role === 'standby') return used.filter(({ name }) => name === volume?.spec.standbys[0]);
+    if (role === 'others') return used.filter(({ name }) => name !== primary);
+    return role === 'serving' ? [...majority] : used;
+  }
+
+  async inject(fault: Fault, hosts: readonly Host[], choice: number): Promise<void> {
+    const side = this.now();
+    if (fault === 'toggleWriter') this.isWriting = !this.isWriting;
+    if (fault === 'interrupt') this.running = [];
+    if (fault === 'mend') for (const host of this.hosts) host.side = 0;
+    for (const host of hosts) {
+      if (fault === 'cut') host.side = side;
+      if (fault === 'pause' && host.power === 'on') host.power = 'paused';
+      if (fault === 'resume' && host.power === 'paused') host.power = 'on';
+      if (fault === 'powerOff') host.powerOff();
+      if (fault === 'powerOffSoon') host.fuse = choice;
+      if (fault === 'powerOn') host.powerOn();
+      if (fault === 'killServer') host.isServerRunning = false;
+      if (fault === 'damageStore') host.replica = undefined;
+      if (fault === 'fill' || fault === 'free') host.isFull = fault === 'fill';
+      if (fault === 'checkCopy' && host.isWorking) await host.checkCopies();
+      if (fault === 'damageCopy') this.damageCopies(host);
+      if (fault === 'losePool' && !host.isWorker) {
+        host.powerOff();
+        host.erasePool();
+      }
+    }
+    this.quietRounds = 0;
+    this.elect();
+  }
+
+  /** A person has named this data for deletion. That does not cover the writes which it shares with the data in use. */
+  release(data: Write): void {
+    const inUse =
+      this.latest.volume && this.host(this.latest.volume.spec.primary).files(this.latest.volume.metadata.name);
+    for (const write of missingIn(inUse ? [inUse.data] : [], data)) write.isReleased = true;
+  }
+
+  checkDeletion(deleted: readonly Write[], what: string): void {
+    checkDeletion(this, deleted, what);
+  }
+
+  async pass(seconds: Step['seconds']): Promise<void> {
+    for (const length of rounds[seconds]) await this.round(length);
+  }
+
+  /** Former servers stand down, workers follow the newest cluster, and each store finds its majority. */
+  elect(): void {
+    if (this.clusters.length > 1) for (const host of this.hosts) this.checkLineage(host);
+    for (const cluster of this.clusters) cluster.elect();
+  }
+
+  private checkLineage(host: Host): void {
+    if (host.cluster === undefined || !host.responds) return;
+    if (host.isWorker) {
+      host.cluster = this.clusters.findLast(({ majority }) => majority[0]?.side === host.side) ?? host.cluster;
+      return;
+    }
+    for (const other of this.hosts) {
+      if (!host.reaches(other) || compareRecoveries(other.recoveries, host.recoveries) !== 'newer') continue;
+      host.recoveries = other.recoveries;
+      host.isSuperseded = true;
+    }
+  }
+
+  private damageCopies({ saved, subvolumes }: Host): void {
+    for (const [volume, { hasLive }] of Object.entries(saved))
+      for (const subvolume of subvolumes.get(volume)?.values() ?? []) subvolume.isDamaged = !hasLive;
+  }
+
+  private async round(seconds: number): Promise<void> {
+    this.time += seconds * 1000;
+    this.quietRounds = this.running.length > 0 ? 0 : this.quietRounds + 1;
+    this.running = this.running.filter(
+      ({ host, progress }) => host.power === 'paused' || (host.power === 'on' && !progress.next().done),
+    );
+    this.elect();
+    for (const cluster of this.clusters) if (cluster.majority.length > 0) await cluster.control();
+    for (const host of this.random.shuffled(this.hosts)) {
+      if (host.isWorking && !host.isWorker) await host.supervise();
+      if (host.cluster?.serves(host)) host.cluster.runPod(host);
+    }
+    if (this.isWriting) for (const host of this.hosts) this.write(host);
+    this.elect();
+  }
+
+  /** A container whose pod was deleted is fenced. Its writes must stay on a disk, but need not be visible. */
+  private write(host: Host): void {
+    const data = host.write();
+    const { cluster, container } = host;
+    if (data !== undefined && cluster?.state.pod?.uid === container!.pod && cluster.visible.last === data.parent)
+      cluster.visible.last = data;
+  }
+}
