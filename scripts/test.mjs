@@ -19,7 +19,7 @@ const sharedModules = `--runner=${join(root, 'tools/jest/shared-modules-runner.c
 const preload = join(root, 'tools/jest/optimize-late.cjs');
 
 /** End-to-end suites of `npm test`. They need only Node and npm. */
-const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|testing|upgrade\/upgrade)/;
+const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|server\/simulation\/simulation|testing|upgrade\/upgrade)/;
 /** Suites that use this machine's Docker, whose networks and ports they share. They run one after the other. */
 const DOCKER =
   /^test\/(compose\/compose|compose-files\/(docker|differential\/differential)|e2e\/(main-job-docker|node-container|tutorial|docker-away)|(network|runtime)\/docker|runtime\/images)\./;
@@ -30,7 +30,7 @@ const ANY_RUNTIME =
 const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY =
-  /^test\/(server(?!\/volumes\/(pool|simulation))|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
+  /^test\/(server(?!\/volumes\/pool|\/simulation\/simulation)|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
 /** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
 const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures)))/;
 /** Suites that mostly wait for a timer. */

@@ -35,7 +35,8 @@ export { collectMigration, type MigrateOptions } from './src/lifecycle/migrate/c
 export { describeMigration, planMigration } from './src/lifecycle/migrate/plan';
 export { leaveCluster } from './src/lifecycle/leave/apply';
 export { planPromote } from './src/lifecycle/promote/plan';
-export { applyMove, collectGroup } from './src/lifecycle/volume-move';
+export { findSnapshot, planRollback } from './src/lifecycle/rollback/plan';
+export { applyMove, collectGroup, readVolume } from './src/lifecycle/volume-move';
 export { recoverCluster } from './src/lifecycle/recover/apply';
 export { removeFromCluster } from './src/lifecycle/remove/apply';
 export { repairServer } from './src/lifecycle/repair/apply';

@@ -32,10 +32,18 @@ export const component = electedComponent({
       ],
     },
   ],
-  settings: {},
-  async create(_settings, dependencies) {
+  settings: {
+    STORE_LINEAGE: {
+      kind: 'string',
+      isWiring: true,
+      optional: true,
+      absent: 'the cluster has not been recovered',
+      help: 'ID of the last recovery, after which replicated volumes are compared with the disks; nestor server sets it',
+    },
+  },
+  async create(settings, dependencies) {
     const { VolumeControllerModule: module } = await import('./index.js');
-    const config = { clientAs: dependencies.clientAs };
+    const config = { clientAs: dependencies.clientAs, lineage: settings.STORE_LINEAGE };
     const own = dependencies.forController('persistent-volume-binder');
     return startController({ name: 'volume-controller', module, dependencies: own, config });
   },

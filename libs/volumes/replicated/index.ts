@@ -1,5 +1,17 @@
 /** The objects of replicated volumes, and what they say. docs/adr/0054-replicated-volumes.md explains the protocol. */
-export { findVolumeProblem, copyAgeMs, describeAge, freshestCopy, isPrimaryLost, isPromotable } from './src/health';
+export { isSameGeneration, lineageOf } from './src/generations';
+export {
+  copyAgeMs,
+  describeAge,
+  freshestCopy,
+  hasIntactCopy,
+  isPrimaryLost,
+  isPromotable,
+  type SnapshotCopy,
+  snapshotCopies,
+  whyNoSnapshot,
+} from './src/health';
+export { findVolumeProblems, volumeArgument } from './src/problems';
 export { newPersistentVolume, newReplicatedVolume } from './src/new-volume';
 export {
   type CopyStatus,
@@ -27,3 +39,5 @@ export {
   type Subvolume,
 } from './src/node/records';
 export { type Offer, type SnapshotLists, VolumeCopies } from './src/node/volume-copies';
+export { adoptedSpec, withoutStaleCopies } from './src/controller/recovery';
+export { copyState } from './src/node/copy-states';

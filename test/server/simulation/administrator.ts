@@ -1,6 +1,6 @@
-import { findVolumeProblem } from '#volumes/replicated';
+import { findVolumeProblems } from '#volumes/replicated';
 import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
-import { type Cluster } from './cluster';
+import { CLAIM, type Cluster } from './cluster';
 import { type Host } from './host';
 import { ServerCommands } from './server-commands';
 import { type Command } from './steps';
@@ -46,7 +46,9 @@ export class Administrator {
     if (client === undefined || cluster === undefined) return;
     if (command === 'backup') servers.takeBackup(cluster);
     if (command === 'join' && empty) servers.join(empty, cluster);
-    if (command === 'promote') volumes.promote(cluster);
+    if (command === 'promote') volumes.promote(cluster, CLAIM);
+    if (command === 'snapshot') volumes.takeSnapshot(cluster);
+    if (command === 'rollback') volumes.rollBack(cluster, CLAIM, choice);
     if (command === 'migrate') this.start(client, () => volumes.migrate(client));
     if (command === 'uncordon') this.uncordon(cluster);
     if (target === undefined) return;
@@ -74,8 +76,8 @@ export class Administrator {
     const cluster = host.cluster!;
     if (!cluster.serves(host)) return [this.adviseOutage(host)];
     const ofServers = this.world.hosts.flatMap((other) => this.adviseMachine(host, other) ?? []);
-    const ofVolumes = [...cluster.state.volumes.values()].flatMap(
-      (volume) => findVolumeProblem(volume, cluster.isReady, this.world.now()) ?? [],
+    const ofVolumes = [...cluster.state.volumes.values()].flatMap((volume) =>
+      findVolumeProblems(volume, cluster.isReady, this.world.now()),
     );
     return [
       ...ofServers,
@@ -91,8 +93,15 @@ export class Administrator {
     const { world, volumes } = this;
     const cluster = host.cluster!;
     const phrases: [RegExp, (...words: string[]) => ReturnType<Remedy>][] = [
-      [/bring (host\d) back/g, (name) => this.bringBack(world.host(name))],
-      [/nestor volume promote /g, () => volumes.promote(cluster)],
+      [/bring (host\d) back/g, (name) => this.addServer(host, world.host(name))],
+      [/nestor volume promote ([\w/-]+)/g, (target) => volumes.promote(cluster, target)],
+      [/nestor volume rollback (\S+) ([\w.-]+)/g, (target, name) => volumes.rollBack(cluster, target, name)],
+      [
+        /nestor volume delete-snapshot (\S+) ([\w.-]+)/g,
+        (target, name) => volumes.deleteSnapshot(cluster, target, name),
+      ],
+      [/nestor volume accept-loss (\S+)/g, (target) => volumes.acceptLoss(cluster, target)],
+      [/nestor server backup restore <backup> --claim/g, () => this.servers.restoreClaim(host)],
       [/join another server/g, () => this.addServer(host)],
     ];
     return phrases
@@ -109,10 +118,10 @@ export class Administrator {
     const { servers, world } = this;
     if (!host.isServerRunning) return { text: 'the server is stopped', remedies: [() => host.powerOn()] };
     const repair = () => servers.repair(host);
-    if (host.isSuperseded) return { text: 'it has stood down', remedies: [repair, () => servers.recover(host, false)] };
+    const recover = () => servers.recover(host, host.replica === undefined);
+    if (host.isSuperseded) return { text: 'it has stood down', remedies: [repair, recover] };
     if (host.cluster!.majority[0]?.side === host.side) return { text: 'it was removed', remedies: [repair] };
     const start = () => servers.knownServers(host).forEach((other) => this.bringBack(other));
-    const recover = () => servers.recover(host, host.replica === undefined);
     const isAnyDown = world.hosts.some((other) => other.cluster === host.cluster && !host.reaches(other));
     return { text: 'the store has lost its majority', remedies: isAnyDown ? [start, recover, recover] : [recover] };
   }
@@ -141,10 +150,11 @@ export class Administrator {
     this.servers.join(host, cluster);
   }
 
-  /** A machine that still has the files of a former server is repaired instead. */
-  private addServer(client: Host): void {
+  /** Starts a machine, and joins it unless it is a server. One that still has the files of a former server is repaired instead. */
+  private addServer(client: Host, wanted?: Host): void {
     const cluster = client.cluster!;
-    const host = this.world.hosts.find(({ name, isWorker }) => !isWorker && !cluster.state.members.includes(name));
+    const host =
+      wanted ?? this.world.hosts.find(({ name, isWorker }) => !isWorker && !cluster.state.members.includes(name));
     if (host === undefined) return;
     this.rejoin(host, cluster);
     if (!cluster.state.members.includes(host.name)) this.start(host, () => this.servers.repair(host, client));

@@ -65,6 +65,7 @@ export class Cluster {
     readonly id: bigint,
     readonly state: State,
     private readonly world: World,
+    lineage: string | undefined,
   ) {
     const clock = { now: () => world.now(), monotonic: () => world.now() };
     const recorder = { event: () => undefined };
@@ -73,6 +74,7 @@ export class Cluster {
       this.createClient() as never,
       clock as never,
       recorder as never,
+      { lineage },
     );
   }
 
@@ -148,8 +150,8 @@ export class Cluster {
         this.updateNode(host.name, { notReadySince: node.notReadySince ?? now });
     }
     for (const volume of state.volumes.values()) await placer.place([volume]);
-    for (const volume of state.volumes.values()) await ignoring(placer.deleteFencedPods(volume), 'NotFound');
-    for (const volume of state.volumes.values()) await placer.forgetRemovedNodes(volume);
+    for (const volume of state.volumes.values()) await ignoring(placer.deleteDisplacedPods(volume), 'NotFound');
+    for (const volume of state.volumes.values()) await placer.forgetStaleCopies(volume);
     if (state.pod === undefined && state.claim !== undefined && !state.isScaledDown) this.schedule(state.claim);
   }
 

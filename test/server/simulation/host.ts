@@ -3,6 +3,8 @@ import {
   type CopyStatus,
   type Disk,
   LIVE,
+  type Offer,
+  type SnapshotLists,
   type Records,
   type ReplicatedVolume,
   type Subvolume,
@@ -76,7 +78,13 @@ export class Host implements Disk {
   }
 
   startServer(): void {
-    this.copies = new VolumeCopies(this.name, structuredClone(this.saved), this, { now: () => this.world.now() });
+    this.copies = new VolumeCopies(
+      this.name,
+      structuredClone(this.saved),
+      this,
+      { now: () => this.world.now() },
+      this.recoveries.at(-1),
+    );
     this.isServerRunning = true;
     this.view = undefined;
     this.heardAt.clear();
@@ -144,6 +152,7 @@ export class Host implements Disk {
     api.writePool(this.name, {
       allocatableBytes: 2 ** 40,
       unknownVolumes: [...this.subvolumes.keys()].filter((name) => !this.copies.specs.has(name)),
+      unknownCopies: this.copies.unknownCopies(),
       error: this.isFull ? 'the pool is almost full' : undefined,
     });
   }
@@ -226,7 +235,8 @@ export class Host implements Disk {
 
   private primaryOf(name: string): Host | undefined {
     const primary = this.world.host(this.copies.specs.get(name)!.primary);
-    return primary.isWorking && this.reaches(primary) && primary.cluster === this.cluster ? primary : undefined;
+    const isListed = primary.cluster === this.cluster && this.cluster!.state.members.includes(primary.name);
+    return isListed && primary.isWorking && this.reaches(primary) ? primary : undefined;
   }
 
   private async follow(name: string): Promise<void> {
@@ -234,17 +244,23 @@ export class Host implements Disk {
     if (primary !== undefined || !this.heardAt.has(name)) this.heardAt.set(name, this.world.now());
     const offer = primary?.copies.offers.find(({ volumes }) => volumes[0]!.name === name);
     if (primary === undefined || offer === undefined || !this.copies.follows(primary.name, offer)) return;
-    const has = { [name]: this.copies.basesOf(name) };
-    const { snapshot } = offer.volumes[0]!;
-    if (this.copies.records[name]?.current !== snapshot) {
-      if (this.copies.records[name] === undefined) await this.copies.register(name);
-      const bases = await primary.copies.pin(this.name, offer, has).catch((error: Error) => {
+    const receive = async (single: Offer, has: SnapshotLists): Promise<void> => {
+      const { snapshot } = single.volumes[0]!;
+      const bases = await primary.copies.pin(this.name, single, has).catch((error: Error) => {
         throw new DiskFault(error.message);
       });
-      const base = this.subvolumes.get(name)?.get(bases.get(name) ?? '');
-      this.put(name, snapshot, primary.subvolumes.get(name)!.get(snapshot)!.data, base?.isDamaged);
-    }
+      const [base, sent] = [
+        this.subvolumes.get(name)?.get(bases.get(name) ?? ''),
+        primary.subvolumes.get(name)?.get(snapshot),
+      ];
+      if (sent === undefined) throw new DiskFault(`${primary.name} cannot send ${snapshot}`);
+      this.put(name, snapshot, sent.data, base?.isDamaged);
+    };
+    const has = { [name]: this.copies.basesOf(name) };
+    if (this.copies.records[name] === undefined) await this.copies.register(name);
+    if (this.copies.records[name]!.current !== offer.volumes[0]!.snapshot) await receive(offer, has);
     await this.copies.accept(primary.name, offer, has);
+    await this.copies.copyNamed(primary.name, offer, receive);
   }
 
   private describe(name: string, error: string | undefined): CopyStatus | undefined {

@@ -15,10 +15,17 @@ export class VisibleWrites {
   readonly confirmed = new Map<string, number>();
   private readonly excused = new Set<Write>();
   private hasFailedOver = false;
+  private isAccepted = false;
 
   /** The next pod may lack these writes. */
   excuse(mayBeLost: (write: Write) => boolean): void {
     for (const write of missingIn([], this.last)) if (mayBeLost(write)) this.excused.add(write);
+  }
+
+  /** A person knows what the failovers so far have lost. */
+  acceptLosses(): void {
+    this.unnoticed = [];
+    this.isAccepted = true;
   }
 
   /** For the cluster that a recovery founds. */
@@ -32,13 +39,17 @@ export class VisibleWrites {
   /** @param spec before the controller has begun the next generation */
   noteSwitch({ move, policy }: VolumeSpec, primary: NodeState | undefined, world: World): void {
     const confirmedAfter = this.confirmed.get(move!.id);
-    world.count(confirmedAfter === undefined ? (move!.isForced ? 'failovers' : 'moves') : 'promotions');
+    world.quietRounds = 0;
+    if (move!.snapshots) world.count('rollbacks');
+    else if (move!.isForced) world.count(confirmedAfter === undefined ? 'failovers' : 'promotions');
+    else world.count('moves');
     if (confirmedAfter !== undefined) return this.excuse(({ time }) => time > confirmedAfter);
     if (!move!.isForced) return;
     if (primary?.isOutOfService) return this.excuse(() => true);
     const limit = this.last.time - 1000 * (policy.failoverMaxAgeSeconds ?? 0);
     this.excuse(({ time }) => time >= limit);
     this.hasFailedOver = true;
+    this.isAccepted = false;
   }
 
   /** The pod has this data now. */
@@ -50,7 +61,7 @@ export class VisibleWrites {
         throw new BrokenPromise(1, 'a failover has lost writes that are older than failoverMaxAge');
       throw new BrokenPromise(3, `the pod on ${host} has gone back in time by ${unasked.length} writes`);
     }
-    if (this.hasFailedOver) this.unnoticed.push(...lost);
+    if (this.hasFailedOver && !this.isAccepted) this.unnoticed.push(...lost);
     this.last = data;
     this.hasFailedOver = false;
     this.excused.clear();

@@ -1,5 +1,6 @@
 import { version } from '#cluster';
 import { formatTime } from '#machinery';
+import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
 import {
   findDrainObstacle,
   type LeaveFacts,
@@ -176,6 +177,7 @@ export class ServerCommands {
     }
     const survivor = this.identify(first);
     first.recoveries = [{ id: `r${world.now()}`, time: formatTime(world.now()), survivor, dropped: [], version }];
+    first.startServer();
     Object.assign(world, { clusters: [], running: [] });
     const cluster = world.found({ ...copyState(state), members: [first.name] }, [first]);
     cluster.visible.last = data;
@@ -183,6 +185,18 @@ export class ServerCommands {
     const { volume, node = state.volumes.get(volume)!.spec.primary } = state.claim!;
     world.host(node).localVolumes.set(volume, { data });
     world.count('restores');
+  }
+
+  /** `backup restore --claim … --overwrite`. The previous volume is retained. */
+  restoreClaim(host: Host): void {
+    const cluster = host.cluster!;
+    const [{ state }, { data }, volume] = [cluster, this.backup!, `pvc-${this.world.now()}`];
+    Object.assign(state, { claim: { uid: volume, volume }, pod: undefined, migration: undefined, isScaledDown: false });
+    host.localVolumes.set(volume, { data });
+    const persistent = newPersistentVolume(volume, {}, this.world.parameters);
+    cluster.writeVolume(newReplicatedVolume(persistent, { claim: CLAIM, primary: host.name }));
+    cluster.visible.excuse(() => true);
+    cluster.visible.acceptLosses();
   }
 
   drain(cluster: Cluster, { name }: Host): void {

@@ -48,7 +48,7 @@ export class Simulation {
       if (world.running.length > 0) continue;
       if (client) administrator.uncordon(client.cluster!);
       if (this.isGreen()) return;
-      if (client?.cluster!.state.isScaledDown) administrator.run('migrate', client, 0);
+      if (client?.cluster!.state.isScaledDown && attempt % 3 === 0) administrator.run('migrate', client, 0);
       else administrator.follow(host, attempt, attempt < 8 ? 0 : attempt + (attempt >> 1));
     }
     const client = world.latest.majority[0];

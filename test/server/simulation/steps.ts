@@ -40,6 +40,8 @@ const commands = [
   'restore',
   'promote',
   'migrate',
+  'snapshot',
+  'rollback',
   'drain',
   'uncordon',
   'taint',
@@ -83,6 +85,7 @@ const themes: readonly (readonly Step['action'][])[] = [
   ['damageStore', 'recoverFromBackup', 'backup', 'drain'],
   ['damageCopy', 'checkCopy', 'losePool'],
   ['cut', 'promote', 'mend', 'leave'],
+  ['snapshot', 'rollback', 'powerOff'],
 ];
 
 export const pauses = [0, 5, 15, 50, 90, 400, 7200] as const;

@@ -1,5 +1,7 @@
+import { snapshotCopies, whyNoSnapshot } from '#volumes/replicated';
 import { planMigration } from '../../../apps/server/src/lifecycle/migrate/plan';
 import { planPromote } from '../../../apps/server/src/lifecycle/promote/plan';
+import { planRollback } from '../../../apps/server/src/lifecycle/rollback/plan';
 import { type GroupFacts, type MovePlan } from '../../../apps/server/src/lifecycle/volume-move';
 import { CLAIM, type Cluster } from './cluster';
 import { type Host } from './host';
@@ -9,11 +11,43 @@ import { type World } from './world';
 export class VolumeCommands {
   constructor(private readonly world: World) {}
 
-  promote(cluster: Cluster): void {
-    const facts = this.collect(cluster);
+  /** @param target the claim, or the name of a volume without one */
+  promote(cluster: Cluster, target: string): void {
+    const facts = this.collect(cluster, target);
     const plan = facts && planPromote(facts);
-    if (plan?.kind === 'promote') this.request(cluster, plan, plan.asOf);
-    else this.world.log(plan?.message ?? 'the claim has no replicated volume');
+    if (plan?.kind === 'promote') this.request(cluster, facts!, plan, plan.asOf);
+    else this.world.log(plan?.message ?? `${target} has no replicated volume`);
+  }
+
+  /** @param snapshot its name, or its position in the list */
+  rollBack(cluster: Cluster, target: string, snapshot: string | number): void {
+    const facts = this.collect(cluster, target);
+    const all = facts ? snapshotCopies(facts.volume) : [];
+    const name = typeof snapshot === 'string' ? snapshot : all[snapshot % all.length]?.name;
+    const plan = facts && planRollback(facts, name ?? '1h');
+    if (plan?.kind === 'rollback') this.request(cluster, facts!, plan, 0);
+    else this.world.log(plan?.message ?? `${target} has no replicated volume`);
+  }
+
+  takeSnapshot(cluster: Cluster): void {
+    const { volume } = cluster;
+    const name = `manual-${this.world.now()}`;
+    if (volume && !whyNoSnapshot(volume, name))
+      cluster.writeVolume(volume, { requests: [...(volume.spec.requests ?? []), name] });
+  }
+
+  deleteSnapshot(cluster: Cluster, target: string, name: string): void {
+    const { volume } = this.collect(cluster, target)!;
+    for (const { node, snapshot } of snapshotCopies(volume).filter((one) => one.name === name)) {
+      const data = this.world.host(node).subvolumes.get(volume.metadata.name)?.get(snapshot)?.data;
+      if (data !== undefined) this.world.release(data);
+    }
+    cluster.writeVolume(volume, { discarded: [...(volume.spec.discarded ?? []), name] });
+  }
+
+  acceptLoss(cluster: Cluster, target: string): void {
+    cluster.visible.acceptLosses();
+    cluster.writeVolume(this.collect(cluster, target)!.volume, { losses: undefined });
   }
 
   /** With the steps that the manual has before and after it. */
@@ -60,14 +94,15 @@ export class VolumeCommands {
     this.world.count('migrations');
   }
 
-  private collect({ volume, isReady }: Cluster): GroupFacts | undefined {
-    return volume && { volume, group: [volume], isReady, now: this.world.now() };
+  private collect(cluster: Cluster, target: string): GroupFacts | undefined {
+    const volume = target === CLAIM ? cluster.volume : cluster.state.volumes.get(target);
+    return volume && { volume, group: [volume], pods: [], isReady: cluster.isReady, now: this.world.now() };
   }
 
   /** @param acceptedAfter the person accepts the loss of the writes after this time */
-  private request(cluster: Cluster, { move }: MovePlan, acceptedAfter: number): void {
+  private request(cluster: Cluster, { volume }: GroupFacts, { move }: MovePlan, acceptedAfter: number): void {
     const id = `request-${this.world.now()}`;
     cluster.visible.confirmed.set(id, acceptedAfter);
-    cluster.writeVolume(cluster.volume!, { move: { ...move, id } });
+    cluster.writeVolume(volume, { move: { ...move, id } });
   }
 }

@@ -1,5 +1,5 @@
 import { Random } from '#testing';
-import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
+import { lineageOf, newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
 import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
 import { CLAIM, Cluster, type State } from './cluster';
 import { Host } from './host';
@@ -101,7 +101,7 @@ export class World {
   }
 
   found(state: State, members: readonly Host[]): Cluster {
-    const cluster = new Cluster(BigInt(this.now()), state, this);
+    const cluster = new Cluster(BigInt(this.now()), state, this, lineageOf(members[0]!.recoveries.at(-1)));
     for (const host of members) Object.assign(host, { cluster, replica: {}, isSuperseded: false });
     cluster.majority = members;
     this.clusters.push(cluster);

@@ -148,7 +148,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
     await expect(receive([stream.fill(1, 5000, 5001)])).rejects.toThrow('crc');
   });
 
-  it('no longer offers a copy with a wrong checksum', async () => {
+  it('keeps a copy with a wrong checksum, but bases no increment on it', async () => {
     await create('v');
     await write('v', 'precious'.repeat(10_000));
     await copies.update((records) => (records['v']!.hasLive = false));
@@ -157,7 +157,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
       echo rotten | dd of=btrfs.img conv=notrunc,fsync bs=1 seek=$(head -c 200M btrfs.img | grep -abo precious | sed -n '1s/:.*//p')`);
     await openPool(directory, '1Gi', 'test');
     await housekeeper.verify({ disk, copies });
-    expect([copies.statusOf('v')!.snapshot, copies.basesOf('v')]).toEqual([undefined, []]);
+    expect([copies.statusOf('v')!.isDamaged, copies.basesOf('v')]).toEqual([true, []]);
   });
 
   describe('with a mounted volume of 64 MiB', () => {

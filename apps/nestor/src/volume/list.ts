@@ -1,7 +1,7 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { systemClock } from '#machinery';
 import { alignColumns, bytes, type OutputOptions, printJson, terminalText } from '#terminal';
-import { copyAgeMs, describeAge, findVolumeProblem, type ReplicatedVolume } from '#volumes/replicated';
+import { copyAgeMs, describeAge, findVolumeProblems, type ReplicatedVolume } from '#volumes/replicated';
 import { listReplicatedVolumes, readReadiness } from '../../../server';
 
 /** A replicated volume in the JSON output of `nestor volume list` and `nestor status`. */
@@ -38,7 +38,7 @@ export function summarize(volumes: readonly ReplicatedVolume[], isReady: (node: 
       spec,
       status: { copies },
     } = volume;
-    const problem = findVolumeProblem(volume, isReady, now);
+    const [problem] = findVolumeProblems(volume, isReady, now);
     return {
       claim: spec.claim,
       volume: metadata.name,

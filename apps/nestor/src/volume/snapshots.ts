@@ -1,29 +1,69 @@
 import { resources } from '#api';
+import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { durationMs, formatTime, groupBy, ignoring, objectKey, systemClock } from '#machinery';
+import { durationMs, formatTime, groupBy, ignoring, isDns1123Label, objectKey, systemClock } from '#machinery';
 import { alignColumns, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
-import { parseSnapshot, replicated, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
-import { findClaim, findVolume, readClaim, waitUntil } from '../../../server';
-import { parseClaim } from '../options/claim-name';
-
-interface Snapshot {
-  readonly name: string;
-  readonly time: string;
-  /** `kept`: it has writes that a failover has left behind. */
-  readonly kind: 'history' | 'kept';
-  readonly nodes: readonly string[];
-}
+import {
+  parseSnapshot,
+  replicated,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  type SnapshotCopy,
+  snapshotCopies,
+  whyNoSnapshot,
+} from '#volumes/replicated';
+import { collectGroup, findClaim, findSnapshot, findVolume, readClaim, readVolume, waitUntil } from '../../../server';
+import { parseClaim, validName } from '../options/claim-name';
 
 const WAIT_MS = 60_000;
 
+/** `nestor volume snapshot`. */
+export function takeSnapshot(claim: string, options: AdministratorOptions & { readonly as?: string }): Promise<void> {
+  const name = validName(
+    options.as ?? `manual-${new Date(systemClock.now()).toISOString().replace(/\D/g, '')}`,
+    isDns1123Label,
+  );
+  if (
+    name.startsWith(replicated.apiSnapshotPrefix) ||
+    name.startsWith('before-rollback-') ||
+    durationMs(name) !== undefined ||
+    name in Object.prototype
+  )
+    throw new UserError(`the name ${name} is reserved, or looks like an age; choose another`);
+  return asAdministrator(options, async (client) => {
+    const { volume, group, isReady } = await collectGroup(client, parseClaim(claim, 'default'));
+    const { primary } = volume.spec;
+    for (const one of group) {
+      const obstacle = isReady(primary) ? whyNoSnapshot(one, name) : `${primary} is not ready; see nestor status`;
+      if (obstacle !== undefined) throw new UserError(`${one.spec.claim} cannot get a snapshot: ${obstacle}`);
+    }
+    await addToSpec(client, volume, 'requests', name);
+    await waitUntil(WAIT_MS, async () => {
+      const { spec, status } = (await findVolume(client, volume.metadata.name)) ?? volume;
+      const { named = {}, error = 'see nestor status' } = status.copies[spec.primary] ?? {};
+      if (Object.hasOwn(named, name)) return undefined;
+      return `${spec.primary} has not taken the snapshot ${name} yet, and keeps trying: ${terminalText(error)}`;
+    });
+    console.log(`Took the snapshot ${name} of ${group.map(({ spec }) => spec.claim).join(', ')}.`);
+  });
+}
+
 /** `nestor volume snapshots`. */
 export async function listSnapshots(claim: string, options: AdministratorOptions & OutputOptions): Promise<void> {
-  const all = snapshotsOf(
-    (await asAdministrator(options, (client) => readClaim(client, parseClaim(claim, 'default')))).volume,
-  );
+  const volume = await asAdministrator(options, (client) => readVolume(client, parseClaim(claim, 'default')));
+  const all = [...groupBy(snapshotCopies(volume), ({ name }) => name)]
+    .map(([name, same]) => ({
+      name,
+      time: timeOf(same[0]!),
+      kind: same.find(({ kind }) => kind !== 'history')?.kind ?? 'history',
+      nodes: [...new Set(same.map(({ node }) => node))],
+    }))
+    .sort((a, b) => a.time.localeCompare(b.time));
   if (options.output === 'json') return printJson(all);
   if (all.length === 0)
-    return console.log(`${claim} has no snapshots. Each hour's last state becomes one when that hour is over.`);
+    return console.log(
+      `${claim} has no snapshots. Each hour's last state becomes one when that hour is over, and nestor volume snapshot takes one now.`,
+    );
   const rows = all.map(({ name, time, kind, nodes }) => [name, time, kind, nodes.join(', ')]);
   console.log(alignColumns([['SNAPSHOT', 'TIME', 'KIND', 'SERVERS'], ...rows]));
 }
@@ -36,13 +76,13 @@ export function restoreSnapshot(
 ): Promise<void> {
   return asAdministrator(options, async (client) => {
     const { claim, volume } = await readClaim(client, parseClaim(name, 'default'));
-    const [original, snapshot] = [objectKey(claim), findSnapshot(volume, wanted)];
+    const [original, snapshot] = [objectKey(claim), requireSnapshot(volume, wanted)];
     const key = parseClaim(options.as, original.namespace);
     if (key.namespace !== original.namespace)
       throw new UserError(`the new claim must be in the namespace ${original.namespace}`);
     const { accessModes, resources: size, storageClassName } = claim.spec ?? {};
     const copy = {
-      metadata: { ...key, annotations: { [replicated.snapshotAnnotation]: snapshot.name } },
+      metadata: { ...key, annotations: { [replicated.snapshotAnnotation]: snapshot.snapshot } },
       spec: {
         accessModes,
         resources: size,
@@ -62,53 +102,58 @@ export function restoreSnapshot(
       await client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } });
       throw new UserError(`${terminalText(failure.message ?? '')}. Nothing was changed`);
     });
-    console.log(`The claim ${key.namespace}/${key.name} has the data of ${snapshot.time}.`);
+    console.log(`The claim ${key.namespace}/${key.name} has the data of ${timeOf(snapshot)}.`);
   });
 }
 
 /** `nestor volume delete-snapshot`. */
 export function deleteSnapshot(claim: string, name: string, options: AdministratorOptions): Promise<void> {
   return asAdministrator(options, async (client) => {
-    const snapshot = findSnapshot((await readClaim(client, parseClaim(claim, 'default'))).volume, name);
-    if (snapshot.kind !== 'kept')
-      throw new UserError(`${snapshot.name} is an hourly or daily snapshot, which expires by itself`);
+    const volume = await readVolume(client, parseClaim(claim, 'default'));
+    const holdersIn = ({ status }: ReplicatedVolume): string[] =>
+      Object.entries(status.copies).flatMap(([node, { kept, named = {} }]) =>
+        kept?.includes(name) || Object.hasOwn(named, name) ? node : [],
+      );
+    if (holdersIn(volume).length === 0)
+      throw new UserError(
+        `${requireSnapshot(volume, name).name} is an hourly or daily snapshot, which expires by itself`,
+      );
+    await addToSpec(client, volume, 'discarded', name);
     await waitUntil(WAIT_MS, async () => {
-      const { volume } = await readClaim(client, parseClaim(claim, 'default'));
-      const { discarded = [] } = volume.spec;
-      if (!snapshotsOf(volume).some((one) => one.name === name && one.kind === 'kept')) return undefined;
-      if (!discarded.includes(name))
-        await client.patch(replicatedVolumes, objectKey(volume), 'merge', {
-          spec: { discarded: [...discarded, name] },
-        });
-      return `${snapshot.nodes.join(', ')} has not deleted the snapshot yet; it will when it responds`;
+      const latest = await findVolume(client, volume.metadata.name);
+      const holders = latest === undefined ? [] : holdersIn(latest);
+      return holders.length === 0
+        ? undefined
+        : `${holders.join(', ')} has not deleted the snapshot yet; it will when it responds`;
     });
     console.log(`Deleted ${name}.`);
   });
 }
 
-/** The oldest is first. */
-function snapshotsOf({ status }: ReplicatedVolume): Snapshot[] {
-  const found = (['kept', 'history'] as const).flatMap((kind) =>
-    Object.entries(status.copies).flatMap(([node, copy]) => (copy[kind] ?? []).map((name) => ({ name, kind, node }))),
-  );
-  return [...groupBy(found, ({ name }) => name)]
-    .map(([name, same]) => ({
-      name,
-      time: formatTime(parseSnapshot(name).time),
-      kind: same[0]!.kind,
-      nodes: same.map(({ node }) => node),
-    }))
-    .sort((a, b) => a.time.localeCompare(b.time));
+/** Other commands and the controller change the same list, so the write is conditional. */
+function addToSpec(
+  client: ObjectClient,
+  volume: ReplicatedVolume,
+  list: 'requests' | 'discarded',
+  name: string,
+): Promise<void> {
+  return waitUntil(WAIT_MS, async () => {
+    const { metadata, spec } = await client.get(replicatedVolumes, objectKey(volume));
+    const patch = {
+      metadata: { resourceVersion: metadata.resourceVersion },
+      spec: { [list]: [...new Set(spec[list]).add(name)] },
+    };
+    const written = await ignoring(client.patch(replicatedVolumes, objectKey(volume), 'merge', patch), 'Conflict');
+    return written ? undefined : `the volume of ${spec.claim} keeps changing; try again`;
+  });
 }
 
-function findSnapshot(volume: ReplicatedVolume, nameOrAge: string): Snapshot {
-  const ageMs = durationMs(nameOrAge);
-  const found = snapshotsOf(volume).findLast(({ name, kind, time }) =>
-    ageMs === undefined ? name === nameOrAge : kind === 'history' && Date.parse(time) <= systemClock.now() - ageMs,
-  );
-  if (found !== undefined) return found;
-  const { claim } = volume.spec;
-  throw new UserError(
-    `${claim} has no snapshot ${ageMs === undefined ? nameOrAge : `that is ${nameOrAge} old`}; see nestor volume snapshots ${claim}`,
-  );
+function requireSnapshot(volume: ReplicatedVolume, nameOrAge: string): SnapshotCopy {
+  const found = findSnapshot(volume, nameOrAge, systemClock.now());
+  if (found.kind === 'refusal') throw new UserError(found.message);
+  return found;
+}
+
+function timeOf({ snapshot }: SnapshotCopy): string {
+  return formatTime(parseSnapshot(snapshot).time);
 }

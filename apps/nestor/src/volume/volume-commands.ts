@@ -2,6 +2,8 @@ import { type Command } from 'commander';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
+const snapshotHelp = 'its name; or an age such as 1h, for the latest snapshot that is at least so old';
+
 export function addVolumeCommands(volume: Command): void {
   const command = (name: string, description: string): Command =>
     volume.command(name).description(description).addOption(dataDir()).option('--kubeconfig <file>', kubeconfigHelp);
@@ -15,15 +17,26 @@ export function addVolumeCommands(volume: Command): void {
     .option('--to <server>', 'default: the server with the youngest copy')
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only print what may be lost', false)
-    .action(lazyCommand(async () => (await import('./promote.js')).promoteVolume));
-  forClaim('snapshots', 'print the hourly and daily snapshots, and those that failovers have kept')
+    .action(lazyCommand(async () => (await import('./moves.js')).promoteVolume));
+  forClaim('accept-loss', 'confirm that the writes which a failover has left behind are not needed').action(
+    lazyCommand(async () => (await import('./moves.js')).acceptLoss),
+  );
+  forClaim('snapshot', 'take a snapshot now, which stays until you delete it')
+    .option('--as <name>', 'name of the snapshot (default: from the time)')
+    .action(lazyCommand(async () => (await import('./snapshots.js')).takeSnapshot));
+  forClaim('rollback', 'return a claim to a snapshot, and keep its present state as another')
+    .argument('<snapshot>', snapshotHelp)
+    .option('--yes', 'do not ask for confirmation', false)
+    .option('--dry-run', 'only print what would happen', false)
+    .action(lazyCommand(async () => (await import('./moves.js')).rollBackVolume));
+  forClaim('snapshots', 'print the hourly, daily and named snapshots, and those that were kept aside')
     .addOption(outputOption())
     .action(lazyCommand(async () => (await import('./snapshots.js')).listSnapshots));
   forClaim('restore', 'create a new claim from a snapshot')
-    .argument('<snapshot>', 'its name; or an age such as 1h, for the latest snapshot that is at least so old')
+    .argument('<snapshot>', snapshotHelp)
     .requiredOption('--as <name>', 'name of the new claim, in the same namespace')
     .action(lazyCommand(async () => (await import('./snapshots.js')).restoreSnapshot));
-  forClaim('delete-snapshot', 'delete a snapshot that a failover has kept')
+  forClaim('delete-snapshot', 'delete a named snapshot, or one that was kept aside')
     .argument('<snapshot>', 'its name')
     .action(lazyCommand(async () => (await import('./snapshots.js')).deleteSnapshot));
   forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume')

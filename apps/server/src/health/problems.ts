@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type ServerDirectory, storeUrl, someOf } from '#cluster';
 import { groupBy, systemClock } from '#machinery';
 import { bytes } from '#terminal';
-import { findVolumeProblem } from '#volumes/replicated';
+import { findVolumeProblems } from '#volumes/replicated';
 import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
 import { findDifferences } from '../settings/differences';
 import { poolPaths } from '../volumes/pool/pool-files';
@@ -227,8 +227,7 @@ class ProblemFinder {
   private checkReplicatedVolumes({ nodes, replicatedVolumes = [], pools = [] }: ApiObjects): void {
     const isReady = (node: string): boolean => nodes.some(({ name, ready }) => name === node && ready);
     for (const volume of replicatedVolumes) {
-      const problem = findVolumeProblem(volume, isReady, systemClock.now());
-      if (problem !== undefined)
+      for (const problem of findVolumeProblems(volume, isReady, systemClock.now()))
         this.add(
           `volumes/${volume.metadata.name}/${problem.reason}`,
           `the volume of ${volume.spec.claim}: ${problem.summary}`,

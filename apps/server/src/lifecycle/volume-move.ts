@@ -1,10 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { type ObjectClient } from '#client';
-import { ignoring, type ObjectKey, objectKey, systemClock } from '#machinery';
+import { controllerOf, ignoring, jsonEquals, type ObjectKey, objectKey, parseKey, systemClock } from '#machinery';
+import { isPodTerminal } from '#pods';
 import { UserError } from '#terminal';
 import { type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
 import { listReplicatedVolumes } from '../backup/cluster-volumes';
-import { readClaim, readReadiness, waitUntil } from './cluster-volumes';
+import { findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from './cluster-volumes';
 
 // Promotions and rollbacks collect the same facts, and both are applied as a request to the volume controller.
 
@@ -12,6 +13,8 @@ export interface GroupFacts {
   readonly volume: ReplicatedVolume;
   /** The volumes on the same primary that pods use together with it, and the volume itself. */
   readonly group: readonly ReplicatedVolume[];
+  /** The pods that run with one of them. */
+  readonly pods: readonly { readonly name: string; readonly hasController: boolean }[];
   readonly isReady: (node: string) => boolean;
   readonly now: number;
 }
@@ -25,17 +28,33 @@ export interface MovePlan {
 /** Includes the election of another controller, if a lost machine had the leader. */
 const SWITCH_MS = 90_000;
 
-/** @throws UserError unless the claim has a replicated volume */
-export async function collectGroup(client: ObjectClient, claim: ObjectKey): Promise<GroupFacts> {
-  const [{ volume }, all, isReady] = await Promise.all([
-    readClaim(client, claim),
+/** @param key of a claim, or with the name of a volume that has none. @throws UserError */
+export async function readVolume(client: ObjectClient, key: ObjectKey): Promise<ReplicatedVolume> {
+  const released = await findVolume(client, key.name);
+  return released?.spec.isReleased ? released : (await readClaim(client, key)).volume;
+}
+
+/** @param key as for `readVolume` */
+export async function collectGroup(client: ObjectClient, key: ObjectKey): Promise<GroupFacts> {
+  const [volume, all, isReady] = await Promise.all([
+    readVolume(client, key),
     listReplicatedVolumes(client),
     readReadiness(client),
   ]);
   const group = all.filter(
     ({ metadata, spec }) => volume.spec.group.includes(metadata.name) && spec.primary === volume.spec.primary,
   );
-  return { volume, group, isReady, now: systemClock.now() };
+  const claims = group.flatMap(({ spec }) => (spec.isReleased ? [] : parseKey(spec.claim)));
+  const users = (await Promise.all(claims.map((claim) => listClaimUsers(client, claim)))).flat();
+  const running = users.filter((pod) => pod.spec?.nodeName && !isPodTerminal(pod));
+  const pods = new Map(running.map((pod) => [pod.metadata?.name ?? '', controllerOf(pod) !== undefined]));
+  return {
+    volume,
+    group,
+    pods: [...pods].map(([name, hasController]) => ({ name, hasController })),
+    isReady,
+    now: systemClock.now(),
+  };
 }
 
 /** Requests the move of one volume, to which the controller adds its group, and waits for it. @throws UserError */
@@ -49,14 +68,20 @@ export async function applyMove(client: ObjectClient, { volume, group }: GroupFa
   if (!(await ignoring(client.patch(replicatedVolumes, objectKey(volume), 'json', patch), 'Invalid')))
     throw new UserError(`${claim} has moved meanwhile; see nestor volume list`);
   await waitUntil(SWITCH_MS, async () => {
-    const remaining = (await listReplicatedVolumes(client)).filter(({ metadata, spec }) =>
-      group.some((one) => one.metadata.name === metadata.name && one.spec.generation === spec.generation),
-    );
-    if (remaining.length === 0) return undefined;
-    if (remaining.some(({ spec }) => spec.move?.isForced))
-      return `${move.to} has not taken over yet; the request stays. See nestor status`;
+    const before = new Map(group.map(({ metadata, spec }) => [metadata.name, spec.generation]));
+    const volumes = (await listReplicatedVolumes(client)).filter(({ metadata }) => before.has(metadata.name));
+    const remaining = volumes.filter(({ metadata, spec }) => spec.generation === before.get(metadata.name));
+    if (remaining.length === 0) {
+      if (
+        volumes.some(({ spec }) => spec.primary !== move.to || !jsonEquals(spec.lastSwitch?.snapshots, move.snapshots))
+      )
+        throw new UserError(`${claim} has moved for another reason meanwhile; see nestor volume list, and try again`);
+      return undefined;
+    }
+    if (remaining.some(({ spec }) => spec.move?.isForced || spec.move?.snapshots))
+      return `${move.to} has not taken over yet; the request stays. See nestor volume list`;
     throw new UserError(
-      `the promotion was called off, because ${primary} is back or ${move.to} has failed; see nestor volume list`,
+      `the request was called off, because the state of ${[...new Set([primary, move.to])].join(' or ')} has changed; see nestor volume list, and try again`,
     );
   });
 }

@@ -10,6 +10,7 @@ import {
   storeUrl,
 } from '#cluster';
 import { processSettings } from '#process';
+import { lineageOf } from '#volumes/replicated';
 import { components, electedComponents } from '../../../components';
 import { electionDefaults } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
@@ -101,6 +102,7 @@ function wiringOf(
   servers: readonly ServerAddress[],
 ): Readonly<Record<string, Variables>> {
   const { name, address } = self;
+  const lineage = lineageOf(self.recoveries?.at(-1));
   return {
     store: {
       STORE_NAME: name,
@@ -121,6 +123,7 @@ function wiringOf(
       SUPERVISOR_PORT: String(serverPorts.supervisor),
       ...(existsSync(directory.encryptionFile) && { ENCRYPTION_PROVIDER_CONFIG: directory.encryptionFile }),
     },
+    'volume-controller': lineage === undefined ? {} : { STORE_LINEAGE: lineage },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
     logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },

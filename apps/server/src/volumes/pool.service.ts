@@ -84,7 +84,10 @@ export class PoolService implements OnApplicationBootstrap {
     const { directory, config, cluster, self } = this.local;
     await openPool(directory, config.options.replicatedVolumes!, `nestor-${cluster.name}-${self.name}`);
     const disk = new BtrfsDisk(realpathSync(poolPaths(directory).data));
-    return { disk, copies: new VolumeCopies(self.name, await readRecords(directory), disk, systemClock) };
+    return {
+      disk,
+      copies: new VolumeCopies(self.name, await readRecords(directory), disk, systemClock, self.recoveries?.at(-1)),
+    };
   }
 }
 

@@ -225,6 +225,9 @@ export class StandbyService implements OnApplicationBootstrap {
       }
       await copies.accept(primary.name, offer, has);
     });
+    await copies.copyNamed(primary.name, offer, (single, bases) =>
+      this.receive(primary, { standby: copies.node, offer: single, index: 0, has: bases }),
+    );
   }
 
   /** Receives one snapshot. After a failure, it prepares for an attempt that has a better chance. */

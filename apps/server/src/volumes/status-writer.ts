@@ -68,6 +68,7 @@ export class StatusWriter implements OnApplicationBootstrap {
       allocatableBytes: Math.floor(blocks * (1 - SPARE_SHARE)) * bsize,
       unknownVolumes,
       risk: this.housekeeper.risk,
+      unknownCopies: open?.copies.unknownCopies().filter(({ volume }) => !known.has(volume)),
       error: error?.slice(0, MAX_ERROR_LENGTH),
     };
     if (isDeepStrictEqual(status, this.written.status) && systemClock.monotonic() - this.written.at < POOL_REFRESH_MS)
@@ -85,20 +86,27 @@ export class StatusWriter implements OnApplicationBootstrap {
   private describe({ metadata: { name }, spec, status }: ReplicatedVolume): CopyStatus | undefined {
     const { open, error: poolError } = this.pool;
     const previous = status.copies[this.local.self.name];
-    if (open === undefined) return previous && { generation: spec.generation, primary: spec.primary, error: poolError };
+    const { generation, primary, lineage } = spec;
+    const isConcerned = previous !== undefined || primary === this.local.self.name;
+    if (open === undefined)
+      return isConcerned ? withoutEmptyFields({ generation, primary, lineage, error: poolError }) : undefined;
     if (!open.copies.specs.has(name)) return previous;
     const copy = open.copies.statusOf(name);
     if (copy === undefined) return undefined;
     const live = copy.isWritable ? open.disk.quotas.describe(name) : undefined;
     const described = this.standby.describe(name, copy);
-    const fields = Object.entries({
+    return withoutEmptyFields({
       ...described,
+      isOverdrawn: this.housekeeper.overdrawn.has(name),
       limitBytes: live?.limitBytes,
       usedBytes: live?.usedBytes && Number(live.usedBytes.toPrecision(3)),
       error: (poolError ?? described.error ?? this.seeder.errorOf(name))?.slice(0, MAX_ERROR_LENGTH),
     });
-    return Object.fromEntries(
-      fields.filter(([, value]) => value !== undefined && value !== false),
-    ) as unknown as CopyStatus;
   }
+}
+
+/** As the API returns it, so that an unchanged status is not written again. */
+function withoutEmptyFields(status: CopyStatus): CopyStatus {
+  const fields = Object.entries(status).filter(([, value]) => value !== undefined && value !== false);
+  return Object.fromEntries(fields) as unknown as CopyStatus;
 }

@@ -1,7 +1,14 @@
 import { Injectable } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { deepEqualSemantic, type EventRecorder, InjectClient, InjectClock, InjectRecorder } from '#controller';
+import {
+  deepEqualSemantic,
+  type EventRecorder,
+  InjectClient,
+  InjectClock,
+  InjectConfig,
+  InjectRecorder,
+} from '#controller';
 import { appendTo, type Clock, findCondition, formatTime, ignoring, keyOf, objectKey, type Stored } from '#machinery';
 import {
   copyAgeMs,
@@ -12,13 +19,17 @@ import {
   schedulableNodes,
   type Situation,
   type VolumeSpec,
+  withoutStaleCopies,
 } from '#volumes/replicated';
 import { PROVISIONER, VolumeCache } from './volume-cache';
 
-/** Longer than the restart of a server during an upgrade. */
-const SILENCE_MS = 35_000;
 /** After an outage of the control plane all heartbeats are old, so a new leader gives the nodes time to renew them. */
-const NEW_LEADER_MS = 30_000;
+const NEW_LEADER_MS = 10_000;
+
+export interface PlacerConfig {
+  /** The ID of the cluster's last recovery. */
+  readonly lineage?: string;
+}
 
 /** Collects the facts for `decide`, and carries out its decisions. */
 @Injectable()
@@ -31,6 +42,7 @@ export class VolumePlacer {
     @InjectClient(PROVISIONER) private readonly client: ObjectClient,
     @InjectClock() private readonly clock: Clock,
     @InjectRecorder(replicated.driver) private readonly recorder: EventRecorder,
+    @InjectConfig() private readonly config: PlacerConfig,
   ) {}
 
   async place(group: readonly ReplicatedVolume[]): Promise<void> {
@@ -46,15 +58,17 @@ export class VolumePlacer {
     const names = group.map(({ metadata }) => metadata.name);
     for (const volume of group) {
       const claim = this.cache.claimOf(volume);
+      const next = specs.get(volume.metadata.name) ?? volume.spec;
       const spec = {
-        ...(specs.get(volume.metadata.name) ?? volume.spec),
+        ...next,
         group: names,
+        isReleased: claim === undefined && next.source === undefined ? true : undefined,
         ...(claim && { claim: keyOf(claim) }),
       };
       // An empty source is a request too.
       if (deepEqualSemantic(spec, volume.spec) && spec.source === volume.spec.source) continue;
       await this.cache.write(volume, spec);
-      if (spec.primary !== volume.spec.primary) this.announceMove(volume, spec);
+      if (spec.generation !== volume.spec.generation) this.announceMove(volume, spec);
     }
   }
 
@@ -85,22 +99,29 @@ export class VolumePlacer {
       await this.client.patch(resources.nodes, objectKey(node), 'merge', { metadata: { labels } });
   }
 
-  /** Deletes the pods on a former primary without waiting for its agent, so that their controllers replace them. */
-  async deleteFencedPods(volume: ReplicatedVolume): Promise<void> {
+  /**
+   * Deletes the pods that keep a rollback waiting, and those on a former primary, so that their controllers replace them. The agent of a
+   * former primary is not waited for.
+   */
+  async deleteDisplacedPods(volume: ReplicatedVolume): Promise<void> {
+    const { fenced, move } = volume.spec;
     for (const pod of this.cache.podsOf(this.cache.claimOf(volume))) {
-      if (!volume.spec.fenced.includes(pod.spec?.nodeName ?? '')) continue;
+      const node = pod.spec?.nodeName;
+      const isFenced = fenced.includes(node ?? '');
+      const delaysRollback = move?.snapshots !== undefined && node !== undefined && !pod.metadata.deletionTimestamp;
+      if (!isFenced && !delaysRollback) continue;
       await this.client.delete(resources.pods, objectKey(pod), {
-        gracePeriodSeconds: 0,
+        gracePeriodSeconds: isFenced ? 0 : undefined,
         preconditions: { uid: pod.metadata.uid },
       });
     }
   }
 
-  /** A removed server cannot withdraw its own status. If it returns, it writes that again. */
-  async forgetRemovedNodes(volume: ReplicatedVolume): Promise<void> {
-    const all = Object.entries(volume.status.copies);
-    const remaining = all.filter(([node]) => this.cache.hasNode(node));
-    if (remaining.length < all.length)
+  /** A server that was removed, or dropped by a recovery, cannot withdraw its own status. If it returns, it writes that again. */
+  async forgetStaleCopies(volume: ReplicatedVolume): Promise<void> {
+    const fresh = Object.entries(withoutStaleCopies(volume, this.config.lineage).status.copies);
+    const remaining = fresh.filter(([node]) => this.cache.hasNode(node));
+    if (remaining.length < Object.keys(volume.status.copies).length)
       await this.cache.write({ ...volume, status: { copies: Object.fromEntries(remaining) } });
   }
 
@@ -111,24 +132,33 @@ export class VolumePlacer {
       podNodes: pods.flatMap(({ spec }) => spec?.nodeName || []).sort(),
       isPodWaiting: pods.some(({ status }) => findCondition(status, 'PodScheduled')?.reason === 'Unschedulable'),
       now: this.clock.now(),
+      lineage: this.config.lineage,
     };
   }
 
   private async readSilence(name: string): Promise<number | undefined> {
     if (this.clock.monotonic() - this.leadingSince < NEW_LEADER_MS) return undefined;
     const lease = await ignoring(this.client.get(resources.leases, { namespace: 'kube-node-lease', name }), 'NotFound');
-    const renewedAt = Date.parse(lease?.spec?.renewTime ?? '');
-    return this.clock.now() - renewedAt > SILENCE_MS ? renewedAt : undefined;
+    return lease?.spec?.renewTime === undefined ? undefined : Date.parse(lease.spec.renewTime);
   }
 
-  private announceMove(volume: ReplicatedVolume, { primary }: VolumeSpec): void {
-    const { spec, status } = volume;
+  private announceMove(volume: ReplicatedVolume, { primary, lastSwitch }: VolumeSpec): void {
+    const { metadata, spec, status } = volume;
     const claim = this.cache.claimOf(volume);
-    if (claim === undefined || spec.move === undefined) return;
+    if (claim === undefined || lastSwitch === undefined) return;
+    const start = lastSwitch.snapshots?.[metadata.name];
+    if (start !== undefined)
+      return this.recorder.event(
+        claim,
+        'Normal',
+        'VolumeRolledBack',
+        `The volume has returned to the snapshot ${start}`,
+      );
+    if (primary === spec.primary) return;
     const text = `The volume has moved from ${spec.primary} to ${primary}`;
-    if (!spec.move.isForced) return this.recorder.event(claim, 'Normal', 'VolumeMoved', `${text}, with every write`);
+    if (!lastSwitch.isForced) return this.recorder.event(claim, 'Normal', 'VolumeMoved', `${text}, with every write`);
     const now = this.clock.now();
-    const until = formatTime(now - copyAgeMs(status.copies[primary], false, now));
+    const until = formatTime(Math.max(0, now - copyAgeMs(status.copies[primary], false, now)));
     this.recorder.event(
       claim,
       'Warning',

@@ -57,10 +57,10 @@ export class ReplicatedReconciler implements KeyReconciler {
     await this.each(cache.groups(), (group) => placer.place(group));
     const labels = placer.wantedLabels();
     await this.each(this.nodes.list(), (node) => placer.label(node, labels.get(node.metadata.name)));
-    await this.each(cache.list(), (volume) => placer.deleteFencedPods(volume));
+    await this.each(cache.list(), (volume) => placer.deleteDisplacedPods(volume));
     // After the labels, which the scheduler checks when the claim is bound.
     await this.each(claims, (claim) => provisioner.publish(claim));
-    await this.each(cache.list(), (volume) => placer.forgetRemovedNodes(volume));
+    await this.each(cache.list(), (volume) => placer.forgetStaleCopies(volume));
     await this.each(cache.list(), (volume) => provisioner.expand(volume));
     await this.each(this.persistentVolumes.list(), (volume) => provisioner.reclaim(volume));
     await this.each(cache.list(), (volume) => provisioner.finalize(volume));

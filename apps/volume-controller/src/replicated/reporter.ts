@@ -3,7 +3,7 @@ import { resources } from '#api';
 import { type ControllerDependencies, InjectDependencies } from '#controller';
 import { findCondition, parseKey, withCondition, withoutCondition } from '#machinery';
 import { metricsIn } from '#telemetry';
-import { copyAgeMs, findVolumeProblem, replicated, type ReplicatedVolume } from '#volumes/replicated';
+import { copyAgeMs, findVolumeProblems, replicated, type ReplicatedVolume } from '#volumes/replicated';
 import { VolumeCache } from './volume-cache';
 
 /** Shows the state of replicated volumes in metrics, and in a condition of their claims. */
@@ -33,7 +33,7 @@ export class VolumeReporter {
     const { client, clock } = this.dependencies;
     const type = replicated.claimCondition;
     const claim = this.cache.claimOf(volume);
-    const problem = findVolumeProblem(volume, this.cache.isReady, clock.now());
+    const [problem] = findVolumeProblems(volume, this.cache.isReady, clock.now());
     const message = problem && problem.summary + replicated.nextStepMark + problem.nextStep;
     if (claim === undefined || findCondition(claim.status, type)?.message === message) return;
     const conditions = problem

@@ -1,19 +1,21 @@
-import { formatDuration, formatTime } from '#machinery';
-import { type CopyStatus, type ReplicatedVolume } from './objects';
+import { formatDuration } from '#machinery';
+import { isSameGeneration } from './generations';
+import { type CopyStatus, replicated, type ReplicatedVolume } from './objects';
 import { parseSnapshot } from './snapshot-names';
 
-type Volume = Pick<ReplicatedVolume, 'spec' | 'status'>;
-type IsReady = (node: string) => boolean;
+export type Volume = Pick<ReplicatedVolume, 'spec' | 'status'>;
+export type IsReady = (node: string) => boolean;
 
-interface VolumeProblem {
-  readonly reason: 'PrimaryLost' | 'PrimaryFails' | 'VolumeFull' | 'StandbyBehind';
-  /** Has times and no ages, so that it stays the same while the problem lasts. */
-  readonly summary: string;
-  readonly nextStep: string;
+/** A snapshot of a volume on one node. */
+export interface SnapshotCopy {
+  /** What commands call it. */
+  readonly name: string;
+  /** The name of its subvolume. */
+  readonly snapshot: string;
+  /** `kept`: it has writes that a failover or a recovery has left behind. `named`: somebody has asked for it. */
+  readonly kind: 'kept' | 'named' | 'history';
+  readonly node: string;
 }
-
-const MAX_HEALTHY_AGE_MS = 60_000;
-const FULL_SHARE = 0.95;
 
 /** A standby has every write that is older than this. Infinite if it has no copy. */
 export function copyAgeMs(copy: CopyStatus | undefined, isReady: boolean, now: number): number {
@@ -40,83 +42,55 @@ export function isPrimaryLost({ spec, status: { copies } }: Volume, isReady: IsR
 
 /** Whether the node has a complete copy, without writes that the current generation lacks. */
 export function isPromotable({ spec, status: { copies } }: Volume, node: string): boolean {
-  return node !== spec.primary && copies[node]?.generation === spec.generation && copies[node].snapshot !== undefined;
+  return node !== spec.primary && copies[node]?.snapshot !== undefined && isSameGeneration(copies[node], spec);
 }
 
-/** The ready node with the youngest copy of all these volumes. */
+export function hasIntactCopy(volume: Volume, node: string): boolean {
+  return isPromotable(volume, node) && !volume.status.copies[node]!.isDamaged;
+}
+
+/** The ready node with the youngest copy of all these volumes. A damaged copy comes last. */
 export function freshestCopy(
   volumes: readonly Volume[],
   isReady: IsReady,
   now: number,
-): { readonly node: string; readonly ageMs: number } | undefined {
+): { readonly node: string; readonly ageMs: number; readonly isDamaged: boolean } | undefined {
   return Object.keys(volumes[0]?.status.copies ?? {})
     .filter((node) => isReady(node) && volumes.every((volume) => isPromotable(volume, node)))
     .map((node) => ({
       node,
       ageMs: Math.max(...volumes.map(({ status }) => copyAgeMs(status.copies[node], true, now))),
+      isDamaged: volumes.some(({ status }) => status.copies[node]!.isDamaged === true),
     }))
-    .sort((a, b) => a.ageMs - b.ageMs)[0];
+    .sort((a, b) => Number(a.isDamaged) - Number(b.isDamaged) || a.ageMs - b.ageMs)[0];
 }
 
-/** The most serious problem of a volume. */
-export function findVolumeProblem(volume: Volume, isReady: IsReady, now: number): VolumeProblem | undefined {
-  const { primary, standbys, policy, bytes, source } = volume.spec;
-  const { copies } = volume.status;
-  const { error, isWritable, usedBytes = 0 } = copies[primary] ?? {};
-  if (error !== undefined && (isWritable || source !== undefined) && isReady(primary))
-    return {
-      reason: 'PrimaryFails',
-      summary: `${primary} reports: ${error}`,
-      nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}`,
-    };
-  if (isPrimaryLost(volume, isReady)) return describeLoss(volume, isReady, now);
-  if (source !== undefined) return undefined;
-  if (usedBytes >= FULL_SHARE * bytes)
-    return {
-      reason: 'VolumeFull',
-      summary: 'it is full',
-      nextStep: "delete files, or raise the claim's storage request",
-    };
-  const age = (node: string): number => copyAgeMs(copies[node], isReady(node), now);
-  const behind = standbys.filter((node) => !isReady(node) || age(node) > MAX_HEALTHY_AGE_MS);
-  if (standbys.length - behind.length >= policy.standbys) return undefined;
-  const details = behind.map((node) => {
-    if (!isReady(node)) return `${node} is not ready`;
-    if (copies[node]?.error !== undefined) return `${node} reports: ${copies[node].error}`;
-    return `${node} is ${age(node) === Infinity ? 'receiving its first copy' : 'more than a minute behind'}`;
-  });
-  return {
-    reason: 'StandbyBehind',
-    summary: `it lacks a current standby: ${details.join('; ') || 'no other server has a pool with room for it'}`,
-    nextStep:
-      behind.length > 0
-        ? `wait while it catches up, or check ${behind.join(' and ')}; after five minutes of failure, another server gets a copy`
-        : 'join another server, or run nestor server config set replicatedVolumes=<larger size>',
-  };
+/** The snapshots that nodes report, except those that are being deleted. */
+export function snapshotCopies({ spec, status }: Volume): SnapshotCopy[] {
+  const all = Object.entries(status.copies).flatMap(
+    ([node, { kept = [], named = {}, history = [] }]): SnapshotCopy[] => [
+      ...kept.map((snapshot) => ({ name: snapshot, snapshot, kind: 'kept', node }) as const),
+      ...Object.entries(named).map(([name, snapshot]) => ({ name, snapshot, kind: 'named', node }) as const),
+      ...history.map((snapshot) => ({ name: snapshot, snapshot, kind: 'history', node }) as const),
+    ],
+  );
+  return all.filter(({ name }) => !spec.discarded?.includes(name));
 }
 
-function describeLoss(volume: Volume, isReady: IsReady, now: number): VolumeProblem {
-  const { claim, primary, policy } = volume.spec;
-  const error = isReady(primary) ? volume.status.copies[primary]?.error : undefined;
-  const cause = error === undefined ? `its machine ${primary} does not respond` : `${primary} reports: ${error}`;
-  const repair = error === undefined ? `bring ${primary} back` : `mount the disk that had the pool of ${primary}`;
-  const problem = (copy: string, step: string): VolumeProblem => ({
-    reason: 'PrimaryLost',
-    summary: `${cause}, and ${copy}`,
-    nextStep: `${repair}, or ${step}`,
-  });
-  const promote = `run nestor volume promote ${claim}`;
-  const best = freshestCopy([volume], isReady, now);
-  if (best === undefined) {
-    const restore = `if all copies are lost, run nestor server backup restore <backup> --claim ${claim} --overwrite`;
-    const down = freshestCopy([volume], () => true, now)?.node;
-    if (down === undefined) return problem('no other machine has a copy', restore);
-    return problem(`${down}, which has a copy, is not ready`, `bring ${down} back and ${promote}; ${restore}`);
-  }
-  const state = best.ageMs === 0 ? 'is current' : `has the writes until ${formatTime(now - best.ageMs)}`;
-  const limit = policy.failoverMaxAgeSeconds;
-  const note = limit
-    ? `; failover is automatic only for a silent Node, and a copy at most ${limit} s older than its last heartbeat`
-    : '';
-  return problem(`the copy on ${best.node} ${state}`, promote + note);
+/** The named snapshots that the primary lacks, as after a failover to a standby that had not copied them yet. */
+export function strandedSnapshots(volume: Volume): SnapshotCopy[] {
+  const { named = {} } = volume.status.copies[volume.spec.primary] ?? {};
+  return snapshotCopies(volume).filter(({ kind, name }) => kind === 'named' && named[name] === undefined);
+}
+
+/** Why the volume cannot get a snapshot with this name now. */
+export function whyNoSnapshot(volume: Volume, name: string): string | undefined {
+  const { requests = [], discarded = [], primary } = volume.spec;
+  const taken = new Set(snapshotCopies(volume).flatMap((one) => (one.kind === 'named' ? one.name : [])));
+  if (taken.has(name) || discarded.includes(name)) return `it has a snapshot ${name}`;
+  if (taken.size + requests.filter((other) => other !== name).length >= replicated.maxNamedSnapshots)
+    return `it has ${replicated.maxNamedSnapshots} named snapshots, which is the limit; delete one`;
+  if (volume.status.copies[primary]?.isOverdrawn)
+    return `its snapshots need more space than the pool on ${primary} has for them; delete one, or enlarge the pools`;
+  return undefined;
 }

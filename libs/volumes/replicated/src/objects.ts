@@ -21,6 +21,8 @@ export const replicated = {
   intervalMs: 5_000,
   /** For each pool. Every copy costs time in each pass, however small it is. */
   maxCopies: 250,
+  /** Begins the names of the snapshots that belong to VolumeSnapshots. These have one volume, and all others its whole group. */
+  apiSnapshotPrefix: 'snapshot-',
   /** For each volume. */
   maxNamedSnapshots: 32,
 } as const;
@@ -43,6 +45,8 @@ export interface Move {
   readonly isForced?: boolean;
   /** Why the controller has chosen a failover. Absent if a person has asked for it. */
   readonly cause?: 'silence' | 'taint';
+  /** For a failover that a person has confirmed: it is called off unless the target has every write before this time. */
+  readonly asOf?: string;
   /** A rollback: by volume, the snapshot on the target from which the next generation starts. */
   readonly snapshots?: Readonly<Record<string, string>>;
 }
@@ -100,7 +104,11 @@ export interface VolumeSpec extends Generation {
   /** Since that recovery, the primary has not said whether its disk agrees with this spec, which may be from the past. */
   readonly awaitsPrimary?: boolean;
   /** Failovers that nobody has confirmed, and whose old primary has not returned to show what is missing. */
-  readonly losses?: readonly { readonly node: string; readonly after: string }[];
+  readonly losses?: readonly { readonly node: string; readonly generation: number; readonly after: string }[];
+  /** No claim is bound to the volume, so commands take its own name. */
+  readonly isReleased?: boolean;
+  /** Snapshots that a standby has, but cannot read. The primary offers a new one in their place. */
+  readonly unreadable?: readonly string[];
   /** Names for a snapshot that the primary is to take now. The controller removes each when the primary reports it in `named`. */
   readonly requests?: readonly string[];
   /** Kept and named snapshots that a person has deleted. The controller removes each when no node reports it. */
@@ -115,13 +123,15 @@ export interface VolumeSpec extends Generation {
 export interface CopyStatus extends Generation {
   /** The last recovery that the node knows. Entries with another one are from before that recovery. */
   readonly lineage?: string;
-  /** How the node's generation came about. Present only while the spec awaits its primary. */
+  /** The last generation in which the node was the primary. What it had written beyond the next generation is in `kept`. */
+  readonly wasPrimaryIn?: number;
+  /** How the node's generation came about. Present only while that is later than the spec's. */
   readonly handovers?: readonly Handover[];
   readonly isWritable?: boolean;
   /** On the primary: the size that it enforces, and what the files take, rounded to three digits. */
   readonly limitBytes?: number;
   readonly usedBytes?: number;
-  /** On a standby: the last snapshot that it has received completely. */
+  /** On a standby: the last snapshot that it has received completely. On a primary that confirms a rollback: its final one. */
   readonly snapshot?: string;
   /** The standby has every write before this time, by the primary's clock. Absent while `isCurrent`, so that an idle volume writes no status. */
   readonly asOf?: string;

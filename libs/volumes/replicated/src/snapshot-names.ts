@@ -3,6 +3,9 @@ export function snapshotName(generation: number, time: number): string {
   return `g${generation}-${new Date(time).toISOString().replace(/[-:]/g, '')}`;
 }
 
+/** Earlier than every snapshot. */
+export const NO_SNAPSHOT = snapshotName(0, 0);
+
 /** @throws if it is not a result of `snapshotName` */
 export function parseSnapshot(name: string): { readonly generation: number; readonly time: number } {
   const match = /^g(\d+)-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)$/.exec(name);
@@ -12,7 +15,11 @@ export function parseSnapshot(name: string): { readonly generation: number; read
 }
 
 /** Only times of the same generation are compared, because those come from the same clock. */
-export function isLaterSnapshot(name: string, other: string): boolean {
+export function compareSnapshots(name: string, other: string): number {
   const [a, b] = [parseSnapshot(name), parseSnapshot(other)];
-  return (a.generation - b.generation || a.time - b.time) > 0;
+  return a.generation - b.generation || a.time - b.time;
+}
+
+export function isLaterSnapshot(name: string, other: string): boolean {
+  return compareSnapshots(name, other) > 0;
 }

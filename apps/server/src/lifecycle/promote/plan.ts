@@ -1,5 +1,5 @@
 import { formatTime } from '#machinery';
-import { describeAge, freshestCopy, isPrimaryLost } from '#volumes/replicated';
+import { describeAge, freshestCopy, isPrimaryLost, replicated } from '#volumes/replicated';
 import { type Refusal, refuse } from '../outcome';
 import { type GroupFacts, type MovePlan } from '../volume-move';
 
@@ -25,10 +25,12 @@ export function planPromote(facts: GroupFacts, to?: string): PromotePlan | Refus
       'no-copy',
       `${to ? `${to} is not a` : 'there is no'} ready server with a copy of ${claims}; see nestor volume list`,
     );
-  const asOf = now - copy.ageMs;
+  // A copy is reported as current for two intervals after the primary's last confirmation.
+  const asOf = now - (copy.ageMs || 3 * replicated.intervalMs);
   const lines = [
     `The copy of ${claims} on ${copy.node} is ${describeAge(copy.ageMs)}.`,
     `Writes after ${formatTime(asOf)} may be missing. If the disk of ${primary} still has them, they are kept in a snapshot.`,
+    ...(copy.isDamaged ? [`Warning: some files of that copy cannot be read, so check the data afterwards.`] : []),
   ];
-  return { kind: 'promote', move: { to: copy.node, isForced: true }, asOf, lines };
+  return { kind: 'promote', move: { to: copy.node, isForced: true, asOf: formatTime(asOf) }, asOf, lines };
 }

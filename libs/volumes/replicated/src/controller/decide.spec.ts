@@ -1,12 +1,12 @@
 import { newPersistentVolume, newReplicatedVolume } from '../new-volume';
-import { type CopyStatus } from '../objects';
+import { type CopyStatus, type VolumeSpec } from '../objects';
 import { snapshotName } from '../snapshot-names';
 import { decide, type Machine, schedulableNodes } from './decide';
 
-// test/server/volumes/simulation.spec.ts checks that no decision loses data. These tests check which decision is made.
+// protocol.spec.ts and test/server/simulation check that no decision loses data. These tests check which decision is made.
 
 const now = Date.UTC(2026, 2, 1);
-const automatic = { failoverMaxAge: '30s' };
+const automatic = { failoverMaxAge: '1m' };
 const dead = { isReady: false, silentSince: now - 40_000 };
 const copy = (ageSeconds: number, isCutOff = false): CopyStatus => ({
   generation: 1,
@@ -21,14 +21,17 @@ interface Case {
   parameters?: Record<string, string>;
   podNodes?: string[];
   isPodWaiting?: boolean;
+  spec?: Partial<VolumeSpec>;
+  lineage?: string;
 }
 
 /** The primary is `a`. */
-function next({ machines = {}, copies = { b: copy(3) }, parameters, podNodes = ['a'], isPodWaiting = false }: Case) {
+function next(given: Case) {
+  const { machines = {}, copies = { b: copy(3) }, parameters, podNodes = ['a'], isPodWaiting = false, lineage } = given;
   const { spec } = newReplicatedVolume(newPersistentVolume('v', {}, parameters), { claim: 'x/y', primary: 'a' });
   const volume = {
     metadata: { name: 'v', resourceVersion: '7' },
-    spec: { ...spec, standbys: Object.keys(copies) },
+    spec: { ...spec, standbys: Object.keys(copies), ...given.spec },
     status: { copies },
   };
   const healthy = {
@@ -44,10 +47,23 @@ function next({ machines = {}, copies = { b: copy(3) }, parameters, podNodes = [
     podNodes,
     isPodWaiting,
     now,
+    lineage,
   };
   return { ...decide([volume], situation).get('v')!, schedulable: schedulableNodes(volume, situation) };
 }
 
+const begun = { id: 'm', to: 'b', isForced: true, cause: 'silence' } as const;
+const later = {
+  generation: 2,
+  primary: 'b',
+  lineage: 'r',
+  handovers: [{ generation: 1, from: 'a', snapshot: snapshotName(1, 0) }],
+};
+const recovered = (copies: Case['copies']): Case => ({
+  lineage: 'r',
+  spec: { lineage: 'r', awaitsPrimary: true },
+  copies,
+});
 const stays = { move: undefined };
 const failsOver = (to: string) => ({ move: { to, isForced: true } });
 
@@ -60,13 +76,13 @@ it.each<[string, Case, object]>([
   ],
   ['does not fail over a working machine for the taint', { machines: { a: { isOutOfService: true } } }, stays],
   [
-    'fails over if the copy was young at the last heartbeat',
-    { parameters: automatic, machines: { a: dead }, copies: { b: copy(69, true) } },
+    'fails over to a copy that is at most as old as the limit',
+    { parameters: automatic, machines: { a: dead }, copies: { b: copy(59, true) } },
     failsOver('b'),
   ],
   [
     'does not fail over to an older copy',
-    { parameters: automatic, machines: { a: dead }, copies: { b: copy(71, true) } },
+    { parameters: automatic, machines: { a: dead }, copies: { b: copy(61, true) } },
     stays,
   ],
   ['does not fail over while the standby reaches the primary', { parameters: automatic, machines: { a: dead } }, stays],
@@ -94,9 +110,87 @@ it.each<[string, Case, object]>([
     { standbys: ['b', 'c'], retired: [] },
   ],
   [
-    'follows the disks after the store was restored',
-    { copies: { b: { generation: 3, primary: 'b' } } },
-    { generation: 3, primary: 'b', fenced: ['a'] },
+    'waits for a heartbeat that is only late',
+    { parameters: automatic, machines: { a: { ...dead, silentSince: now - 30_000 } }, copies: { b: copy(35, true) } },
+    stays,
+  ],
+  [
+    'waits less long for a short limit',
+    {
+      parameters: { failoverMaxAge: '30s' },
+      machines: { a: { ...dead, silentSince: now - 11_000 } },
+      copies: { b: copy(16, true) },
+    },
+    failsOver('b'),
+  ],
+  [
+    'leaves a damaged copy to a person',
+    {
+      parameters: automatic,
+      machines: { a: { ...dead, isOutOfService: true } },
+      copies: { b: { ...copy(45, true), isDamaged: true } },
+    },
+    stays,
+  ],
+  [
+    'calls off an automatic failover whose copy has become too old',
+    {
+      parameters: automatic,
+      machines: { a: dead },
+      spec: { move: begun },
+      copies: { b: { ...copy(90, true), readyFor: 'm' } },
+    },
+    { generation: 1, move: undefined },
+  ],
+  [
+    'records an automatic failover as a loss',
+    {
+      parameters: automatic,
+      machines: { a: dead },
+      spec: { move: begun },
+      copies: { b: { ...copy(50, true), readyFor: 'm' } },
+    },
+    { generation: 2, generationId: 'm', losses: [{ node: 'a', generation: 1, after: '2026-02-28T23:59:10Z' }] },
+  ],
+  [
+    'calls off a promotion if the copy is older than the person was told',
+    {
+      machines: { a: dead },
+      spec: { move: { ...begun, cause: undefined, asOf: '2026-02-28T23:59:45Z' } },
+      copies: { b: copy(50) },
+    },
+    stays,
+  ],
+  [
+    'gives the next standby to an idle server after a failover',
+    { machines: { b: dead }, copies: { b: { generation: 0, primary: 'b' } } },
+    { standbys: ['b', 'c'] },
+  ],
+  [
+    'drops the requests from before a recovery',
+    { lineage: 'r', spec: { move: begun, retired: ['c'], deletedAt: '2026-01-01T00:00:00Z' } },
+    { lineage: 'r', awaitsPrimary: true, move: undefined, retired: [], deletedAt: undefined },
+  ],
+  ['follows a descendant after a recovery', recovered({ b: later }), { generation: 2, primary: 'b', fenced: ['a'] }],
+  [
+    'ignores what a dropped server had reported',
+    recovered({ b: { ...later, lineage: undefined } }),
+    { generation: 1, awaitsPrimary: true },
+  ],
+  [
+    'does not follow another branch',
+    recovered({ b: { ...later, handovers: [{ ...later.handovers[0]!, from: 'c' }] } }),
+    { generation: 1, primary: 'a' },
+  ],
+  [
+    'stays with a primary that has its data',
+    recovered({ a: { generation: 1, primary: 'a', isWritable: true, lineage: 'r' }, b: later }),
+    { generation: 1, primary: 'a', awaitsPrimary: undefined },
+  ],
+  [
+    'does not follow a descendant of the copy in use',
+    { lineage: 'r', spec: { lineage: 'r' }, copies: { b: later } },
+    { generation: 1 },
   ],
   ['waits for a standby that reboots', { machines: { b: dead } }, { standbys: ['b'] }],
   [
@@ -105,9 +199,19 @@ it.each<[string, Case, object]>([
     { standbys: ['b', 'c'], retired: [] },
   ],
   [
-    'then retires it',
+    'then drops it, but does not let it delete its copy unseen',
     { machines: { b: { ...dead, isGivenUp: true } }, copies: { b: copy(400), c: copy(3) } },
-    { standbys: ['c'], retired: ['b'] },
+    { standbys: ['c'], retired: [] },
+  ],
+  [
+    'retires it when it is back',
+    { spec: { standbys: ['c'] }, copies: { b: copy(400), c: copy(3) } },
+    { retired: ['b'] },
+  ],
+  [
+    'does not retire a node that alone has a named snapshot',
+    { spec: { standbys: ['c'] }, copies: { b: { ...copy(400), named: { x: snapshotName(1, 0) } }, c: copy(3) } },
+    { retired: [] },
   ],
   [
     'chooses a standby on which the pod may run',

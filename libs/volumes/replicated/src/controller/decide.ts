@@ -1,7 +1,10 @@
-import { groupBy } from '#machinery';
-import { copyAgeMs, freshestCopy, isPrimaryLost, isPromotable } from '../health';
+import { formatTime, groupBy } from '#machinery';
+import { confirmationOf, isSameGeneration } from '../generations';
+import { copyAgeMs, freshestCopy, hasIntactCopy, isPrimaryLost, isPromotable, strandedSnapshots } from '../health';
 import { type Move, pendingSwitch, type ReplicatedVolume, type Switch, type VolumeSpec } from '../objects';
+import { NO_SNAPSHOT } from '../snapshot-names';
 import { holdersOf, reservedBytes } from '../space';
+import { reconcileWithDisks, withoutStaleCopies } from './recovery';
 
 // The decisions about one group of volumes, without I/O. The caller writes each spec on condition that its object has not changed, and may
 // stop after any of the writes.
@@ -18,7 +21,7 @@ export interface Machine {
   readonly suitsPods: boolean;
   /** What no volume has reserved. */
   readonly freeBytes: number;
-  /** Its last heartbeat, if the silence since then justifies an automatic failover. */
+  /** Its last heartbeat. Absent if that was not read, or if the node may have had no API to send the next one to. */
   readonly silentSince?: number;
 }
 
@@ -29,33 +32,41 @@ export interface Situation {
   /** The scheduler has found no node for one of the pods. */
   readonly isPodWaiting: boolean;
   readonly now: number;
+  /** The ID of the cluster's last recovery. */
+  readonly lineage?: string;
 }
 
+type Target = Omit<Move, 'id'>;
+
 const MAX_HANDOVERS = 20;
-/** A standby that fails for so long is rebuilt elsewhere. A reboot is shorter. */
-export const REBUILD_AFTER_MS = 300_000;
+const MAX_LOSSES = 10;
+/** A standby that is down or failing for so long is rebuilt elsewhere. If it returns before the new one has caught up, it stays. */
+export const REBUILD_AFTER_MS = 60_000;
 const CAUGHT_UP_MS = 30_000;
+/** The time without a heartbeat before an automatic failover. The upper limit is longer than the restart of a server. */
+const SILENCE_MS = { min: 10_000, max: 35_000 };
+/** The part of `failoverMaxAge` that the age of a healthy copy and the two phases of a move need. */
+const FAILOVER_MARGIN_MS = 20_000;
 
 /** @returns the next specs, by the names of their volumes */
-export function decide(group: readonly ReplicatedVolume[], situation: Situation): Map<string, VolumeSpec> {
+export function decide(stored: readonly ReplicatedVolume[], situation: Situation): Map<string, VolumeSpec> {
+  const group = stored.map((volume) => withoutStaleCopies(volume, situation.lineage));
+  const groupSpecs = group.map(({ spec }) => spec);
   const specs = new Map<string, VolumeSpec>();
   for (const volume of group) {
-    const pending = pendingSwitch(
-      volume.metadata.name,
-      volume.spec,
-      group.map(({ spec }) => spec),
-    );
-    if (pending !== undefined) specs.set(volume.metadata.name, switchPrimary(volume, pending));
+    const pending = pendingSwitch(volume.metadata.name, volume.spec, groupSpecs);
+    const next = pending ? switchPrimary(volume, pending, situation) : reconcileWithDisks(volume, situation.lineage);
+    if (next !== undefined) specs.set(volume.metadata.name, next);
   }
   if (specs.size > 0) return specs;
   const meetingPoint = situation.podNodes[0] ?? group[0]!.spec.primary;
   for (const [primary, volumes] of groupBy(group, ({ spec }) => spec.primary)) {
     const placement = new Placement(volumes, primary, situation);
-    const confirmed = confirmedSwitch(volumes);
     const target = placement.chooseTarget();
+    const confirmed = confirmedSwitch(volumes, target);
     const standbys = placement.chooseStandbys(target?.to ?? meetingPoint);
     for (const volume of volumes) {
-      const next = adoptLaterGeneration(volume) ?? (confirmed && switchPrimary(volume, confirmed));
+      const next = confirmed && { ...switchPrimary(volume, confirmed, situation), awaitsPrimary: undefined };
       specs.set(
         volume.metadata.name,
         next ?? { ...tidy(volume, situation), ...standbys, move: keepId(volume, target) },
@@ -68,47 +79,50 @@ export function decide(group: readonly ReplicatedVolume[], situation: Situation)
 /** Where the scheduler may put pods. It gets to choose a standby only if a pod does not fit on the primary, and the volume then follows the pod. */
 export function schedulableNodes(volume: ReplicatedVolume, { machines, podNodes, isPodWaiting }: Situation): string[] {
   const { primary, standbys, move } = volume.spec;
-  if (move !== undefined) return move.isForced ? [] : [primary, move.to];
+  if (move !== undefined) return move.isForced || move.snapshots ? [] : [primary, move.to];
   const mayMove =
     isPodWaiting &&
     !podNodes.includes(primary) &&
     !isPrimaryLost(volume, (node) => machines.get(node)?.isReady === true);
-  return [primary, ...standbys.filter((node) => mayMove && isPromotable(volume, node))];
+  return [primary, ...standbys.filter((node) => mayMove && hasIntactCopy(volume, node))];
 }
 
-/** After the store was restored from a backup, the disks know of moves that the object does not. */
-function adoptLaterGeneration({ spec, status }: ReplicatedVolume): VolumeSpec | undefined {
-  const [latest] = Object.values(status.copies).sort((a, b) => b.generation - a.generation);
-  if (latest === undefined || latest.generation <= spec.generation) return undefined;
-  const { generation, primary } = latest;
-  const fenced = [spec.primary].filter((node) => node !== primary);
-  return { ...spec, generation, primary, fenced, standbys: [], retired: [], move: undefined, source: undefined };
-}
-
-/** Undefined until the target has confirmed the same move for all volumes. */
-function confirmedSwitch(volumes: readonly ReplicatedVolume[]): Switch | undefined {
-  const { to = '', isForced } = volumes[0]!.spec.move ?? {};
+/**
+ * Undefined until the target has confirmed the same move for all volumes.
+ * @param target what is chosen now. A failover must still be justified, because any time may have passed since its first phase
+ */
+function confirmedSwitch(volumes: readonly ReplicatedVolume[], target: Target | undefined): Switch | undefined {
+  const first = volumes[0]!.spec.move;
+  if (first === undefined || (first.isForced && !isSameTarget(first, target))) return undefined;
   const isConfirmed = ({ spec: { move }, status }: ReplicatedVolume): boolean =>
-    move?.to === to && move.isForced === isForced && status.copies[to]?.readyFor === move.id;
+    isSameTarget(first, move) && status.copies[first.to]?.readyFor === confirmationOf(move!);
   if (!volumes.every(isConfirmed)) return undefined;
-  const handovers = volumes.map(
-    ({ metadata, spec: { generation, primary: from }, status }) =>
-      [metadata.name, { generation, from, snapshot: status.copies[to]!.snapshot! }] as const,
-  );
-  return { to, isForced, handovers: Object.fromEntries(handovers) };
+  const handovers = volumes.map(({ metadata, spec: { generation, generationId = '', primary: from }, status }) => {
+    const { snapshot = NO_SNAPSHOT } = status.copies[first.to]!;
+    return [metadata.name, { generation, generationId, from, snapshot }] as const;
+  });
+  return { ...first, handovers: Object.fromEntries(handovers) };
 }
 
-function switchPrimary({ metadata, spec }: ReplicatedVolume, lastSwitch: Switch): VolumeSpec {
+function switchPrimary(
+  { metadata, spec, status }: ReplicatedVolume,
+  lastSwitch: Switch,
+  { now }: Situation,
+): VolumeSpec {
   const { generation, primary: from } = spec;
-  const { to, isForced, handovers } = lastSwitch;
+  const { id = '', to, isForced, cause, handovers } = lastSwitch;
+  const exceptTarget = (nodes: readonly string[]): string[] => [...new Set(nodes)].filter((node) => node !== to).sort();
+  const after = formatTime(Math.max(0, now - copyAgeMs(status.copies[to], false, now)));
   return {
     ...spec,
     primary: to,
     generation: generation + 1,
+    generationId: id,
     move: undefined,
-    standbys: [...spec.standbys.filter((node) => node !== to), from].sort(),
+    standbys: exceptTarget([...spec.standbys, from]),
     retired: [],
-    fenced: [...spec.fenced.filter((node) => node !== to), ...(isForced ? [from] : [])],
+    fenced: exceptTarget(isForced ? [...spec.fenced, from] : spec.fenced),
+    losses: cause ? [...(spec.losses ?? []), { node: from, generation, after }].slice(-MAX_LOSSES) : spec.losses,
     handovers: [...spec.handovers, handovers[metadata.name]!].slice(-MAX_HANDOVERS),
     lastSwitch,
   };
@@ -116,22 +130,28 @@ function switchPrimary({ metadata, spec }: ReplicatedVolume, lastSwitch: Switch)
 
 /** Removes the requests that the nodes have carried out. */
 function tidy({ spec, status: { copies } }: ReplicatedVolume, { machines }: Situation): VolumeSpec {
+  const all = Object.values(copies);
+  const isReported = (name: string): boolean => all.some(({ kept, named }) => kept?.includes(name) || named?.[name]);
+  const hasCaughtUp = (node: string): boolean => copies[node] !== undefined && isSameGeneration(copies[node], spec);
   return {
     ...spec,
     source: copies[spec.primary]?.isWritable ? undefined : spec.source,
-    fenced: spec.fenced.filter((node) => machines.has(node) && copies[node]?.generation !== spec.generation),
-    discarded: spec.discarded?.filter((name) => Object.values(copies).some(({ kept }) => kept?.includes(name))),
+    fenced: spec.fenced.filter((node) => machines.has(node) && !hasCaughtUp(node)),
+    losses: spec.losses?.filter(({ node, generation }) => copies[node]?.wasPrimaryIn !== generation),
+    requests: spec.requests?.filter((name) => !copies[spec.primary]?.named?.[name] && !spec.discarded?.includes(name)),
+    discarded: spec.discarded?.filter(isReported),
+    unreadable: all.flatMap(({ isDamaged, snapshot }) => (isDamaged ? snapshot! : [])),
   };
 }
 
-function keepId(
-  { metadata, spec: { move } }: ReplicatedVolume,
-  target: Omit<Move, 'id'> | undefined,
-): Move | undefined {
+function isSameTarget(a: Target, b: Target | undefined): boolean {
+  const isSameRollback = JSON.stringify(a.snapshots) === JSON.stringify(b?.snapshots);
+  return a.to === b?.to && a.isForced === b.isForced && a.cause === b.cause && isSameRollback;
+}
+
+function keepId({ metadata, spec: { move } }: ReplicatedVolume, target: Target | undefined): Move | undefined {
   if (target === undefined) return undefined;
-  return move?.to === target.to && move.isForced === target.isForced
-    ? move
-    : { ...target, id: metadata.resourceVersion! };
+  return isSameTarget(target, move) ? move : { ...target, id: metadata.resourceVersion! };
 }
 
 /** Chooses nodes for the volumes of a group that have the same primary. */
@@ -147,10 +167,14 @@ class Placement {
     this.isLost = volumes.some((volume) => isPrimaryLost(volume, this.isReady));
   }
 
-  chooseTarget(): Omit<Move, 'id'> | undefined {
-    const to = this.isLost ? this.chooseFailover() : this.choosePlannedMove();
-    if (to === undefined) return undefined;
-    return this.isLost ? { to, isForced: true } : { to };
+  chooseTarget(): Target | undefined {
+    const requested = this.volumes
+      .flatMap(({ spec }) => spec.move ?? [])
+      .find((move) => (move.isForced || move.snapshots) && move.cause === undefined && this.isPossible(move));
+    if (requested !== undefined) return requested;
+    if (this.isLost) return this.chooseFailover();
+    const to = this.choosePlannedMove();
+    return to === undefined ? undefined : { to };
   }
 
   /** Adds standbys at once, and drops others only when the chosen ones have caught up. @param wanted a node that needs a copy */
@@ -160,6 +184,8 @@ class Placement {
     const listed = [...new Set(volumes.flatMap(({ spec }) => spec.standbys))].filter((node) => machines.has(node));
     const age = (node: string): number =>
       Math.max(...volumes.map(({ status }) => copyAgeMs(status.copies[node], this.isReady(node), now)));
+    if (volumes.every(({ spec }) => spec.deletedAt !== undefined) && [primary, ...listed].includes(wanted))
+      return { retired: [] };
     const isStuck = (node: string): boolean =>
       age(node) > REBUILD_AFTER_MS &&
       volumes.some(
@@ -172,53 +198,79 @@ class Placement {
     if (this.isLost && !(isPrimaryWell && listed.every(isStuck))) return { retired: [] };
     const isDraining = machines.get(primary)?.isCordoned === true;
     // The first criterion that differs decides.
-    const merits = ([node, { suitsPods, isCordoned, isReady }]: [string, Machine]): string =>
-      [
-        node === wanted,
-        !isStuck(node),
-        suitsPods,
-        !isDraining || (isReady && !isCordoned),
-        listed.includes(node),
-        isReady,
-        this.hasCopy(node),
-        !isCordoned,
-      ]
-        .map(Number)
-        .join('');
+    const merits = ([node, { suitsPods, isCordoned, isReady }]: [string, Machine]): boolean[] => [
+      node === wanted,
+      !isStuck(node),
+      suitsPods,
+      !isDraining || (isReady && !isCordoned),
+      // A former primary that is down has no copy to wait for.
+      listed.includes(node) && (isReady || this.hasCopy(node)),
+      isReady,
+      this.hasCopy(node),
+      !isCordoned,
+    ];
     const chosen = [...machines]
       .filter(
         ([node, { isGivenUp, isReady }]) =>
           node !== primary && !isGivenUp && (isReady || listed.includes(node)) && this.hasRoom(node),
       )
-      .sort((a, b) => merits(b).localeCompare(merits(a)) || b[1].freeBytes - a[1].freeBytes)
+      .sort((a, b) => compareMerits(merits(b), merits(a)) || b[1].freeBytes - a[1].freeBytes)
       .map(([node]) => node);
     const count = Math.max(...volumes.map(({ spec }) => spec.policy.standbys));
     const standbys = chosen.slice(0, count).sort();
-    if (standbys.filter((node) => this.isReady(node) && this.hasCopy(node) && age(node) < CAUGHT_UP_MS).length < count)
+    const isComplete = (node: string): boolean =>
+      this.isReady(node) &&
+      age(node) < CAUGHT_UP_MS &&
+      volumes.every((volume) => hasIntactCopy(volume, node) && hasAllNamed(volume, node));
+    const isSettled = isPrimaryWell && volumes.every(({ spec }) => !spec.awaitsPrimary);
+    if (!isSettled || standbys.filter(isComplete).length < count)
       return { standbys: [...new Set([...standbys, ...listed])].sort(), retired: [] };
+    // A node that is down is told when it returns, because by then its copy may be the last one.
+    const isSpare = (node: string): boolean =>
+      this.isReady(node) &&
+      ![primary, ...standbys].includes(node) &&
+      volumes.every((volume) => !strandedSnapshots(volume).some((one) => one.node === node));
     const holders = new Set(volumes.flatMap(({ status }) => Object.keys(status.copies)));
-    return { standbys, retired: [...holders].filter((node) => node !== primary && !standbys.includes(node)).sort() };
+    return { standbys, retired: [...holders].filter(isSpare).sort() };
   }
 
-  private chooseFailover(): string | undefined {
+  /** Whether a person's request still means what they have confirmed. */
+  private isPossible({ to, isForced = false, asOf, snapshots = {} }: Move): boolean {
+    const { now } = this.situation;
+    const hasStart = (volume: ReplicatedVolume): boolean => {
+      const copy = volume.status.copies[to];
+      const start = snapshots[volume.metadata.name];
+      if (start !== undefined)
+        return [copy?.history, copy?.kept, Object.values(copy?.named ?? {})].flat().includes(start);
+      if (!isForced || to === this.primary) return true;
+      return isPromotable(volume, to) && !(now - copyAgeMs(copy, true, now) < Date.parse(asOf ?? ''));
+    };
+    return this.isReady(to) && isForced === this.isLost && this.volumes.every(hasStart);
+  }
+
+  private chooseFailover(): Target | undefined {
     const { volumes } = this;
     const { machines, now } = this.situation;
-    const requested = volumes.find(({ spec }) => spec.move?.isForced)?.spec.move?.to;
-    if (requested !== undefined && this.isReady(requested) && this.hasCopy(requested)) return requested;
-    const best = freshestCopy(volumes, (node) => this.takesPods(node), now);
-    const { isOutOfService, silentSince } = machines.get(this.primary) ?? {};
-    if (best === undefined || isOutOfService) return best?.node;
-    if (silentSince === undefined) return undefined;
-    const lostSeconds = (best.ageMs - (now - silentSince)) / 1000;
-    const isAllowed = ({ spec, status }: ReplicatedVolume): boolean =>
-      status.copies[best.node]?.isCutOff === true && lostSeconds <= (spec.policy.failoverMaxAgeSeconds ?? -Infinity);
-    return volumes.every(isAllowed) ? best.node : undefined;
+    const isIntact = (node: string): boolean => volumes.every((volume) => hasIntactCopy(volume, node));
+    const best = freshestCopy(volumes, (node) => this.takesPods(node) && isIntact(node), now);
+    if (best === undefined || volumes.some(({ spec }) => spec.deletedAt !== undefined)) return undefined;
+    const { isOutOfService, silentSince = now } = machines.get(this.primary) ?? {};
+    if (isOutOfService) return { to: best.node, isForced: true, cause: 'taint' };
+    // A silent primary may be running, and taking writes. So the whole age of the copy counts, and not only its part before the silence.
+    const isAllowed = ({ spec, status }: ReplicatedVolume): boolean => {
+      const limitMs = 1000 * (spec.policy.failoverMaxAgeSeconds ?? 0);
+      const silenceMs = Math.max(SILENCE_MS.min, Math.min(SILENCE_MS.max, limitMs - FAILOVER_MARGIN_MS));
+      const isSilent = status.copies[best.node]?.isCutOff === true && now - silentSince > silenceMs;
+      return isSilent && best.ageMs <= limitMs && !spec.awaitsPrimary;
+    };
+    return volumes.every(isAllowed) ? { to: best.node, isForced: true, cause: 'silence' } : undefined;
   }
 
   private choosePlannedMove(): string | undefined {
     const { volumes, primary } = this;
     const { machines, podNodes, now } = this.situation;
-    if (podNodes.includes(primary) || volumes.some(({ spec }) => spec.source !== undefined)) return undefined;
+    if (podNodes.includes(primary) || volumes.some(({ spec }) => spec.source !== undefined || spec.awaitsPrimary))
+      return undefined;
     const isFenced = (node: string): boolean => volumes.some(({ spec }) => spec.fenced.includes(node));
     const withPod = podNodes.find((node) => this.isReady(node) && this.hasRoom(node) && !isFenced(node));
     if (withPod !== undefined || !machines.get(primary)?.isCordoned) return withPod;
@@ -242,4 +294,13 @@ class Placement {
     const needed = missing.reduce((sum, { spec }) => sum + reservedBytes(spec), 0);
     return needed === 0 || needed <= (this.situation.machines.get(node)?.freeBytes ?? 0);
   }
+}
+
+function compareMerits(a: readonly boolean[], b: readonly boolean[]): number {
+  const index = a.findIndex((merit, position) => merit !== b[position]);
+  return index < 0 ? 0 : Number(a[index]) - Number(b[index]);
+}
+
+function hasAllNamed({ spec, status: { copies } }: ReplicatedVolume, node: string): boolean {
+  return Object.keys(copies[spec.primary]?.named ?? {}).every((name) => copies[node]?.named?.[name] !== undefined);
 }

@@ -1,13 +1,23 @@
-import { type VolumeSpec } from '../objects';
-import { isLaterSnapshot, parseSnapshot } from '../snapshot-names';
+import { type Generation, type Handover, type VolumeSpec } from '../objects';
+import { parseSnapshot } from '../snapshot-names';
 
 /** The name of the writable subvolume. All others are read-only snapshots. */
 export const LIVE = 'live';
 
-/** What a node knows about its copy of a volume. A subvolume that its record does not name is incomplete, and is deleted. */
+/**
+ * What a node knows about its copy of a volume. A subvolume that its record does not name is incomplete, and is deleted. copy-states.ts has
+ * the states that these fields stand for, and their changes.
+ */
 export interface CopyRecord {
-  generation: number;
-  primary: string;
+  generation: Generation['generation'];
+  generationId?: Generation['generationId'];
+  primary: Generation['primary'];
+  /** How this generation came about. */
+  handovers?: readonly Handover[];
+  /** The ID of the last recovery at the time when the store last agreed with this record. */
+  recovery?: string;
+  /** The last generation in which this node was the primary. */
+  wasPrimaryIn?: number;
   hasLive: boolean;
   /** The latest snapshot, unless that has writes that this generation lacks. */
   current?: string;
@@ -21,6 +31,8 @@ export interface CopyRecord {
   owner?: Pick<VolumeSpec, 'claim' | 'bytes' | 'policy'>;
   /** On the primary, by standby: the snapshots that its next increment may be based on. */
   pins: Record<string, string[]>;
+  /** On the primary: times between which its disk has no snapshot. A standby that has one from such a time has writes that the primary has lost. */
+  gaps?: readonly { readonly after: number; readonly before: number }[];
   /** On a standby: when it last read the whole copy. */
   verifiedAt?: number;
   /** No increment may be based on the snapshots. */
@@ -56,20 +68,8 @@ const HOUR_MS = 3_600_000;
 /** A standby may be about to ask for the snapshot before the latest. */
 export const RECENT_SNAPSHOTS = 2;
 
-export function newRecord({ generation, primary }: VolumeSpec): CopyRecord {
-  return { generation, primary, hasLive: false, snapshots: [], kept: [], pins: {} };
-}
-
-export function isSameGeneration(record: CopyRecord, spec: VolumeSpec): boolean {
-  return record.generation === spec.generation && record.primary === spec.primary;
-}
-
-/** Whether a later generation has started without some writes of this copy. Also true if that is no longer known. */
-export function hasDiverged({ generation, primary, current }: CopyRecord, { handovers }: VolumeSpec): boolean {
-  if (current === undefined) return false;
-  const missed = handovers.filter((handover) => handover.generation >= generation);
-  const isKnown = missed[0]?.generation === generation && missed[0].from === primary;
-  return !isKnown || missed.some(({ snapshot }) => isLaterSnapshot(current, snapshot));
+export function newRecord({ generation, generationId = '', primary }: VolumeSpec): CopyRecord {
+  return { generation, generationId, primary, hasLive: false, snapshots: [], kept: [], pins: {} };
 }
 
 /** The last snapshot of each past hour and day (UTC) that has one, as far as the policy keeps them. The oldest is first. */
@@ -89,5 +89,9 @@ export function essentialSubvolumes(record: CopyRecord, spec: VolumeSpec): strin
   const recent = record.snapshots.filter((name) => !record.kept.includes(name)).slice(-RECENT_SNAPSHOTS);
   const pinned = [spec.primary, ...spec.standbys].flatMap((node) => record.pins[node] ?? []);
   const kept = record.kept.filter((name) => !spec.discarded?.includes(name));
-  return [record.hasLive ? LIVE : [], record.current ?? [], recent, pinned, kept].flat();
+  // The snapshot to which a rollback returns is needed until the new generation has one of its own.
+  const hasBegun = record.current !== undefined && parseSnapshot(record.current).generation === spec.generation;
+  const starts = [spec.move?.snapshots, hasBegun ? undefined : spec.lastSwitch?.snapshots];
+  const named = [record.named, ...starts].flatMap((byName) => Object.values(byName ?? {}));
+  return [record.hasLive ? LIVE : [], record.current ?? [], recent, pinned, kept, named].flat();
 }

@@ -1,18 +1,29 @@
 import { type Clock, errorMessage, groupBy, Semaphore } from '#machinery';
 import { UserError } from '#terminal';
-import { type CopyStatus, pendingSwitch, type VolumeSpec } from '../objects';
-import { parseSnapshot, snapshotName } from '../snapshot-names';
+import { confirmationOf, handoversSince, isSameGeneration, lineageOf } from '../generations';
+import { type CopyStatus, pendingSwitch, replicated, type UnknownCopy, type VolumeSpec } from '../objects';
+import { isLaterSnapshot, parseSnapshot, snapshotName } from '../snapshot-names';
+import {
+  acceptSnapshot,
+  addOwnSnapshot,
+  becomeWritable,
+  copyState,
+  dropMissing,
+  enterGeneration,
+  hasOwnSnapshot,
+  isUnknownToPrimary,
+  nameSnapshot,
+  type OfferedVolume,
+  retire,
+} from './copy-states';
 import {
   type CopyRecord,
   type Disk,
   essentialSubvolumes,
-  hasDiverged,
   historyOf,
   type Inventory,
-  isSameGeneration,
   LIVE,
   newRecord,
-  RECENT_SNAPSHOTS,
   type Records,
 } from './records';
 
@@ -20,12 +31,7 @@ import {
 export interface Offer {
   /** They have every write before this time. */
   readonly asOf: number;
-  readonly volumes: readonly {
-    readonly name: string;
-    readonly snapshot: string;
-    /** The ID of a planned move, if no write can follow this snapshot. */
-    readonly finalFor?: string;
-  }[];
+  readonly volumes: readonly OfferedVolume[];
 }
 
 /** By volume. */
@@ -53,6 +59,8 @@ export class VolumeCopies {
   private errors = new Map<string, string>();
   /** By volume: the last offer that this standby has completely. */
   private readonly accepted = new Map<string, Offer>();
+  /** The records as this process has found them. */
+  private readonly recordsAtStart: Records;
   private readonly lock = new Semaphore(1);
 
   constructor(
@@ -61,7 +69,15 @@ export class VolumeCopies {
     public records: Records,
     private readonly disk: Disk,
     private readonly clock: Pick<Clock, 'now'>,
-  ) {}
+    /** The last recovery of the cluster. */
+    private readonly recovery?: Parameters<typeof lineageOf>[0],
+  ) {
+    this.recordsAtStart = records;
+  }
+
+  get lineage(): string | undefined {
+    return lineageOf(this.recovery);
+  }
 
   /**
    * Follows changes of the primary, takes snapshots, and deletes those that are no longer needed.
@@ -109,11 +125,26 @@ export class VolumeCopies {
   whyNotMountable(name: string): string | undefined {
     const spec = this.specs.get(name);
     if (spec === undefined) return `${this.node} has not read the ReplicatedVolume ${name} from the API`;
+    if (spec.move?.snapshots !== undefined) return 'the volume is being rolled back';
     if (spec.move !== undefined) return `the volume is moving from ${spec.primary} to ${spec.move.to}`;
     if (spec.primary !== this.node) return `the volume is on ${spec.primary}, and moves only when no pod uses it there`;
-    return this.isWritable(name) && spec.source === undefined
-      ? undefined
-      : `the data of the volume is not on ${this.node}; see nestor volume list`;
+    if (!this.isWritable(name) || spec.source !== undefined)
+      return `the data of the volume is not on ${this.node}; see nestor volume list`;
+    if (!this.isConfirmed(spec)) return 'the volume has not been compared with the disks since the recovery';
+    const timeOf = (snapshot?: string): number => (snapshot === undefined ? 0 : parseSnapshot(snapshot).time);
+    const successor = this.unknownCopies().find(
+      ({ claim, snapshot }) => claim === spec.claim && timeOf(snapshot) > timeOf(this.records[name]!.current),
+    );
+    return successor && `the claim has later data in the volume ${successor.volume}; see nestor status`;
+  }
+
+  /** The copies whose volumes the last pass did not know. */
+  unknownCopies(): UnknownCopy[] {
+    return Object.entries(this.records)
+      .filter(([volume, { hasLive, snapshots }]) => !this.specs.has(volume) && (hasLive || snapshots.length > 0))
+      .map(([volume, { generation, generationId, primary, handovers, owner, current: snapshot }]) => {
+        return { volume, generation, generationId, primary, handovers, snapshot, ...owner };
+      });
   }
 
   /** No pass runs during `work`. A volume may be mounted only here. */
@@ -133,6 +164,8 @@ export class VolumeCopies {
     return (
       spec?.primary === this.node &&
       !spec.isDeleted &&
+      // The request for a new volume may be from the past, and done elsewhere.
+      (spec.source === undefined || this.isConfirmed(spec)) &&
       (this.records[name]?.snapshots.length ?? 0) === 0 &&
       !this.records[name]?.hasLive
     );
@@ -140,7 +173,11 @@ export class VolumeCopies {
 
   /** Gives the volume a record, so that a subvolume which stays incomplete is deleted. */
   register(name: string): Promise<void> {
-    return this.update((records) => void (records[name] ??= newRecord(this.specs.get(name)!)));
+    return this.update((records) => {
+      const spec = this.specs.get(name)!;
+      records[name] ??= newRecord(spec);
+      this.noteOwner(records[name], spec);
+    });
   }
 
   update(change: (records: Records) => void): Promise<void> {
@@ -151,16 +188,12 @@ export class VolumeCopies {
     });
   }
 
-  /** On a standby that has read its whole copy. */
+  /** On a standby that has read its whole copy. Later increments share its blocks, and so its damage. */
   recordCheck(name: string, isDamaged: boolean): Promise<void> {
     return this.update(({ [name]: record }) => {
-      if (record) record.verifiedAt = this.clock.now();
-      if (record && isDamaged && !record.hasLive)
-        Object.assign(record, {
-          isDamaged,
-          current: undefined,
-          snapshots: record.snapshots.filter((one) => one !== record.current),
-        });
+      if (record === undefined) return;
+      record.verifiedAt = this.clock.now();
+      if (isDamaged && copyState(record) === 'Standby') record.isDamaged = true;
     });
   }
 
@@ -206,24 +239,48 @@ export class VolumeCopies {
     return this.lock.run(async () => {
       const isBasedOnDamage = offer.volumes.some(({ name }) => this.records[name]?.isDamaged && has[name]!.length > 0);
       if (!this.follows(primary, offer) || isBasedOnDamage) return;
-      const changes = offer.volumes
-        .filter(({ name, snapshot }) => this.records[name]!.current !== snapshot)
-        .map(({ name, snapshot }): [string, CopyRecord] => {
-          const record = this.records[name]!;
-          return [
-            name,
-            {
-              ...record,
-              current: snapshot,
-              snapshots: [...new Set([...record.snapshots, snapshot])],
-              pins: {},
-              isDamaged: false,
-            },
-          ];
-        });
-      if (changes.length > 0) await this.save({ ...this.records, ...Object.fromEntries(changes) });
+      const changes = offer.volumes.filter(({ name, snapshot }) => this.records[name]!.current !== snapshot);
+      const isOutdated = changes.some((offered) => {
+        const record = this.records[offered.name]!;
+        const isEarlier = record.current !== undefined && isLaterSnapshot(record.current, offered.snapshot);
+        return isEarlier && !isUnknownToPrimary(record, offered, offer.asOf);
+      });
+      if (isOutdated) return;
+      const records = { ...this.records };
+      for (const offered of changes) {
+        records[offered.name] = structuredClone(records[offered.name]!);
+        acceptSnapshot(records[offered.name]!, offered, offer.asOf);
+      }
+      if (changes.length > 0) await this.save(records);
       for (const { name } of offer.volumes) this.accepted.set(name, offer);
     });
+  }
+
+  /**
+   * On a standby that has accepted the offer: copies the named snapshots that it lacks.
+   * @param receive fetches the only snapshot of its offer
+   */
+  async copyNamed(
+    primary: string,
+    offer: Offer,
+    receive: (single: Offer, has: SnapshotLists) => Promise<void>,
+  ): Promise<void> {
+    for (const { name, named = {} } of offer.volumes) {
+      for (const [label, snapshot] of Object.entries(named)) {
+        const isWanted = (): boolean =>
+          this.follows(primary, offer) &&
+          copyState(this.records[name]!) === 'Standby' &&
+          this.records[name]!.named?.[label] === undefined &&
+          !this.specs.get(name)!.discarded?.includes(label);
+        if (!isWanted()) continue;
+        const has = { [name]: [this.records[name]!.current!] };
+        await this.using([`${name}/${snapshot}`, `${name}/${has[name]![0]}`], async () => {
+          // A kept snapshot is complete, also if it is no base for increments.
+          if (!this.basesOf(name).includes(snapshot)) await receive({ ...offer, volumes: [{ name, snapshot }] }, has);
+          await this.update((records) => isWanted() && nameSnapshot(records[name]!, label, snapshot));
+        });
+      }
+    }
   }
 
   /** Undefined if this node has nothing to do with the volume. */
@@ -233,22 +290,60 @@ export class VolumeCopies {
     const isAsked = !spec.isDeleted && [spec.primary, ...spec.standbys, ...spec.fenced].includes(this.node);
     const record = this.records[name] ?? (isAsked ? newRecord(spec) : undefined);
     if (record === undefined) return undefined;
-    const { generation, primary, current, kept } = record;
+    const { generation, generationId, primary, current, kept, named, wasPrimaryIn } = record;
+    const state = copyState(record);
+    const readyFor = this.isReadyToTakeOver(name, record, spec) ? confirmationOf(spec.move!) : undefined;
     const common = {
+      lineage: this.lineage,
       generation,
+      generationId,
       primary,
+      handovers: generation > spec.generation ? record.handovers : undefined,
+      wasPrimaryIn,
       kept,
+      named,
       history: historyOf(record, spec, this.clock.now()),
       error: this.errors.get(name),
+      readyFor,
     };
-    if (record.hasLive || current === undefined)
-      return { ...common, isWritable: this.isWritable(name) && current !== undefined };
+    if (state === 'Empty') return { ...common, isWritable: false };
+    if (state === 'Writable')
+      return { ...common, isWritable: this.isWritable(name) && current !== undefined, snapshot: readyFor && current };
+    const offer = this.acceptedOffer(name);
+    const asOf = new Date(offer?.asOf ?? parseSnapshot(current!).time).toISOString();
+    return { ...common, snapshot: current, asOf, isDamaged: state === 'Damaged' };
+  }
+
+  /** The offer that this standby's copy is from, if it was made since this process has started. */
+  private acceptedOffer(name: string): Offer | undefined {
     const offer = this.accepted.get(name);
-    const offered = offer?.volumes.find((one) => one.name === name && one.snapshot === current);
-    const { id, to, isForced } = spec.move ?? {};
-    const isReady = to === this.node && isSameGeneration(record, spec) && (isForced || offered?.finalFor === id);
-    const asOf = new Date(offered ? offer!.asOf : parseSnapshot(current).time).toISOString();
-    return { ...common, snapshot: current, asOf, readyFor: isReady ? id : undefined };
+    return offeredIn([offer ?? []].flat(), name)?.snapshot === this.records[name]?.current ? offer : undefined;
+  }
+
+  private isReadyToTakeOver(name: string, record: CopyRecord, spec: VolumeSpec): boolean {
+    const { move } = spec;
+    if (move?.to !== this.node || !isSameGeneration(record, spec)) return false;
+    const start = move.snapshots?.[name] ?? record.current;
+    if (start === undefined || !record.snapshots.includes(start)) return false;
+    if (move.isForced) return !record.hasLive || move.snapshots !== undefined;
+    const offered = offeredIn(record.hasLive ? this.offers : [this.acceptedOffer(name) ?? []].flat(), name);
+    const isCopied = (label: string): boolean =>
+      record.named?.[label] !== undefined || spec.discarded?.includes(label) === true;
+    return offered?.finalFor === move.id && !record.isDamaged && Object.keys(offered.named ?? {}).every(isCopied);
+  }
+
+  /** Whether the spec says what is to happen now, and not what was to happen before a recovery. */
+  private isConfirmed(spec: VolumeSpec): boolean {
+    return spec.lineage === this.lineage && !spec.awaitsPrimary;
+  }
+
+  private noteOwner(record: CopyRecord, spec: VolumeSpec): void {
+    const { claim, bytes, policy, handovers, generationId = '' } = spec;
+    record.owner = { claim, bytes, policy };
+    if (!isSameGeneration(record, spec)) return;
+    record.generationId ??= generationId;
+    if (handovers.length > 0) record.handovers = handovers;
+    if (this.isConfirmed(spec)) record.recovery = this.recovery?.id;
   }
 
   private async save(records: Records): Promise<void> {
@@ -263,38 +358,34 @@ export class VolumeCopies {
       delete pass.records[name];
       return void this.accepted.delete(name);
     }
-    record.snapshots = record.snapshots.filter((snapshot) => present?.has(snapshot));
-    record.kept = record.kept.filter((snapshot) => present?.has(snapshot));
-    if (!present?.has(record.current ?? '')) delete record.current;
-    // If the spec is older than the record, the store has been restored from a backup, and the controller will correct it.
-    if (spec === undefined || spec.isDeleted || spec.generation < record.generation) return;
+    dropMissing(record, (snapshot) => present?.has(snapshot) === true, spec);
+    if (spec === undefined || spec.isDeleted || spec.lineage !== this.lineage) return;
     if (!isSameGeneration(record, spec)) {
-      if (pass.mounted.has(name)) return;
-      await this.leaveGeneration(name, spec, pass);
-      // The next pass goes on, so that the old writable subvolume is not replaced before its record is saved.
-      if (this.records[name]!.hasLive) return;
+      if (pass.mounted.has(name) || !this.mayEnterGeneration(record, spec)) return;
+      if (record.hasLive && present?.has(LIVE) && hasChanged(name, pass)) await this.takeSnapshots([name], pass);
+      // The old primary may have confirmed this copy as current after the new one had begun to write.
+      this.accepted.delete(name);
+      enterGeneration(record, spec);
     }
-    if (spec.retired.includes(this.node) && !record.hasLive)
-      Object.assign(record, { current: undefined, snapshots: [...record.kept], pins: {} });
-    if (spec.primary !== this.node || this.needsData(name) || (record.hasLive && present?.has(LIVE))) return;
-    if (record.hasLive || record.current === undefined) throw new Error('the data of the volume is missing');
-    if (present?.has(LIVE)) await this.disk.remove([`${name}/${LIVE}`]);
-    await this.disk.snapshot(name, record.current, LIVE);
-    record.hasLive = true;
-    record.pins = Object.fromEntries(spec.standbys.map((node) => [node, record.snapshots.slice(-RECENT_SNAPSHOTS)]));
+    this.noteOwner(record, spec);
+    // The next pass goes on, so that the old writable subvolume is not replaced before its record is saved.
+    if (this.records[name]!.hasLive && !record.hasLive) return;
+    if (spec.retired.includes(this.node) && !record.hasLive) retire(record);
+    if (spec.primary !== this.node || (record.hasLive && present?.has(LIVE))) return;
+    if (!record.hasLive && record.snapshots.length === 0) return;
+    const start = spec.lastSwitch?.snapshots?.[name] ?? record.current;
+    if (record.hasLive || start === undefined || !present?.has(start))
+      throw new Error('the data of the volume is missing');
+    if (present.has(LIVE)) await this.disk.remove([`${name}/${LIVE}`]);
+    await this.disk.snapshot(name, start, LIVE);
+    becomeWritable(record, spec, start);
   }
 
-  private async leaveGeneration(name: string, spec: VolumeSpec, pass: Pass): Promise<void> {
-    const record = pass.records[name]!;
-    if (record.hasLive && pass.inventory.get(name)?.has(LIVE) && hasChanged(name, pass))
-      await this.takeSnapshots([name], pass);
-    // The old primary may have confirmed this copy as current after the new one had begun to write.
-    this.accepted.delete(name);
-    if (hasDiverged(record, spec)) {
-      record.kept.push(record.current!);
-      delete record.current;
-    }
-    Object.assign(record, { generation: spec.generation, primary: spec.primary, hasLive: false });
+  /** A copy from another branch of the history waits until the controller has chosen the branch, since it may choose this one. */
+  private mayEnterGeneration(record: CopyRecord, spec: VolumeSpec): boolean {
+    if (handoversSince(record, spec.handovers).length > 0) return true;
+    // Without a recovery in between, a spec that is older than the record is only late.
+    return !spec.awaitsPrimary && (record.generation <= spec.generation || record.recovery !== this.recovery?.id);
   }
 
   /** While a group switches, a standby must not get a later state of only some of its volumes. */
@@ -316,16 +407,35 @@ export class VolumeCopies {
     const { records, mounted, startedAt } = pass;
     const moveOf = (name: string): VolumeSpec['move'] => this.specs.get(name)!.move;
     const isFinal = names.every((name) => moveOf(name) !== undefined && !mounted.has(name));
-    const isNew = names.some((name) => !hasOwnSnapshot(records[name]!));
+    const requestsOf = (name: string): string[] => {
+      const { requests = [], discarded } = this.specs.get(name)!;
+      const ofGroup = names
+        .flatMap((one) => this.specs.get(one)!.requests ?? [])
+        .filter((label) => !label.startsWith(replicated.apiSnapshotPrefix));
+      return [...requests, ...ofGroup].filter(
+        (label) => records[name]!.named?.[label] === undefined && !discarded?.includes(label),
+      );
+    };
+    const isNew = names.some(
+      (name) => !hasOwnSnapshot(records[name]!) || this.specs.get(name)!.unreadable?.includes(records[name]!.current!),
+    );
     if (isNew || names.some((name) => hasChanged(name, pass))) {
-      const isTaken = (isNew || isFinal || isDue) && (await this.takeSnapshots(names, pass));
+      const isWanted = isNew || isFinal || isDue || names.some((name) => requestsOf(name).length > 0);
+      const isTaken = isWanted && (await this.takeSnapshots(names, pass));
       if (!isTaken) return this.offers.find(({ volumes }) => volumes.map(({ name }) => name).join() === names.join());
     }
-    const volumes = names.map((name) => ({
-      name,
-      snapshot: records[name]!.current!,
-      finalFor: isFinal ? moveOf(name)!.id : undefined,
-    }));
+    const volumes = names.map((name): OfferedVolume => {
+      const record = records[name]!;
+      const snapshot = record.current!;
+      for (const label of requestsOf(name)) nameSnapshot(record, label, snapshot);
+      return {
+        name,
+        snapshot,
+        finalFor: isFinal ? moveOf(name)!.id : undefined,
+        named: record.named,
+        gaps: record.gaps,
+      };
+    });
     return { asOf: startedAt, volumes };
   }
 
@@ -345,7 +455,8 @@ export class VolumeCopies {
     };
     if (names.length === 1) await take();
     else if (!(await this.disk.whilePaused(names, take))) return false;
-    for (const { record, snapshot } of planned) record.snapshots.push((record.current = snapshot));
+    for (const { name, record, snapshot } of planned)
+      addOwnSnapshot(record, snapshot, record.current === this.recordsAtStart[name]?.current);
     return true;
   }
 
@@ -355,7 +466,7 @@ export class VolumeCopies {
     );
     return [...inventory].flatMap(([name, present]) => {
       const [record, spec] = [this.records[name], this.specs.get(name)];
-      if (record === undefined || spec === undefined) return [];
+      if (record === undefined || spec === undefined || spec.lineage !== this.lineage) return [];
       const wanted =
         spec.isDeleted && !mounted.has(name)
           ? []
@@ -366,8 +477,8 @@ export class VolumeCopies {
   }
 }
 
-function hasOwnSnapshot({ current, generation }: CopyRecord): boolean {
-  return current !== undefined && parseSnapshot(current).generation === generation;
+function offeredIn(offers: readonly Offer[], name: string): OfferedVolume | undefined {
+  return offers.flatMap(({ volumes }) => volumes).find((one) => one.name === name);
 }
 
 /** Whether the writable subvolume has changed since its last snapshot. */

@@ -1,6 +1,6 @@
-import { findVolumeProblem } from './health';
 import { newPersistentVolume, newReplicatedVolume } from './new-volume';
 import { type CopyStatus } from './objects';
+import { findVolumeProblems } from './problems';
 import { snapshotName } from './snapshot-names';
 
 const now = Date.UTC(2026, 2, 1, 12);
@@ -24,8 +24,8 @@ it.each<[string, string, Partial<CopyStatus>, Partial<CopyStatus>, RegExp]>([
 ])('describes %s', (_, ready, primary, standby, expected) => {
   const { spec } = newReplicatedVolume(newPersistentVolume('v', {}, {}), { claim: 'x/y', primary: 'a' });
   const copies = { a: { generation: 1, primary: 'a', ...primary }, b: { generation: 1, primary: 'a', ...standby } };
-  const problem = findVolumeProblem(
-    { spec: { ...spec, standbys: ['b'] }, status: { copies } },
+  const [problem] = findVolumeProblems(
+    { metadata: { name: 'v' }, spec: { ...spec, standbys: ['b'] }, status: { copies } },
     (node) => ready.includes(node),
     now,
   );

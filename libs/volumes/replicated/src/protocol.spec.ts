@@ -1,18 +1,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import {
-  decide,
-  type Disk,
-  LIVE,
-  newPersistentVolume,
-  newReplicatedVolume,
-  type Offer,
-  type Records,
-  type ReplicatedVolume,
-  type Subvolume,
-  type Switch,
-  VolumeCopies,
-} from '#volumes/replicated';
+import { decide } from './controller/decide';
+import { newPersistentVolume, newReplicatedVolume } from './new-volume';
+import { type Disk, LIVE, type Records, type Subvolume } from './node/records';
+import { type Offer, VolumeCopies } from './node/volume-copies';
+import { type ReplicatedVolume, type Switch } from './objects';
 
 // Runs the controller's decisions and the protocol of three nodes against each other. One pod appends to two volumes in turn. Views are
 // stale, and a node may crash before or after each operation on its disk.

@@ -1,0 +1,59 @@
+import { descendsFrom, handoversSince, isSameGeneration } from '../generations';
+import { type Generation, type ReplicatedVolume, type UnknownCopy, type VolumeSpec } from '../objects';
+import { compareSnapshots, NO_SNAPSHOT } from '../snapshot-names';
+
+// After a recovery the store may be older than the disks. A spec then awaits its primary, and meanwhile follows any disk that continues its
+// history. Once the primary confirms it, or a person promotes a copy, that history is in use: every other one is kept aside.
+
+/** The volume without the entries of nodes that have not reported since the recovery. */
+export function withoutStaleCopies(volume: ReplicatedVolume, lineage: string | undefined): ReplicatedVolume {
+  const all = Object.entries(volume.status.copies);
+  const fresh = all.filter(([, copy]) => copy.lineage === lineage);
+  return fresh.length === all.length ? volume : { ...volume, status: { copies: Object.fromEntries(fresh) } };
+}
+
+/** The next spec, or undefined if the disks give no reason to change it. @param volume without stale copies */
+export function reconcileWithDisks(
+  { spec, status: { copies } }: ReplicatedVolume,
+  lineage: string | undefined,
+): VolumeSpec | undefined {
+  // Requests from before the recovery may have been called off since.
+  if (spec.lineage !== lineage)
+    return { ...spec, lineage, awaitsPrimary: true, move: undefined, retired: [], deletedAt: undefined };
+  const own = copies[spec.primary];
+  const confirmed = { ...spec, awaitsPrimary: undefined };
+  if (own?.isWritable && isSameGeneration(own, spec)) return spec.awaitsPrimary ? confirmed : undefined;
+  // The primary's own disk is followed at any time, since nobody can have written to the spec's generation after it has left that.
+  const [latest] = (spec.awaitsPrimary ? Object.values(copies) : [own ?? []].flat())
+    .filter((copy) => descendsFrom(copy, spec))
+    .sort((a, b) => b.generation - a.generation);
+  if (latest !== undefined) {
+    const standbys = [spec.primary, ...spec.standbys].filter((node) => node !== latest.primary).sort();
+    const fenced = [spec.primary].filter((node) => node !== latest.primary);
+    const cleared = { retired: [], move: undefined, source: undefined, lastSwitch: undefined };
+    return { ...spec, ...historyIn(latest), ...cleared, standbys, fenced };
+  }
+  if (!spec.awaitsPrimary || own === undefined) return undefined;
+  const isOnAnotherBranch = !isSameGeneration(own, spec) && handoversSince(own, spec.handovers).length === 0;
+  return isOnAnotherBranch || spec.source !== undefined ? confirmed : undefined;
+}
+
+/**
+ * Where a volume continues whose object the store has lost: in the latest generation that a disk knows.
+ * @param copiesByNode not empty
+ */
+export function adoptedSpec(
+  copiesByNode: ReadonlyMap<string, UnknownCopy>,
+): Generation & Pick<VolumeSpec, 'handovers'> {
+  const [latest] = [...copiesByNode.values()].sort(
+    (a, b) => b.generation - a.generation || compareSnapshots(b.snapshot ?? NO_SNAPSHOT, a.snapshot ?? NO_SNAPSHOT),
+  );
+  return historyIn(latest!);
+}
+
+function historyIn(
+  copy: Generation & Partial<Pick<VolumeSpec, 'handovers'>>,
+): Generation & Pick<VolumeSpec, 'handovers'> {
+  const { generation, generationId, primary, handovers = [] } = copy;
+  return { generation, generationId, primary, handovers };
+}

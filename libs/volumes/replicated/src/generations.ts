@@ -1,0 +1,30 @@
+import { type Generation, type Handover, type Move } from './objects';
+
+export function isSameGeneration(a: Generation, b: Generation): boolean {
+  // Version 0.2.0 neither keeps nor reports the ID.
+  const hasSameId = a.generationId === undefined || b.generationId === undefined || a.generationId === b.generationId;
+  return a.generation === b.generation && a.primary === b.primary && hasSameId;
+}
+
+/** The handovers from the end of `generation` on. Empty unless they list that generation as an ancestor. */
+export function handoversSince(generation: Generation, handovers: readonly Handover[]): readonly Handover[] {
+  const index = handovers.findIndex((one) => isSameGeneration({ ...one, primary: one.from }, generation));
+  return index < 0 ? [] : handovers.slice(index);
+}
+
+/** A history that does not reach back to `earlier`, because it is short or from version 0.2.0, counts as a descendant. */
+export function descendsFrom(later: Generation & { handovers?: readonly Handover[] }, earlier: Generation): boolean {
+  const { generation, handovers = [] } = later;
+  const reachesBack = handovers.some((one) => one.generation <= earlier.generation);
+  return generation > earlier.generation && (!reachesBack || handoversSince(earlier, handovers).length > 0);
+}
+
+/** What the target of a move reports in `readyFor`. A node of version 0.2.0 knows no rollback, and so never confirms one. */
+export function confirmationOf({ id, snapshots }: Move): string {
+  return snapshots === undefined ? id : `rollback ${id}`;
+}
+
+/** The ID in the field `lineage`. Recoveries of version 0.2.0 have none, because nodes of that version could not report it. */
+export function lineageOf(recovery?: { readonly id: string; readonly version?: string }): string | undefined {
+  return recovery?.version === undefined ? undefined : recovery.id;
+}

@@ -1,0 +1,133 @@
+import { handoversSince } from '../generations';
+import { type VolumeSpec } from '../objects';
+import { compareSnapshots, isLaterSnapshot, parseSnapshot } from '../snapshot-names';
+import { type CopyRecord, RECENT_SNAPSHOTS } from './records';
+
+// The states of a copy, and all changes between them. Each function changes a draft of the record, which counts once it is saved.
+//
+// Invariant: only `retire` gives up `current` without a successor or a place in `kept`, and the controller asks for that only while the
+// primary works and enough standbys have caught up. So a node never deletes the last copy on its own.
+
+/**
+ * - `Empty`: no data from which the volume could go on. There may be kept snapshots.
+ * - `Standby`: `current` is a complete copy.
+ * - `Damaged`: a part of `current` cannot be read. It stays until a full copy has arrived, because it may be the last one.
+ * - `Writable`: the subvolume `live` has the data, and `current` is its latest snapshot, if it has one.
+ */
+export type CopyState = 'Empty' | 'Standby' | 'Damaged' | 'Writable';
+
+/** The record stores flags, so that version 0.2.0 still reads it after an upgrade has failed. */
+export function copyState({ hasLive, current, isDamaged }: CopyRecord): CopyState {
+  if (hasLive) return 'Writable';
+  if (current === undefined) return 'Empty';
+  return isDamaged ? 'Damaged' : 'Standby';
+}
+
+/** One volume of an offer. */
+export interface OfferedVolume {
+  readonly name: string;
+  readonly snapshot: string;
+  /** The ID of a planned move, if no write can follow this snapshot. */
+  readonly finalFor?: string;
+  readonly named?: Readonly<Record<string, string>>;
+  readonly gaps?: CopyRecord['gaps'];
+}
+
+const MAX_GAPS = 8;
+
+/** Forgets the snapshots that are not on the disk, and the names that a person has deleted. */
+export function dropMissing(record: CopyRecord, isPresent: (name: string) => boolean, spec?: VolumeSpec): void {
+  record.snapshots = record.snapshots.filter(isPresent);
+  record.kept = record.kept.filter(isPresent);
+  if (!isPresent(record.current ?? '')) delete record.current;
+  for (const [name, snapshot] of Object.entries(record.named ?? {}))
+    if (!isPresent(snapshot) || spec?.discarded?.includes(name)) delete record.named![name];
+}
+
+/**
+ * Any state → `Standby`, `Damaged` or `Empty`, in the spec's generation. A copy with writes that this generation lacks is kept aside, and
+ * so is one of which that is not known. A writable copy must have a snapshot of its last state.
+ */
+export function enterGeneration(record: CopyRecord, spec: VolumeSpec): void {
+  const { current } = record;
+  const missed = handoversSince(record, spec.handovers);
+  if (current !== undefined && (missed.length === 0 || missed.some((one) => isLaterSnapshot(current, one.snapshot))))
+    keepAside(record);
+  if (record.hasLive) record.wasPrimaryIn = record.generation;
+  record.generation = spec.generation;
+  record.generationId = spec.generationId ?? '';
+  record.primary = spec.primary;
+  record.hasLive = false;
+  delete record.gaps;
+}
+
+/** `Standby`, `Damaged`, or `Empty` with a rollback → `Writable`, after `live` was made from the snapshot `start`. */
+export function becomeWritable(record: CopyRecord, spec: VolumeSpec, start: string): void {
+  const { current } = record;
+  if (current !== undefined && current !== start) nameSnapshot(record, `before-rollback-${spec.generation}`, current);
+  if (record.kept.includes(start)) nameSnapshot(record, start, start);
+  record.hasLive = true;
+  record.pins = Object.fromEntries(spec.standbys.map((node) => [node, record.snapshots.slice(-RECENT_SNAPSHOTS)]));
+  delete record.isDamaged;
+}
+
+/** `Writable` → `Writable`. @param followsRestart the disk may have gone back in time since the previous snapshot */
+export function addOwnSnapshot(record: CopyRecord, snapshot: string, followsRestart: boolean): void {
+  const previous = hasOwnSnapshot(record) ? parseSnapshot(record.current!).time : 0;
+  if (previous === 0 || followsRestart)
+    record.gaps = [...(record.gaps ?? []), { after: previous, before: parseSnapshot(snapshot).time }].slice(-MAX_GAPS);
+  record.snapshots.push(snapshot);
+  record.current = snapshot;
+}
+
+/**
+ * Whether the primary of the same generation has lost this copy's last state, as after the rollback of a virtual machine.
+ * @param asOf of the offer
+ */
+export function isUnknownToPrimary({ current }: CopyRecord, offered: OfferedVolume, asOf: number): boolean {
+  if (current === undefined) return false;
+  const [own, theirs] = [parseSnapshot(current), parseSnapshot(offered.snapshot)];
+  const gaps = [...(offered.gaps ?? []), { after: theirs.time, before: asOf }];
+  return (
+    own.generation === theirs.generation && gaps.some(({ after, before }) => after < own.time && own.time < before)
+  );
+}
+
+/** `Empty`, `Standby` or `Damaged` → `Standby`, after the offered snapshot was received completely. */
+export function acceptSnapshot(record: CopyRecord, offered: OfferedVolume, asOf: number): void {
+  if (isUnknownToPrimary(record, offered, asOf)) keepAside(record);
+  // Named snapshots may share the damage, so they are copied again.
+  for (const [name, snapshot] of Object.entries(record.isDamaged ? (offered.named ?? {}) : {})) {
+    delete record.named?.[name];
+    record.snapshots = record.snapshots.filter((one) => one !== snapshot);
+  }
+  record.snapshots = [...record.snapshots.filter((one) => one !== offered.snapshot), offered.snapshot];
+  record.kept = record.kept.filter((one) => one !== offered.snapshot);
+  record.current = offered.snapshot;
+  record.pins = {};
+  record.isDamaged = false;
+}
+
+/** A kept snapshot that gets a name has been dealt with. */
+export function nameSnapshot(record: CopyRecord, name: string, snapshot: string): void {
+  record.named = { ...record.named, [name]: snapshot };
+  record.kept = record.kept.filter((one) => one !== snapshot);
+  if (!record.snapshots.includes(snapshot)) record.snapshots = [...record.snapshots, snapshot].sort(compareSnapshots);
+}
+
+/** `Standby` or `Damaged` → `Empty`. */
+export function retire(record: CopyRecord): void {
+  record.snapshots = [...record.kept];
+  record.pins = {};
+  delete record.current;
+  delete record.named;
+}
+
+export function hasOwnSnapshot({ current, generation }: CopyRecord): boolean {
+  return current !== undefined && parseSnapshot(current).generation === generation;
+}
+
+function keepAside(record: CopyRecord): void {
+  if (!record.kept.includes(record.current!)) record.kept.push(record.current!);
+  delete record.current;
+}

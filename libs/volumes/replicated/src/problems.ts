@@ -1,0 +1,158 @@
+import { formatTime } from '#machinery';
+import {
+  copyAgeMs,
+  freshestCopy,
+  hasIntactCopy,
+  isPrimaryLost,
+  type IsReady,
+  type SnapshotCopy,
+  snapshotCopies,
+  strandedSnapshots,
+} from './health';
+import { type ReplicatedVolume } from './objects';
+import { parseSnapshot } from './snapshot-names';
+
+interface VolumeProblem {
+  readonly reason: 'PrimaryLost' | 'PrimaryFails' | 'VolumeFull' | 'WritesLost' | 'WritesKept' | 'StandbyBehind';
+  /** Has times and no ages, so that it stays the same while the problem lasts. */
+  readonly summary: string;
+  /** Its commands work as they are printed, apart from the name of a backup. */
+  readonly nextStep: string;
+}
+
+const MAX_HEALTHY_AGE_MS = 60_000;
+const FULL_SHARE = 0.95;
+
+/** The problems of a volume, the most serious first. The volume of a deleted claim has none. */
+export function findVolumeProblems(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem[] {
+  if (volume.spec.deletedAt !== undefined) return [];
+  const outage = findOutage(volume, isReady, now);
+  if (outage !== undefined) return [outage, findUnconfirmedLoss(volume) ?? [], findKeptWrites(volume) ?? []].flat();
+  if (volume.spec.source !== undefined) return [];
+  const others = [
+    findFullness(volume),
+    findUnconfirmedLoss(volume),
+    findKeptWrites(volume),
+    findLag(volume, isReady, now),
+  ];
+  return others.flatMap((problem) => problem ?? []);
+}
+
+/** How commands name the volume. */
+export function volumeArgument({ metadata, spec }: ReplicatedVolume): string {
+  return spec.isReleased ? metadata.name : spec.claim;
+}
+
+function findOutage(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem | undefined {
+  const { primary, source } = volume.spec;
+  const { error, isWritable } = volume.status.copies[primary] ?? {};
+  if (error !== undefined && (isWritable || source !== undefined) && isReady(primary))
+    return {
+      reason: 'PrimaryFails',
+      summary: `${primary} reports: ${error}`,
+      nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}`,
+    };
+  return isPrimaryLost(volume, isReady) ? describeLostPrimary(volume, isReady, now) : undefined;
+}
+
+function describeLostPrimary(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem {
+  const { claim, primary, standbys, policy, isReleased } = volume.spec;
+  const { copies } = volume.status;
+  const error = isReady(primary) ? copies[primary]?.error : undefined;
+  const cause = error === undefined ? `its machine ${primary} does not respond` : `${primary} reports: ${error}`;
+  const repair = error === undefined ? `bring ${primary} back` : `mount the disk that had the pool of ${primary}`;
+  const problem = (copy: string, step: string): VolumeProblem => ({
+    reason: 'PrimaryLost',
+    summary: `${cause}, and ${copy}`,
+    nextStep: `${repair}, or ${step}`,
+  });
+  const promote = `run nestor volume promote ${volumeArgument(volume)}`;
+  const best = freshestCopy([volume], isReady, now);
+  if (best !== undefined) {
+    const state = best.ageMs === 0 ? 'is current' : `has the writes until ${formatTime(now - best.ageMs)}`;
+    const limit = policy.failoverMaxAgeSeconds;
+    const note = limit
+      ? `; failover is automatic only for a silent Node, and while the copy is at most ${limit} s old`
+      : '';
+    return problem(`the ${best.isDamaged ? 'damaged ' : ''}copy on ${best.node} ${state}`, promote + note);
+  }
+  const giveUp = isReleased
+    ? `if all copies are lost, run nestor volume discard ${volume.metadata.name}`
+    : `if all copies are lost, run nestor server backup restore <backup> --claim ${claim} --overwrite`;
+  // After a recovery, a standby that has not rejoined has no status.
+  const down =
+    freshestCopy([volume], () => true, now)?.node ?? standbys.find((node) => !isReady(node) && !copies[node]);
+  if (down !== undefined)
+    return problem(`${down}, which has a copy, is not ready`, `bring ${down} back and ${promote}; ${giveUp}`);
+  const latest = latestOf(snapshotCopies(volume).filter(({ node }) => isReady(node)));
+  if (latest === undefined) return problem('no other machine has a copy', giveUp);
+  const rollback = `run nestor volume rollback ${volumeArgument(volume)} ${latest.name}`;
+  return problem(`${latest.node} has only a snapshot of ${timeOf(latest)}`, rollback);
+}
+
+function findFullness({ spec, status }: ReplicatedVolume): VolumeProblem | undefined {
+  if ((status.copies[spec.primary]?.usedBytes ?? 0) < FULL_SHARE * spec.bytes) return undefined;
+  return {
+    reason: 'VolumeFull',
+    summary: 'it is full',
+    nextStep: "delete files, or raise the claim's storage request",
+  };
+}
+
+function findUnconfirmedLoss(volume: ReplicatedVolume): VolumeProblem | undefined {
+  const [loss] = volume.spec.losses ?? [];
+  if (loss === undefined) return undefined;
+  return {
+    reason: 'WritesLost',
+    summary: `it has failed over, and lacks any writes that ${loss.node} took after ${loss.after}`,
+    nextStep: `bring ${loss.node} back, which keeps them in a snapshot, or run nestor volume accept-loss ${volumeArgument(volume)}`,
+  };
+}
+
+function findKeptWrites(volume: ReplicatedVolume): VolumeProblem | undefined {
+  const { spec, status } = volume;
+  const kept = snapshotCopies(volume).filter(({ kind }) => kind === 'kept');
+  const all = status.copies[spec.primary]?.isWritable ? [...kept, ...strandedSnapshots(volume)] : kept;
+  const latest = latestOf(all);
+  if (latest === undefined) return undefined;
+  const [target, more] = [`${volumeArgument(volume)} ${latest.name}`, new Set(all.map(({ name }) => name)).size - 1];
+  const look = spec.isReleased
+    ? ''
+    : `look at it with nestor volume restore ${target} --as kept-${timeOf(latest).replace(/\D/g, '')}. Then `;
+  return {
+    reason: 'WritesKept',
+    summary: `${latest.node} has kept its state of ${timeOf(latest)} aside, with data that the volume lacks${more > 0 ? ` (and ${more} more)` : ''}`,
+    nextStep: `${look}give it up with nestor volume delete-snapshot ${target}, or return to it with nestor volume rollback ${target}`,
+  };
+}
+
+function findLag(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem | undefined {
+  const { standbys, policy } = volume.spec;
+  const { copies } = volume.status;
+  const describe = (node: string): string | undefined => {
+    if (!isReady(node)) return `${node} is not ready`;
+    const ageMs = copyAgeMs(copies[node], true, now);
+    if (hasIntactCopy(volume, node) && ageMs <= MAX_HEALTHY_AGE_MS) return undefined;
+    if (copies[node]?.error !== undefined) return `${node} reports: ${copies[node].error}`;
+    if (copies[node]?.isDamaged) return `the copy on ${node} is damaged, and is being replaced`;
+    return `${node} is ${ageMs === Infinity ? 'receiving its first copy' : 'more than a minute behind'}`;
+  };
+  const behind = standbys.filter((node) => describe(node) !== undefined);
+  if (standbys.length - behind.length >= policy.standbys) return undefined;
+  return {
+    reason: 'StandbyBehind',
+    summary: `it lacks a current standby: ${behind.map(describe).join('; ') || 'no other server has a pool with room for it'}`,
+    nextStep:
+      behind.length > 0
+        ? `wait while it catches up, or check ${behind.join(' and ')}; after a minute of failure, another server gets a copy`
+        : 'join another server, or run nestor server config set replicatedVolumes=<larger size>',
+  };
+}
+
+function latestOf(snapshots: readonly SnapshotCopy[]): SnapshotCopy | undefined {
+  return snapshots.toSorted((a, b) => parseSnapshot(b.snapshot).time - parseSnapshot(a.snapshot).time)[0];
+}
+
+function timeOf({ snapshot }: SnapshotCopy): string {
+  return formatTime(parseSnapshot(snapshot).time);
+}
