@@ -24,6 +24,8 @@ export interface DataItem {
   readonly claim?: string;
   /** For the kinds of snapshots: the name in the pool. */
   readonly snapshot?: string;
+  /** The name that somebody gave a named snapshot. */
+  readonly name?: string;
 }
 
 export function refuse<Reason extends string>(reason: Reason, message: string): Refusal<Reason> {
@@ -36,7 +38,7 @@ export function unlessRefused<Outcome extends { readonly kind: string }>(outcome
   return outcome as Exclude<Outcome, Refusal>;
 }
 
-export function describeItem({ kind, volume, claim, snapshot }: DataItem): string {
+export function describeItem({ kind, volume, claim, snapshot, name: given }: DataItem): string {
   const name = claim ?? volume;
   const descriptions: Record<DataItem['kind'], string> = {
     'local-volume': claim === undefined ? `the local volume ${volume}` : `the local volume of ${claim} (${volume})`,
@@ -44,7 +46,7 @@ export function describeItem({ kind, volume, claim, snapshot }: DataItem): strin
     'only-copy': `the copy of ${name}, which may be the only one with its last writes`,
     'unknown-copy': `the copy ${volume}${claim === undefined ? '' : ` of ${claim}`}, which the cluster does not know`,
     'kept-snapshot': `the kept snapshot ${snapshot} of ${name}`,
-    'named-snapshot': `the named snapshot ${snapshot} of ${name}`,
+    'named-snapshot': `the named snapshot ${given ?? snapshot} of ${name}`,
     'deleted-claim': `the retained data of the deleted claim ${name}`,
   };
   return descriptions[kind];

@@ -77,7 +77,7 @@ export async function surveyVolumes(client: ObjectClient): Promise<VolumeFacts> 
   ]);
   const ready = nodes.filter(({ status }) => isConditionTrue(status, 'Ready'));
   const readyNodes = ready.map(({ metadata }) => metadata?.name ?? '');
-  return { volumes, pools: (pools?.items ?? []) as VolumePool[], readyNodes };
+  return { volumes, pools: (pools?.items ?? []) as VolumePool[], readyNodes, now: systemClock.now() };
 }
 
 /** @returns the copies in this server's pool, or why they cannot be read */

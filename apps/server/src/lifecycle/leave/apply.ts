@@ -13,7 +13,7 @@ import {
 import { UploadsClient } from '#images/uploads';
 import { errorMessage } from '#machinery';
 import { runProgram } from '#process/host';
-import { withInterruption } from '#terminal';
+import { UserError, withInterruption } from '#terminal';
 import { askServer } from '../../machine/supervisor-client';
 import { drain } from '../../membership/drain';
 import { LEAVE_MS } from '../../membership/protocol';
@@ -21,8 +21,18 @@ import { waitUntil } from '../cluster-volumes';
 import { type Dialog, dryRunNote, formatList, quorumNote } from '../dialog';
 import { describeItem, unlessRefused } from '../outcome';
 import { hasLeftovers, removeIncompleteServer, removeServer, withSetupLock } from '../setup/removal';
-import { collectData, collectLeave, type LeaveOptions } from './collect';
-import { findDrainObstacle, type LeaveFacts, type LeavePlan, mayDeletePool, planLeave } from './plan';
+import { collectData, collectLeave, collectLeftovers, type LeaveOptions, listDirectories } from './collect';
+import {
+  findDrainObstacle,
+  findMissingStandby,
+  findUnnamedData,
+  type LeaveFacts,
+  type LeavePlan,
+  mayDeletePool,
+  planLeave,
+} from './plan';
+
+type WaitFor = (findObstacle: (plan: LeavePlan, facts: LeaveFacts) => string | undefined) => Promise<void>;
 
 /** Takes this server out of its cluster, and removes its pods and data from the machine. */
 export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promise<void> {
@@ -35,19 +45,37 @@ export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promi
   const plan = unlessRefused(planLeave(facts));
   say(describePlan(facts, plan));
   if (options.dryRun) return say(dryRunNote);
-  let { remaining } = plan;
-  try {
-    if (plan.departure !== 'none')
-      await withInterruption((signal) =>
-        resign(dialog, directory, facts, plan, { timeoutMs: options.timeout, signal }),
-      );
-  } catch (error) {
-    if (!options.force) throw error;
-    dialog.warn(`nestor: ${errorMessage(error)}`);
-    remaining = undefined;
-  }
+  const remaining = await withInterruption(async (signal) => {
+    const waitFor: WaitFor = (findObstacle) =>
+      waitUntil(options.timeout, async () => {
+        signal.throwIfAborted();
+        return findObstacle(plan, await collectData(directory, facts));
+      });
+    try {
+      if (plan.departure === 'drain') await evacuate(dialog, directory, name, options.timeout, waitFor, signal);
+      if (plan.departure !== 'none') {
+        say('  leaving the store');
+        await askServer(directory, facts.self.address, 'membership/leave', {}, { timeoutMs: LEAVE_MS });
+      }
+    } catch (error) {
+      if (!options.force) throw error;
+      dialog.warn(`nestor: ${errorMessage(error)}`);
+      return undefined;
+    }
+    if (!options.force && plan.continued.length > 0) {
+      say('  waiting for standbys on the other servers');
+      await waitFor(findMissingStandby);
+    }
+    return plan.remaining;
+  });
+  // New local volumes and the pool can stay on a clean machine. Other data would go with the server's folders.
+  const onDisk = { ...facts, ...listDirectories(directory), localVolumes: [], records: {} };
+  const appeared = findUnnamedData(plan, onDisk).map(describeItem);
+  if (appeared.length > 0)
+    throw new UserError(
+      `${name} has new data; run the command again.${formatList('Since the plan, it got', appeared)}`,
+    );
   if (remaining === undefined) await rescueStoreBackups(dialog, directory);
-  // Volumes that have appeared since the plan stay.
   const named = plan.deletes.map(({ volume }) => basename(volume));
   const isPoolSpare = async (): Promise<boolean> =>
     mayDeletePool(plan, await collectData(directory, { ...facts, isRunning: false }));
@@ -78,9 +106,16 @@ function describePlan({ self, isLast }: LeaveFacts, plan: LeavePlan): string {
 
 /** After a command that was killed while it created or removed a server. */
 async function cleanUp(dialog: Dialog, directory: ServerDirectory, options: LeaveOptions): Promise<void> {
-  if (options.dryRun)
-    return dialog.say(`This cleans up after an interrupted command in ${directory.root}.\n${dryRunNote}`);
-  const selection = options.deleteVolumes ? 'all' : undefined;
+  const plan = options.deleteVolumes ? unlessRefused(planLeave(await collectLeftovers(directory, options))) : undefined;
+  const losses = [
+    plan?.deletes.map(describeItem) ?? [],
+    plan?.deletesUnreadPool ? 'the pool of replicated volumes' : [],
+  ].flat();
+  dialog.say(
+    `This cleans up after an interrupted command in ${directory.root}.${formatList('What is deleted', losses)}`,
+  );
+  if (options.dryRun) return dialog.say(dryRunNote);
+  const selection = plan && 'all';
   await withSetupLock(directory, () => removeIncompleteServer(dialog, directory, selection));
   dialog.say('This machine is no server.');
 }
@@ -95,29 +130,20 @@ async function rescueStoreBackups({ say }: Dialog, { root, server }: ServerDirec
   say(`  moved the backups of the store to ${target}; they contain the cluster's keys`);
 }
 
-async function resign(
+async function evacuate(
   { say }: Dialog,
-  directory: ServerDirectory,
-  facts: LeaveFacts,
-  plan: LeavePlan,
-  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
+  { root, uploads }: ServerDirectory,
+  name: string,
+  timeoutMs: number,
+  waitFor: WaitFor,
+  signal: AbortSignal,
 ): Promise<void> {
-  const { self } = facts;
-  const waitFor = (findObstacle: typeof findDrainObstacle): Promise<void> =>
-    waitUntil(timeoutMs, async () => {
-      signal.throwIfAborted();
-      return findObstacle(plan, await collectData(directory, facts));
-    });
-  if (plan.departure === 'drain') {
-    if (existsSync(directory.uploads)) {
-      say('  checking that another server has the uploaded images');
-      await new UploadsClient(await readCredentials({ dataDir: directory.root }), '', signal).handOver();
-    }
-    say('  evicting pods');
-    await asAdministrator({ dataDir: directory.root }, (client) =>
-      drain(client, self.name, timeoutMs, signal, () => waitFor(findDrainObstacle)),
-    );
+  if (existsSync(uploads)) {
+    say('  checking that another server has the uploaded images');
+    await new UploadsClient(await readCredentials({ dataDir: root }), '', signal).handOver();
   }
-  say('  leaving the store');
-  await askServer(directory, self.address, 'membership/leave', {}, { timeoutMs: LEAVE_MS });
+  say('  evicting pods');
+  await asAdministrator({ dataDir: root }, (client) =>
+    drain(client, name, timeoutMs, signal, () => waitFor(findDrainObstacle)),
+  );
 }

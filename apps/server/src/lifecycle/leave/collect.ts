@@ -41,12 +41,33 @@ export async function collectData(
 ): Promise<LeaveFacts> {
   return {
     ...facts,
-    localVolumes: storedVolumes(directory.nodes),
-    heldVolumes: storedVolumes(heldFolder(directory)),
-    deletedVolumes: pathsIn(directory.nodes).flatMap((node) => pathsIn(join(node, 'deleted-volumes'))),
+    ...listDirectories(directory),
     records: await readPool(directory, isDryRun),
     cluster: await askCluster(directory, facts),
   };
+}
+
+export function listDirectories(
+  directory: ServerDirectory,
+): Pick<LeaveFacts, 'localVolumes' | 'heldVolumes' | 'deletedVolumes'> {
+  return {
+    localVolumes: storedVolumes(directory.nodes),
+    heldVolumes: storedVolumes(heldFolder(directory)),
+    deletedVolumes: pathsIn(directory.nodes).flatMap((node) => pathsIn(join(node, 'deleted-volumes'))),
+  };
+}
+
+/** For a machine whose server is half created or half removed, and so has no identity. */
+export function collectLeftovers(
+  directory: ServerDirectory,
+  { deleteVolumes, dryRun }: LeaveOptions,
+): Promise<LeaveFacts> {
+  const self = { name: 'this machine', address: '' };
+  return collectData(
+    directory,
+    { self, force: true, deleteVolumes, isLast: true, isRunning: false, members: [] },
+    dryRun,
+  );
 }
 
 /** Asks the other servers, because this server's gateway stops when it leaves the store. */

@@ -12,7 +12,7 @@ export async function collectRemove(directory: ServerDirectory, target: string):
     self,
     target,
     members,
-    localVolumes: volumes.filter(({ isBound, isReplicated }) => isBound && !isReplicated),
+    localVolumes: volumes.filter(({ isReplicated }) => !isReplicated),
     cluster: await asAdministrator({ dataDir: directory.root }, surveyVolumes),
   };
 }

@@ -1,15 +1,21 @@
 import { type ServerIdentity } from '#cluster';
+import { isPromotable, type ReplicatedVolume } from '#volumes/replicated';
 import { type DataItem, type Refusal, refuse } from '../outcome';
 import { checkQuorumWithout, type MemberFacts } from '../store-facts';
-import { type VolumeFacts } from '../volume-facts';
+import { findSoleData, type VolumeFacts } from '../volume-facts';
 
 export interface RemoveFacts {
   readonly self: Pick<ServerIdentity, 'name' | 'address' | 'recoveries'>;
   /** The name or the address of the lost server. */
   readonly target: string;
   readonly members: readonly MemberFacts[];
-  /** The bound volumes of `local-path`, on all nodes. */
-  readonly localVolumes: readonly { readonly name: string; readonly node: string; readonly claim?: string }[];
+  /** The volumes of `local-path`, on all nodes. */
+  readonly localVolumes: readonly {
+    readonly name: string;
+    readonly node: string;
+    readonly claim?: string;
+    readonly isBound?: boolean;
+  }[];
   readonly cluster: VolumeFacts;
 }
 
@@ -46,24 +52,44 @@ export function planRemove({ self, target, members, localVolumes, cluster }: Rem
     return refuse('running', `${target} is running; run nestor server leave there, which also moves its pods`);
   const noQuorum = checkQuorumWithout(member, members);
   if (noQuorum !== undefined) return noQuorum;
+  const node = member.name;
   const volumes = cluster.volumes.filter(({ spec }) => !spec.isDeleted);
+  // A claim that has let go of its volume does not wait for it.
   const local = localVolumes
-    .filter(({ node }) => node === member.name)
-    .map(({ name, claim }): DataItem => ({ kind: 'local-volume', volume: name, claim }));
-  const kept = volumes.flatMap(({ metadata, spec, status }) =>
-    (status.copies[member.name]?.kept ?? []).map((snapshot): DataItem => ({
-      kind: 'kept-snapshot',
-      volume: metadata.name,
-      claim: spec.claim,
-      snapshot,
-    })),
-  );
+    .filter((volume) => volume.node === node)
+    .map(({ name, claim, isBound = true }): DataItem => ({
+      kind: 'local-volume',
+      volume: name,
+      claim: isBound ? claim : undefined,
+    }));
+  const { unknownVolumes = [], unknownCopies } =
+    cluster.pools.find(({ metadata }) => metadata?.name === node)?.status ?? {};
+  const unlisted = unknownVolumes.map((volume): DataItem => {
+    return { kind: 'unknown-copy', volume, claim: unknownCopies?.find((copy) => copy.volume === volume)?.claim };
+  });
+  const canContinue = (volume: ReplicatedVolume): boolean =>
+    volume.spec.primary === node &&
+    volume.spec.deletedAt === undefined &&
+    Object.keys(volume.status.copies).some((other) => isPromotable(volume, other));
   return {
     kind: 'remove',
     member,
     remaining: members.length - 1,
-    strands: [...local, ...kept],
-    toPromote: volumes.filter(({ spec }) => spec.primary === member.name).map(({ spec }) => spec.claim),
-    unknown: [],
+    strands: [...local, ...volumes.flatMap((volume) => listStranded(volume, node, cluster)), ...unlisted],
+    toPromote: volumes.filter(canContinue).map(({ spec }) => spec.claim),
+    unknown: member.isLearner
+      ? []
+      : ['what it has stored since its last report, and which local volumes of deleted claims it retains'],
   };
+}
+
+function listStranded(volume: ReplicatedVolume, node: string, cluster: VolumeFacts): DataItem[] {
+  const { metadata, spec, status } = volume;
+  const reported = status.copies[node];
+  // A recovery may have discarded the report of a primary or of a former one.
+  const hasLive = spec.primary === node || spec.fenced.includes(node) || reported?.primary === node;
+  const copy = { generation: spec.generation, primary: node, ...reported, hasLive, current: reported?.snapshot };
+  const items = findSoleData(volume, node, copy, cluster);
+  if (spec.deletedAt === undefined || items.length === 0) return items;
+  return [{ kind: 'deleted-claim', volume: metadata.name, claim: spec.claim }];
 }

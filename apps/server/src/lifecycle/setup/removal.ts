@@ -52,7 +52,10 @@ export async function removeServer(
 async function hasOnlySelectedData(directory: ServerDirectory, volumes: VolumeSelection): Promise<boolean> {
   if (volumes === 'all') return true;
   const records = Object.entries(await readRecords(directory));
-  return records.every(([name, { hasLive, kept }]) => volumes.includes(name) || (!hasLive && kept.length === 0));
+  // A standby's copy can be the last one.
+  return records.every(
+    ([name, { hasLive, snapshots }]) => volumes.includes(name) || (!hasLive && snapshots.length === 0),
+  );
 }
 
 /** Whether a command was killed while it created or removed a server. */
