@@ -6,8 +6,10 @@ import { type Refusal, refuse } from './outcome';
 export interface LogPosition {
   readonly clusterId: bigint;
   readonly lastIndex: number;
-  /** The term of the last entry. Absent if the member's version does not report it. */
+  /** The term of the last entry. Absent if the server does not report it; `lastIndex` is then only its commit index. */
   readonly lastTerm?: number;
+  /** False if a recovery cannot start from this log, because its member is removed or still joining. */
+  readonly isVoter?: boolean;
 }
 
 /** What the files of this server's store member say. */
@@ -23,7 +25,7 @@ export interface OwnStore extends LogPosition {
 export interface Peer extends ServerAddress {
   /** Absent if its supervisor does not respond, or belongs to another cluster. */
   readonly lineage?: Pick<Lineage, 'recoveries' | 'needsRepair'>;
-  /** Absent if its store member does not respond. */
+  /** Absent if neither its store member nor its supervisor reports it. */
   readonly store?: LogPosition;
   /** Its store member has a leader, and so a majority. */
   readonly isServing: boolean;

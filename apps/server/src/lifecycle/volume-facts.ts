@@ -101,10 +101,16 @@ function isSameGeneration(a: Generation, b: Generation): boolean {
   return a.generation === b.generation && a.primary === b.primary && (a.generationId ?? '') === (b.generationId ?? '');
 }
 
-/** The volumes that have data in a server's pool, by their claims if the records know those. */
-export function listRoles(records: Readonly<Records>, self: string): Record<'primary' | 'standby', string[]> {
+/** The volumes that have data in a server's pool, by their claims if the records know those. Empty if the pool cannot be read. */
+export function listRoles(records: Readonly<Records> | string, self: string): Record<'primary' | 'standby', string[]> {
   const roles: Record<'primary' | 'standby', string[]> = { primary: [], standby: [] };
-  for (const [volume, { owner, primary, hasLive, current }] of Object.entries(records))
+  for (const [volume, { owner, primary, hasLive, current }] of Object.entries(
+    typeof records === 'string' ? {} : records,
+  ))
     if (hasLive || current !== undefined) roles[primary === self ? 'primary' : 'standby'].push(owner?.claim ?? volume);
   return roles;
+}
+
+export function describeUnreadPool(records: Readonly<Records> | string): string[] {
+  return typeof records === 'string' ? [`which replicated volumes this server has: ${records}`] : [];
 }

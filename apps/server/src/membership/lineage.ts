@@ -1,7 +1,7 @@
 import { readKnownServers, type Recovery } from '#cluster';
 import { UserError } from '#terminal';
 import { type LocalServer, updateIdentity } from '../machine/local-server';
-import { findStoreDamage } from '../machine/store-files';
+import { findStoreDamage, inspectOwnStore } from '../machine/store-files';
 import { type AskOptions, askServer, UnknownRequestError } from '../machine/supervisor-client';
 
 /** The request and the response of `membership/lineage`: which recoveries of which cluster a server knows. */
@@ -78,4 +78,22 @@ export async function checkLineage(local: LocalServer): Promise<void> {
   const others = readKnownServers(local.directory, local.self).slice(1);
   for (const other of await Promise.all(others.map(({ address }) => exchangeLineage(local, address))))
     if (!(other instanceof Error)) await yieldToNewer(local, other);
+}
+
+/** The response to `membership/log-end`. The status of a store member has only its commit index and its current term. */
+export interface LogEnd {
+  /** Decimal. */
+  readonly clusterId: string;
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+  readonly isVoter: boolean;
+}
+
+/** Reads the whole store. @throws UserError if it is damaged */
+export async function readLogEnd({ directory }: LocalServer): Promise<LogEnd> {
+  const store = await inspectOwnStore(directory);
+  if (typeof store === 'string') throw new UserError(store);
+  const { clusterId, memberId, members, lastTerm, lastIndex } = store;
+  const isVoter = members.some(({ id, isLearner }) => id === memberId && !isLearner);
+  return { clusterId: String(clusterId), lastTerm, lastIndex, isVoter };
 }

@@ -9,7 +9,7 @@ import { ServerStore } from '../machine/server-store';
 import { Admissions } from './admission';
 import { Fencing } from './fencing';
 import { formatJoinToken, issueCredential } from './join-token';
-import { type Lineage } from './lineage';
+import { type Lineage, type LogEnd, readLogEnd } from './lineage';
 import { OwnMembership } from './own-membership';
 import { type Admission, type Hello, type Invitation, type ProbeResult } from './protocol';
 
@@ -62,6 +62,11 @@ export class MembershipController {
   @Operation('lineage')
   lineage(@Body() other: Lineage): Promise<Lineage> {
     return this.fencing.receive(other);
+  }
+
+  @Operation('log-end')
+  logEnd(): Promise<LogEnd> {
+    return readLogEnd(this.local);
   }
 
   @Operation('leave')

@@ -4,7 +4,7 @@ import { Operation } from '../api/operation';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { MachineModule } from '../machine/machine.module';
 import { serverStatus, type ServerStatus } from '../processes/server-status';
-import { type Lineage, readOwnLineage } from './lineage';
+import { type Lineage, type LogEnd, readLogEnd, readOwnLineage } from './lineage';
 
 const nextStep = 'run nestor server repair on it, to rejoin with its volumes';
 
@@ -28,6 +28,11 @@ class SupersededController implements OnApplicationBootstrap {
   status(): Promise<ServerStatus> {
     const membership = { status: () => ({ lines: [], problems: [this.problem], nextStep }) };
     return serverStatus(this.local, Promise.resolve([]), { membership });
+  }
+
+  @Operation('membership/log-end')
+  logEnd(): Promise<LogEnd> {
+    return readLogEnd(this.local);
   }
 
   @Operation('membership/lineage')

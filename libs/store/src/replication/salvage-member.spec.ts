@@ -16,13 +16,13 @@ it('salvages an acknowledged write of whose commit the survivor has not heard', 
   await cluster.during(survivor!.store!.put({ key: 'early', value: Buffer.from('1') }));
   await survivor!.store!.snapshot();
   cluster.crash(other!);
-  const { raftIndex = 0, clusterId } = await leader!.status();
+  const { raftIndex = 0, clusterId, term } = await leader!.status();
   cluster.network.fate = (message) => ('commit' in message && message.commit > raftIndex ? [] : [1]);
   const { revision } = await cluster.during(leader!.put({ key: 'late', value: Buffer.from('2') }));
   cluster.crash(survivor!);
   const { files } = survivor!;
   const summary = await inspectMember('/store', files);
-  expect(summary).toMatchObject({ revision: revision - 1, undecidedEntries: 1 });
+  expect(summary).toMatchObject({ revision: revision - 1, undecidedEntries: 1, lastTerm: term });
 
   await salvageMember('/store', { directory: '/new', files });
   const store = await openStore({ directory: '/new', clock: new FakeClock(), files });

@@ -14,6 +14,8 @@ export interface MemberSummary extends Identity {
   readonly members: readonly Member[];
   readonly revision: number;
   readonly lastIndex: number;
+  /** The term of the entry at `lastIndex`. */
+  readonly lastTerm: number;
   /** The number of entries at the end of the log that are not known to be committed. */
   readonly undecidedEntries: number;
 }
@@ -30,6 +32,7 @@ export async function inspectMember(directory: string, files = nodeFileSystem): 
     members: machine.membership.list(),
     revision: machine.keyspace.revision,
     lastIndex: recovered.lastIndex,
+    lastTerm: recovered.tail.at(-1)?.term ?? machine.appliedTerm,
     undecidedEntries: recovered.tail.length,
   };
 }

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { peerUrl } from '#cluster';
-import { formatTime, systemClock } from '#machinery';
+import { systemClock } from '#machinery';
 import { removeDirectory } from '#process/host';
 import { revisionsPerMs, storeEntry } from '#snapshot';
 import { restoreSnapshot, salvageMember } from '#store';
@@ -9,7 +9,7 @@ import { type LocalServer, updateIdentity } from '../../machine/local-server';
 import { installStagedStore, replacedStore, stagedStore } from '../../machine/store-files';
 import { describeConsequences, type Dialog } from '../dialog';
 import { unlessRefused } from '../outcome';
-import { createMaintenanceId, maintainServer, whileStopped } from '../setup/maintenance';
+import { createRecovery, maintainServer, whileStopped } from '../setup/maintenance';
 import { describePeers } from '../store-facts';
 import { refusal } from '../survey';
 import { collectRecover, readSavedStore, type RecoverOptions } from './collect';
@@ -61,7 +61,8 @@ async function replaceStore(
   savedStore?: string,
 ): Promise<void> {
   const { directory, self } = local;
-  const id = createMaintenanceId();
+  const recovery = createRecovery({ name: self.name, address }, dropped);
+  const { id } = recovery;
   const staged = stagedStore(directory, id);
   const url = peerUrl(address);
   await removeDirectory(dirname(staged));
@@ -73,7 +74,6 @@ async function replaceStore(
   await (savedStore === undefined
     ? salvageMember(directory.store, member)
     : restoreSnapshot({ ...member, file: savedStore }));
-  const recovery = { id, time: formatTime(systemClock.now()), survivor: { name: self.name, address }, dropped };
   // With this write the recovery takes effect. If the command is killed afterwards, the next start installs the store.
   const recoveries = [...(self.recoveries ?? []), recovery];
   await updateIdentity(local, { address, recoveries, isSuperseded: undefined, movedMember: undefined });

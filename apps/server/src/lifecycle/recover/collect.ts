@@ -2,14 +2,18 @@ import { statSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { pathsIn } from '#cluster';
+import { pathsIn, type ServerDirectory } from '#cluster';
 import { errorMessage, formatTime } from '#machinery';
 import { readArchive, storeEntry } from '#snapshot';
+import { UserError } from '#terminal';
 import { backupAt, locationOptionsOf, readKey, withLocation } from '../../backup/open-location';
 import { readBackup } from '../../backup/read-backup';
 import { type LocalServer } from '../../machine/local-server';
 import { inspectOwnStore } from '../../machine/store-files';
+import { askServer } from '../../machine/supervisor-client';
+import { type LogEnd } from '../../membership/lineage';
 import { chooseAddress, type MaintenanceOptions } from '../setup/maintenance';
+import { type Peer } from '../store-facts';
 import { listOtherServers, readPool, refusal, surveyPeers } from '../survey';
 import { type RecoverFacts } from './plan';
 
@@ -18,20 +22,36 @@ export interface RecoverOptions extends MaintenanceOptions {
   readonly fromBackup?: string;
 }
 
+const LOG_READ_MS = 120_000;
+
 export async function collectRecover(local: LocalServer, options: RecoverOptions): Promise<RecoverFacts> {
   const { directory, self } = local;
   const address = await chooseAddress(local, options.address);
   const store = await inspectOwnStore(directory);
   const segments = pathsIn(join(directory.store, 'wal')).filter((file) => file.endsWith('.wal'));
+  const peers = await surveyPeers(local, listOtherServers(local));
+  const needsLogs = !peers.some(({ isServing }) => isServing);
   return {
     self,
     address,
     isFromBackup: options.fromBackup !== undefined,
     store,
     writtenAt: typeof store === 'string' ? undefined : formatTime(statSync(segments.sort().at(-1)!).mtimeMs),
-    peers: await surveyPeers(local, listOtherServers(local)),
+    peers: needsLogs ? await Promise.all(peers.map((peer) => addLogEnd(directory, peer))) : peers,
     records: await readPool(directory, options.dryRun),
   };
+}
+
+async function addLogEnd(directory: ServerDirectory, peer: Peer): Promise<Peer> {
+  if (peer.lineage === undefined) return peer;
+  try {
+    const end = await askServer<LogEnd>(directory, peer.address, 'membership/log-end', {}, { timeoutMs: LOG_READ_MS });
+    return { ...peer, store: { ...end, clusterId: BigInt(end.clusterId) } };
+  } catch (error) {
+    // Its store is damaged, or its version is older. The plan names a server that it cannot compare.
+    if (error instanceof UserError) return peer;
+    throw error;
+  }
 }
 
 /**

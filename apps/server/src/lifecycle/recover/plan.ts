@@ -2,7 +2,8 @@ import { type ServerAddress, type ServerIdentity } from '#cluster';
 import { type Records } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
 import { type Refusal } from '../outcome';
-import { type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
+import { type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
+import { describeUnreadPool, listRoles } from '../volume-facts';
 
 export interface RecoverFacts {
   readonly self: Pick<ServerIdentity, 'name' | 'address' | 'recoveries' | 'isSuperseded'>;
@@ -72,14 +73,15 @@ export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered
     const message = `a majority of the servers responds, with this one. ${repair}. Stop a server that cannot work`;
     return refuseWithPeers('majority-responds', message, peers);
   }
-  const ahead = alive.find(
-    ({ lineage, store }) =>
-      self.isSuperseded ||
-      compareRecoveries(lineage?.recoveries ?? [], self.recoveries) === 'newer' ||
-      (store?.clusterId === own.clusterId && store.lastIndex > own.lastIndex),
-  );
+  const isInNewerCluster = ({ lineage }: Peer): boolean =>
+    self.isSuperseded === true || compareRecoveries(lineage?.recoveries ?? [], self.recoveries) === 'newer';
+  // A server that has stood down counts here: its log may be the best one that is left.
+  const ahead =
+    alive.find(isInNewerCluster) ??
+    peers.filter(({ store }) => store?.isVoter !== false && compareLogs(store, own) === 'ahead').sort(newestFirst)[0];
   if (ahead !== undefined)
     return refuseWithPeers('newer-elsewhere', `${ahead.name} has newer data; run nestor server recover there`, peers);
+  const volumes = describeVolumes(facts);
   return {
     kind: 'recover',
     source: 'own-store',
@@ -88,18 +90,22 @@ export function planRecover(facts: RecoverFacts): RecoverPlan | AlreadyRecovered
     keeps: [
       `the store at revision ${own.revision}, and ${own.undecidedEntries} later log entries that are not known to be committed`,
       'all local volumes and running pods, and a copy of the old store',
+      'pods with local volumes on the dropped servers, which wait until those rejoin',
+      ...volumes.keeps,
     ],
     loses: [
       ...(self.isSuperseded ? [`all changes since the recovery at ${last?.time}`] : []),
       `changes that the other servers accepted without this one, whose log was last written at ${facts.writtenAt}`,
       'if they still run behind a network partition, all that they accept until it ends; switch them off first',
+      ...volumes.loses,
     ],
-    unknown: [],
+    unknown: [...peers.flatMap((peer) => describeDoubt(peer, own)), ...volumes.unknown],
   };
 }
 
 /** For a cluster in which no store is intact. Unlike `nestor server restore`, it keeps the volumes as they are. */
-function planFromBackup({ self, store, peers, address = self.address }: RecoverFacts): RecoverPlan | RecoverRefusal {
+function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
+  const { self, store, peers, address = self.address } = facts;
   if (typeof store !== 'string')
     return refuseWithPeers(
       'store-intact',
@@ -111,15 +117,68 @@ function planFromBackup({ self, store, peers, address = self.address }: RecoverF
     const message = `${intact.name} has newer data than a backup; run nestor server ${command}`;
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
+  const volumes = describeVolumes(facts);
   return {
     kind: 'recover',
     source: 'backup',
     address,
     dropped: peers.map(addressOf),
-    keeps: ['the files of all local volumes, and a copy of the damaged store'],
-    loses: ['all later changes of objects. Later pods stop, and the directories of later claims stay without a claim'],
-    unknown: [],
+    keeps: ['the files of all local and replicated volumes, and a copy of the damaged store', ...volumes.keeps],
+    loses: [
+      'all later changes of objects. Later pods stop, and the data of later claims stays without a claim',
+      ...volumes.loses,
+    ],
+    unknown: [
+      ...peers.flatMap(({ name, store: log }) =>
+        log ? `whether the intact store of ${name} is newer than the backup` : [],
+      ),
+      ...volumes.unknown,
+    ],
   };
+}
+
+/** As in Raft's elections: a longer log from an earlier term ends with entries that were never committed. */
+function compareLogs(other: LogPosition | undefined, own: LogPosition): 'ahead' | 'not-ahead' | 'unknown' {
+  if (other?.clusterId !== own.clusterId) return 'unknown';
+  if (other.lastTerm === undefined || own.lastTerm === undefined)
+    return other.lastIndex > own.lastIndex ? 'ahead' : 'unknown';
+  return (other.lastTerm - own.lastTerm || other.lastIndex - own.lastIndex) > 0 ? 'ahead' : 'not-ahead';
+}
+
+function newestFirst({ store: a }: Peer, { store: b }: Peer): number {
+  return (b?.lastTerm ?? 0) - (a?.lastTerm ?? 0) || (b?.lastIndex ?? 0) - (a?.lastIndex ?? 0);
+}
+
+/** Empty for a server that is lost, or that is known to have no newer data. */
+function describeDoubt({ name, lineage, store, state }: Peer, own: LogPosition): string[] {
+  const order = compareLogs(store, own);
+  if (order === 'not-ahead' || (lineage === undefined && store === undefined)) return [];
+  let cause = store === undefined ? `its log cannot be read (${state})` : 'it does not report the end of its log';
+  if (store !== undefined && store.clusterId !== own.clusterId)
+    cause = 'its store is from the other side of a recovery';
+  if (order === 'ahead') cause = 'its log is newer, but it is no voter';
+  return [`whether the survivor ${name} has acknowledged changes that this server lacks: ${cause}`];
+}
+
+function describeVolumes({ self, records, peers }: RecoverFacts): Pick<RecoverPlan, 'keeps' | 'loses' | 'unknown'> {
+  const { primary, standby } = listRoles(records, self.name);
+  const keeps: string[] = [];
+  const loses: string[] = [];
+  const unknown = describeUnreadPool(records);
+  if (primary.length > 0)
+    keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
+  if (standby.length > 0)
+    keeps.push(
+      `the standby copies of ${standby.join(', ')}. Their pods wait until the primary rejoins, or until nestor volume promote`,
+    );
+  if (primary.length + standby.length > 0 && peers.length > 0) {
+    loses.push(
+      'writes to these replicated volumes that only the dropped servers have. If a volume has continued here when they rejoin, ' +
+        'those writes are kept aside in a snapshot',
+    );
+    unknown.push('which replicated volumes only the dropped servers have; nestor volume list shows them afterwards');
+  }
+  return { keeps, loses, unknown };
 }
 
 function addressOf({ name, address }: ServerAddress): ServerAddress {

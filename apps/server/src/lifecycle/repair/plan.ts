@@ -4,6 +4,7 @@ import { type Records } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
 import { type Refusal } from '../outcome';
 import { checkQuorumWithout, type MemberFacts, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
+import { describeUnreadPool, listRoles } from '../volume-facts';
 
 export interface RepairFacts {
   readonly self: Pick<ServerIdentity, 'name' | 'address' | 'recoveries' | 'isSuperseded' | 'movedMember'>;
@@ -127,10 +128,29 @@ function planReplacement(facts: RepairFacts, cause: string): ReplaceStorePlan | 
     recoveries: source.lineage?.recoveries ?? [],
     previous,
     others: members.filter((member) => !previous.includes(member) && !member.isLearner),
-    keeps: [],
-    loses: [],
-    unknown: [],
+    ...listConsequences(facts, source),
   };
+}
+
+function listConsequences(facts: RepairFacts, source: Peer): Pick<ReplaceStorePlan, 'keeps' | 'loses' | 'unknown'> {
+  const { self, store, records, hasFrom } = facts;
+  const { primary, standby } = listRoles(records, self.name);
+  const copies = [...primary, ...standby];
+  const keeps = ['all local volumes and running pods, and a copy of the old store'];
+  if (copies.length > 0)
+    keeps.push(
+      `this server's copies of ${copies.join(', ')}. Where the cluster has continued with another copy, that one stays in use, ` +
+        'and the writes that only this server has are kept aside in a snapshot',
+    );
+  const hasOwnHistory =
+    self.isSuperseded || compareRecoveries(source.lineage?.recoveries ?? [], self.recoveries) !== 'same';
+  const loses = [];
+  if (hasOwnHistory || (hasFrom && typeof store !== 'string'))
+    loses.push(
+      `all changes of objects that only this server's store has: they are given up for the store of ${source.name}. ` +
+        'Pods that are unknown there stop, and the data of unknown claims stays without a claim',
+    );
+  return { keeps, loses, unknown: describeUnreadPool(records) };
 }
 
 function peersInOrder({ self, peers }: Pick<RepairFacts, 'self' | 'peers'>, order: 'newer' | 'same'): Peer[] {

@@ -24,6 +24,7 @@ import { write } from '../setup/join';
 import { joinCommand } from '../setup/join-command';
 import { launchServer, resumeServer, type Setup } from '../setup/launch';
 import { checkedAddress, checkMachine } from '../setup/machine-checks';
+import { createRecovery } from '../setup/maintenance';
 import { hasLeftovers } from '../setup/removal';
 import { adaptSettings, collectTarget, type RestoreOptions } from './collect';
 import { checkTarget, planRestore } from './plan';
@@ -112,7 +113,8 @@ async function prepareRestore(
         await write(recordFile(directory), JSON.stringify(record));
         await installBackup(directory, staged, self);
         for (const [file, content] of files) await write(file, content);
-        await write(directory.serverFile, `${JSON.stringify(self)}\n`);
+        const recoveries = [createRecovery({ name: self.name, address }, [])];
+        await write(directory.serverFile, `${JSON.stringify({ ...self, recoveries })}\n`);
       },
       finish: () => finish(dialog, directory, record),
     };

@@ -4,10 +4,13 @@ import {
   holderOf,
   isSameProcess,
   lockDirectory,
+  type Recovery,
+  type ServerAddress,
   serverDirectory,
   type ServerDirectory,
   toUserError,
   unitRoot,
+  version,
 } from '#cluster';
 import { delay, errorMessage, formatTime, systemClock } from '#machinery';
 import { holdHostMutex } from '#process';
@@ -131,6 +134,11 @@ export async function chooseAddress({ self, config }: LocalServer, given: string
 /** Identifies a recovery or a repair. It begins with the time, so that the folders of replaced stores sort by age. */
 export function createMaintenanceId(): string {
   return `${formatTime(systemClock.now()).replace(/\W/g, '')}-${randomBytes(3).toString('hex')}`;
+}
+
+/** The record of a new store, which has the objects of the past: after a recovery, and after a restore. */
+export function createRecovery(survivor: ServerAddress, dropped: readonly ServerAddress[]): Recovery {
+  return { id: createMaintenanceId(), time: formatTime(systemClock.now()), survivor, dropped, version };
 }
 
 async function waitForStoreExit({ store }: ServerDirectory): Promise<void> {

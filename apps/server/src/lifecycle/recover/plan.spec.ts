@@ -1,0 +1,78 @@
+import { members, peer, record, recovery, server } from '../facts.fixture';
+import { type LogPosition, type Peer } from '../store-facts';
+import { planRecover, type RecoverFacts, type RecoverPlan, type RecoverRefusal } from './plan';
+
+type Change = Partial<RecoverFacts>;
+
+const log = { clusterId: 1n, lastTerm: 3, lastIndex: 100 };
+const store = { ...log, memberId: members('a')[0]!.id, members: members('abcde'), revision: 90, undecidedEntries: 0 };
+const base: RecoverFacts = { self: server('a'), store, peers: [...'bcde'].map((name) => peer(name)), records: {} };
+const plan = (change: Change) => planRecover({ ...base, ...change });
+const lineage = { recoveries: [] };
+const survivor = (end: Partial<LogPosition>, fields?: Partial<Peer>): Change => ({
+  peers: [peer('b', { lineage, store: { ...log, ...end }, ...fields }), ...base.peers.slice(1)],
+});
+const recovered = { ...server('a'), recoveries: [recovery('r')] };
+const superseded = { self: { ...recovered, isSuperseded: true } };
+const stoodDown = { lineage: { recoveries: [recovery('r')], needsRepair: true } };
+const alone = { store: { ...store, members: members('a') }, peers: [] };
+const fromBackup = { isFromBackup: true, store: 'corrupt' };
+
+describe('planRecover', () => {
+  it.each<[string, Change, string]>([
+    ['as the only survivor', {}, ''],
+    ['beside a survivor with the same log', survivor({}), ''],
+    ['beside a longer log from an earlier term', survivor({ lastTerm: 2, lastIndex: 200 }), ''],
+    ['after it has stood down', superseded, ''],
+    ['from a backup', fromBackup, ''],
+    ['and names a survivor that reports no term', survivor({ lastTerm: undefined }), 'b .* does not report'],
+    ['and names a survivor whose log cannot be read', survivor({}, { store: undefined }), 'b .* cannot be read'],
+    ['and names a survivor of another recovery', survivor({ clusterId: 2n }), 'b .* other side'],
+    ['and names a learner with a newer log', survivor({ lastIndex: 101, isVoter: false }), 'b .* no voter'],
+    ['and names a pool that cannot be read', { records: 'I/O error' }, 'I/O error'],
+    [
+      'from a backup, and names an intact store that has stood down',
+      { ...fromBackup, ...survivor({}, stoodDown) },
+      'store of b',
+    ],
+  ])('recovers %s', (_, change, doubt) => {
+    const unknown = doubt === '' ? [] : [expect.stringMatching(doubt)];
+    expect(plan(change)).toMatchObject({ kind: 'recover', dropped: [...'bcde'].map(server), unknown });
+  });
+
+  it.each<[string, Change, RecoverRefusal['reason']]>([
+    ['a server that has a leader', survivor({}, { isServing: true }), 'majority-responds'],
+    [
+      'a majority that is still starting',
+      { peers: [peer('b', { lineage }), peer('c', { lineage })] },
+      'majority-responds',
+    ],
+    ['a damaged store', { store: 'corrupt' }, 'store-damaged'],
+    ['a removed member', { store: { ...store, members: members('bc') } }, 'no-voter'],
+    ['a cluster of one', alone, 'only-server'],
+    ['a longer log of the same term', survivor({ lastIndex: 101 }), 'newer-elsewhere'],
+    ['a shorter log of a later term', survivor({ lastTerm: 4, lastIndex: 50 }), 'newer-elsewhere'],
+    ['a later commit, without a term', survivor({ lastTerm: undefined, lastIndex: 101 }), 'newer-elsewhere'],
+    [
+      'a newer log of a server that has also stood down',
+      { ...superseded, ...survivor({ lastTerm: 4 }, stoodDown) },
+      'newer-elsewhere',
+    ],
+    ['a survivor of a later recovery', survivor({ clusterId: 2n }, { lineage: recovered }), 'newer-elsewhere'],
+    ['a backup while its own store is intact', { isFromBackup: true }, 'store-intact'],
+    ['a backup while another store is intact', { ...fromBackup, ...survivor({}) }, 'newer-elsewhere'],
+  ])('refuses for %s', (_, change, reason) => {
+    expect(plan(change)).toMatchObject({ kind: 'refusal', reason });
+  });
+
+  it('only starts the server if the recovery has taken effect', () => {
+    expect(plan({ ...alone, self: recovered }).kind).toBe('already-recovered');
+  });
+
+  it('says what happens to replicated volumes', () => {
+    const records = { one: record(), two: record({ primary: 'b', hasLive: false }) };
+    const { keeps, loses } = plan({ records }) as RecoverPlan;
+    expect(keeps.join('\n')).toMatch(/volumes one, of which this server is the primary\n.*standby copies of two/);
+    expect(loses.at(-1)).toContain('kept aside in a snapshot');
+  });
+});
