@@ -74,9 +74,15 @@ describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor
     );
     await expect(restore('--claim shop/data')).rejects.toThrow('no claim shop/data; it has shop/data-db-0');
     await expect(restore('-n shop --overwrite')).rejects.toThrow('the pod db-0 uses the claim');
+    // The refusal comes before the backup is read.
+    await expect(restore('--claim shop/data-db-0 --overwrite', '/var/lib/short.enc')).rejects.toThrow(
+      'the pod db-0 uses the claim',
+    );
+    await sh('mkdir /var/lib/nestor/restore; touch /var/lib/nestor/restore/staged');
     expect(await restore('-n shop --as none --dry-run')).toMatch(
       /create +PersistentVolumeClaim none.data-db-0 .* to host1/,
     );
+    await sh('rm /var/lib/nestor/restore/staged');
     expect(await get('namespaces,pv', '..name')).not.toContain('none');
   });
 
@@ -143,6 +149,9 @@ describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor
     const files = 'grep -r . /var/lib/nestor/nodes/host1/local-volumes';
     const before = await sh(files);
     await lab.corruptStore('host1');
+    expect(await sh(`${recover} --dry-run; test ! -e /var/lib/nestor/restore`)).toMatch(
+      /with the objects of[^]*dry run/,
+    );
     expect(await sh(recover)).toContain('host1 is ready');
     expect(await get('-n shop secret/password', '.data.text')).toBe(btoa('first'));
     expect(await get('namespaces', '..name')).not.toContain('copy');
@@ -150,7 +159,10 @@ describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor
   });
 
   it('keeps the backups of the store when the last server leaves', async () => {
+    expect(await sh('nestor server leave --force --delete-volumes --dry-run')).toContain(volumes('host1')[0]);
     await sh('nestor server backup store; nestor server leave --force --delete-volumes');
     expect(await sh('nestor server backup list /var/lib/nestor-backups/store')).toContain('.tar.enc');
+    const restoreAll = `nestor server restore ${backup} --key-file ${join(lab.directory, 'key')} --dry-run`;
+    expect(await sh(`${restoreAll}; test ! -e /var/lib/nestor/server`)).toMatch(/shop.data-db-0, on host1[^]*dry run/);
   });
 });

@@ -92,17 +92,46 @@ describeWith([...needs], 'replicated volumes with damaged and full disks', () =>
     expect(await lab.inPod('lost', 'cat /data/note')).toBe('first');
   });
 
+  it('restores a claim whose primary is down, with the command that the status prints', async () => {
+    const { primary } = await create('saved');
+    lab.avoid(primary);
+    await lab.sh('nestor server backup; mv /var/lib/nestor-backups/*.tar /var/lib/saved.tar');
+    await lab.servers.crash(primary);
+    await expectProblem(/default.saved: its machine/);
+    expect(await lab.sh(`nestor server remove ${primary} --dry-run`)).toContain('the copy of default/saved');
+    const printed = await lab.sh('nestor server backup restore /var/lib/saved.tar --claim default/saved --overwrite');
+    expect(printed).toContain(`deletes the pod saved on ${primary}`);
+    await lab.startPod('saved');
+    expect(await lab.inPod('saved', 'cat /data/note')).toBe('first');
+    await lab.servers.boot(primary);
+    lab.servers.startServer(primary);
+    const [, retained] = /stays in the PersistentVolume (.*)\./.exec(printed)!;
+    await lab.sh(`kubectl patch pv ${retained} -p '{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}'`);
+    await lab.until(() => lab.sh(`kubectl wait node/${primary} --for condition=Ready`));
+  });
+
   it('moves a volume off a server that leaves, and restores the whole cluster', async () => {
     const { primary } = await create('last');
     await lab.inPod('last', 'echo second >/data/note');
     await lab.servers.sh(primary, 'nestor server leave; test ! -e /var/lib/nestor');
     lab.avoid(primary);
+    expect((await lab.volume('default/last')).standbys).toEqual([
+      expect.objectContaining({ ageSeconds: expect.any(Number) }),
+    ]);
+    await lab.until(async () => expect(await lab.sh('kubectl get volumepools -o name')).not.toContain(primary));
     await lab.startPod('last');
     lab.client = (await lab.replicated('default/last')).primary;
-    await lab.sh('nestor server backup');
+    await lab.sh('nestor logs --since 1m; nestor server backup');
     for (const host of lab.servers.hosts) await lab.servers.reinstall(host);
-    await lab.sh(`nestor server restore /var/lib/nestor-backups/*.tar; nestor image import ${lab.servers.directory}/postgres.tar postgres:18
-      kubectl delete node -l kubernetes.io/hostname!=${lab.client}`);
+    await lab.sh(
+      `nestor server restore /var/lib/nestor-backups/*.tar; nestor image import ${lab.servers.directory}/postgres.tar postgres:18`,
+    );
+    expect((await lab.sh('kubectl get nodes')).match(/ Ready /g)).toHaveLength(1);
+    expect(await lab.sh('kubectl get volumepools -o name')).toBe(`volumepool.volumes.nestor.dev/${lab.client}`);
+    await lab.until(async () =>
+      expect(await lab.sh('kubectl get -A apiservices,endpointslices')).not.toContain('logs'),
+    );
+    await lab.sh(`kubectl delete node -l kubernetes.io/hostname!=${lab.client}`);
     expect(await lab.until(() => lab.inPod('last', 'cat /data/note'))).toBe('second');
   });
 

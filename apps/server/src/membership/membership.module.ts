@@ -4,6 +4,7 @@ import { ServerList } from '../machine/server-list';
 import { ProcessesModule } from '../processes/processes.module';
 import { Admissions } from './admission';
 import { Fencing } from './fencing';
+import { FormerServers } from './former-servers';
 import { Members } from './members';
 import { MembershipController } from './membership.controller';
 import { OwnMembership } from './own-membership';
@@ -14,6 +15,7 @@ import { OwnMembership } from './own-membership';
   providers: [
     Admissions,
     Fencing,
+    FormerServers,
     OwnMembership,
     // Commands use this class too, without Nest.
     {

@@ -1,8 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
-import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
+import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, delay, errorMessage, ignoring, systemClock, keyOf } from '#machinery';
+import {
+  type DeepReadonly,
+  delay,
+  errorMessage,
+  ignoring,
+  isConditionTrue,
+  keyOf,
+  objectKey,
+  systemClock,
+} from '#machinery';
 import { bytes, UserError } from '#terminal';
 import {
   newPersistentVolume,
@@ -15,7 +24,7 @@ import {
 import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
 import { type BackupContents, type SavedVolume } from './backup-contents';
 import { type Machine, type Machines } from './machines';
-import { type ClaimName, type Step } from './plan';
+import { type ClaimName, type Part, type Step } from './plan';
 
 /** On a restored PersistentVolume: the backup, the original volume, the claim and the machine. A repeated run finds its volume by it. */
 const sourceAnnotation = 'backup.nestor.dev/restored-from';
@@ -45,7 +54,7 @@ export class ClaimRestorer {
   ) {}
 
   /** Decides what happens to the data of a claim, and changes nothing. @throws UserError */
-  async plan(step: Step, toNode: string | undefined): Promise<ClaimStep> {
+  async plan(step: Step, part: Part, toNode: string | undefined): Promise<ClaimStep> {
     if (step.action === 'skip') return step;
     const savedName = boundVolume(step.saved.object);
     const volume = this.contents.volumes.find(({ name }) => name === savedName);
@@ -62,6 +71,18 @@ export class ClaimRestorer {
       problem: volume.isPartial ? 'the backup has an incomplete copy of its volume' : undefined,
     });
     const into = this.currentVolumes.find(({ name }) => name === boundVolume(step.existing));
+    // The loss of one machine is no reason to replace a claim whose data is also, or by now, on others.
+    if (
+      'node' in part &&
+      step.action === 'replace' &&
+      into !== undefined &&
+      (into.isReplicated || into.node !== part.node)
+    )
+      return {
+        ...step,
+        action: 'keep',
+        note: `its volume is ${into.isReplicated ? 'replicated' : `on ${into.node}`}; --claim replaces it`,
+      };
     // A replicated volume is never filled, because its standbys may have newer data.
     if (into !== undefined && !into.isReplicated && (toNode ?? into.node) === into.node) {
       try {
@@ -76,16 +97,36 @@ export class ClaimRestorer {
       const isElsewhere = into !== undefined && (toNode ?? into.node) !== into.node;
       return isElsewhere ? { ...step, problem: `its volume is on ${into.node}; add --overwrite to replace it` } : step;
     }
-    if (step.action === 'replace') await this.checkUnused(claimName(step));
-    const machine = await this.machines.find(toNode ?? into?.node ?? volume.node);
+    const stranded = step.action === 'replace' ? await checkUnused(this.client, claimName(step), into) : [];
+    const home = toNode ?? into?.node ?? volume.node;
     const original = this.originalOf(volume);
-    if (isReplicated(original)) {
-      const needed =
-        (this.reserved.get(machine) ?? 0) + reservedBytes({ bytes: storageBytes(original.spec?.capacity?.storage) });
-      this.reserved.set(machine, needed);
-      await checkPoolRoom(this.client, machine.name, needed);
+    const machine = isReplicated(original)
+      ? await this.reservePool([home, ...(toNode === undefined ? this.machines.listServers() : [])], original)
+      : await this.machines.find(home);
+    const planned = withData({ volume, machine });
+    const pods = stranded.map(
+      ({ metadata, spec }) => `; deletes the pod ${metadata?.name} on ${spec?.nodeName}, which is not ready`,
+    );
+    return { ...planned, note: `${planned.note}${pods.join('')}` };
+  }
+
+  /** A replicated volume can start on any server. @returns the first that responds and has room. @throws the first one's UserError */
+  private async reservePool(names: readonly string[], { spec }: PersistentVolume): Promise<Machine> {
+    const failures: UserError[] = [];
+    for (const name of new Set(names)) {
+      try {
+        const machine = await this.machines.find(name);
+        const needed =
+          (this.reserved.get(machine) ?? 0) + reservedBytes({ bytes: storageBytes(spec?.capacity?.storage) });
+        await checkPoolRoom(this.client, name, needed);
+        this.reserved.set(machine, needed);
+        return machine;
+      } catch (error) {
+        if (!(error instanceof UserError)) throw error;
+        failures.push(error);
+      }
     }
-    return withData({ volume, machine });
+    throw failures[0]!;
   }
 
   /**
@@ -173,7 +214,11 @@ export class ClaimRestorer {
     const [uid, old] = [current?.metadata?.uid, current?.spec?.volumeName];
     // A claim without a volume binds the restored one by itself.
     if (old === undefined || old === restoredVolume) return;
-    await this.checkUnused(claim);
+    const stranded = await checkUnused(
+      this.client,
+      claim,
+      this.currentVolumes.find(({ name }) => name === old),
+    );
     const volume = await ignoring(
       this.client.get(resources.persistentVolumes, { namespace: '', name: old }),
       'NotFound',
@@ -183,6 +228,11 @@ export class ClaimRestorer {
       say(`The previous data of ${claim.namespace}/${claim.name} stays in the PersistentVolume ${old}.`);
     }
     await ignoring(this.client.delete(resources.persistentVolumeClaims, claim, { preconditions: { uid } }), 'NotFound');
+    // No agent confirms their end. If they still run, they write to the retained volume.
+    for (const pod of stranded) {
+      const options = { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata?.uid } };
+      await ignoring(this.client.delete(resources.pods, objectKey(pod), options), 'NotFound', 'Conflict');
+    }
     await this.waitFor(claim, 'is still being deleted', (found) => found?.metadata?.uid !== uid);
   }
 
@@ -211,22 +261,34 @@ export class ClaimRestorer {
     }
   }
 
-  /** Pods that are not scheduled, or whose machine was removed, do not keep a claim from being deleted. */
-  private async checkUnused({ namespace, name }: ClaimName): Promise<void> {
-    const { items } = await this.client.list(resources.pods, { namespace, fieldSelector: 'spec.nodeName!=' });
-    const nodes = new Set((await this.client.list(resources.nodes)).items.map(({ metadata }) => metadata?.name));
-    const user = items
-      .filter(({ spec }) => nodes.has(spec?.nodeName))
-      .find(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
-    if (user !== undefined)
-      throw new UserError(
-        `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; scale its workload to 0 or delete it, or restore a copy with --as`,
-      );
-  }
-
   private async patchVolume(name: string, patch: PersistentVolume): Promise<void> {
     await this.client.patch(resources.persistentVolumes, { namespace: '', name }, 'merge', patch);
   }
+}
+
+/**
+ * Pods that are not scheduled, or whose machine was removed, do not keep a claim from being deleted.
+ * @param volume the claim's current one
+ * @returns the pods that have to be deleted with a replicated claim, because their node is not ready
+ * @throws UserError if another pod uses the claim
+ */
+export async function checkUnused(
+  client: ObjectClient,
+  { namespace, name }: ClaimName,
+  volume: ClusterVolume | undefined,
+): Promise<DeepReadonly<Pod>[]> {
+  const { items } = await client.list(resources.pods, { namespace, fieldSelector: 'spec.nodeName!=' });
+  const nodes = new Map((await client.list(resources.nodes)).items.map((node) => [node.metadata?.name, node]));
+  const users = items
+    .filter(({ spec }) => nodes.has(spec?.nodeName))
+    .filter(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
+  const user = users.find(
+    ({ spec }) => !volume?.isReplicated || isConditionTrue(nodes.get(spec?.nodeName)?.status, 'Ready'),
+  );
+  if (user === undefined) return users;
+  throw new UserError(
+    `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; scale its workload to 0 or delete it, or restore a copy with --as`,
+  );
 }
 
 function isReplicated({ spec }: PersistentVolume): boolean {

@@ -59,6 +59,11 @@ export class Machines {
     });
   }
 
+  /** The names of the servers, this one first. */
+  listServers(): string[] {
+    return readKnownServers(this.server.directory, this.server.self).map(({ name }) => name);
+  }
+
   /** Moves the directory `source` to the machine, as the data of a volume. The machine refuses if that volume has files. */
   async deliver(
     { name, address, worker }: Machine,

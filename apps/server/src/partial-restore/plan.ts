@@ -1,6 +1,6 @@
-import { type PersistentVolumeClaim, resources } from '#api';
+import { type Namespace, type PersistentVolumeClaim, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { controllerOf, getOrCreate, ignoring, type KubernetesObject } from '#machinery';
+import { controllerOf, type DeepReadonly, getOrCreate, ignoring, type KubernetesObject } from '#machinery';
 import { UserError } from '#terminal';
 import { type BackupContents, type SavedObject } from './backup-contents';
 import {
@@ -56,10 +56,7 @@ export async function planObjects(
   for (const { saved, manifest } of select(contents, part)) {
     const { name, namespace } = manifest.metadata ?? {};
     const home = namespaces.find(({ metadata }) => metadata?.name === (namespace ?? name));
-    if (home?.metadata?.deletionTimestamp !== undefined && !('node' in part))
-      throw new UserError(`the namespace ${home.metadata.name} is being deleted; wait until it is gone, or use --as`);
-    if (home === undefined && 'claim' in part)
-      throw new UserError(`there is no namespace ${namespace}; create it, or restore it with --namespace`);
+    checkNamespace(namespace ?? name ?? '', home, part);
     const [group, plural] = saved.resource.split('/');
     const collection = `/${group === 'core' ? 'api' : 'apis'}/${manifest.apiVersion}${namespace === undefined ? '' : `/namespaces/${namespace}`}/${plural}`;
     const objects = await getOrCreate(lists, collection, () => listByName(client, collection));
@@ -80,6 +77,14 @@ export async function planObjects(
     else steps.push({ ...step, action: overwrite && isReplaceable(saved) ? 'replace' : 'keep' });
   }
   return steps.sort((a, b) => creationRank(a.saved) - creationRank(b.saved));
+}
+
+/** @param found the namespace of that name in the cluster. @throws UserError if the part cannot be restored into it */
+export function checkNamespace(name: string, found: DeepReadonly<Namespace> | undefined, part: Part): void {
+  if (found?.metadata?.deletionTimestamp !== undefined && !('node' in part))
+    throw new UserError(`the namespace ${name} is being deleted; wait until it is gone, or use --as`);
+  if (found === undefined && 'claim' in part)
+    throw new UserError(`there is no namespace ${name}; create it, or restore it with --namespace`);
 }
 
 /** Pods and Jobs cannot be changed, rollout history follows its workload, and replacing a token's Secret would revoke the token. */

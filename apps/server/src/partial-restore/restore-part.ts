@@ -1,21 +1,23 @@
-import { mkdir } from 'node:fs/promises';
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, toUserError } from '#cluster';
 import { type UploadedImage } from '#images/pins';
-import { errorMessage, groupBy } from '#machinery';
+import { errorMessage, groupBy, ignoring } from '#machinery';
 import { removeDirectory, roomIn } from '#process/host';
 import { stagingOf, unpack } from '#snapshot';
 import { alignColumns, bytes, terminalText, UserError } from '#terminal';
-import { listClusterVolumes } from '../backup/cluster-volumes';
+import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volumes';
 import { restoreUploads } from '../backup/uploaded-images';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { type BackupReader, readContents } from './backup-contents';
-import { ClaimRestorer, type ClaimStep, type Transfer } from './claims';
+import { checkUnused, ClaimRestorer, type ClaimStep, type Transfer } from './claims';
 import { Machines } from './machines';
 import { CLAIMS, UPLOADED_IMAGES } from './object-rules';
-import { describeObject, type Part, planObjects, type Step } from './plan';
+import { checkNamespace, describeObject, type Part, planObjects, type Step } from './plan';
 import { writeObjects } from './write-objects';
 
 export interface RestoreRequest {
@@ -36,33 +38,42 @@ export interface RestoreResult {
 }
 
 /** Prints a plan, and restores a part of a backup into the running cluster. After an interruption, the same call completes it. */
-export function restorePart(server: LocalServer, request: RestoreRequest): Promise<RestoreResult> {
+export async function restorePart(server: LocalServer, request: RestoreRequest): Promise<RestoreResult> {
+  const run = (scratch: string, signal: AbortSignal): Promise<RestoreResult> =>
+    asAdministrator({ dataDir: server.directory.root }, (client) =>
+      restore(server, client, scratch, { ...request, signal }),
+    );
+  if (request.dryRun) {
+    // The lock and the staging folder may belong to a running restore.
+    const folder = await mkdtemp(join(tmpdir(), 'nestor-dry-run-'));
+    return run(folder, request.signal).finally(() => removeDirectory(folder));
+  }
   const { root, unpacked, scratch } = stagingOf(server.directory);
   return withClusterLock(server, 'restore', async (_, lost) => {
     const signal = AbortSignal.any([request.signal, lost]);
     await removeDirectory(root);
     for (const folder of [unpacked, scratch]) await mkdir(folder, { recursive: true, mode: 0o700 });
-    return asAdministrator({ dataDir: server.directory.root }, (client) =>
-      restore(server, client, { ...request, signal }),
-    ).finally(() => removeDirectory(root));
+    return run(scratch, signal).finally(() => removeDirectory(root));
   });
 }
 
-async function restore(server: LocalServer, client: ObjectClient, request: RestoreRequest): Promise<RestoreResult> {
+async function restore(
+  server: LocalServer,
+  client: ObjectClient,
+  scratch: string,
+  request: RestoreRequest,
+): Promise<RestoreResult> {
   const { read, part, say, signal } = request;
-  const { unpacked, scratch } = stagingOf(server.directory);
+  const { unpacked } = stagingOf(server.directory);
   let advice = 'Nothing was changed.';
   try {
+    const machines = new Machines(server, client, signal);
+    await checkRequest(client, machines, await listClusterVolumes(server), request);
     const contents = await readContents(read, scratch, 'namespace' in part ? part.namespace : undefined);
-    const claims = new ClaimRestorer(
-      client,
-      new Machines(server, client, signal),
-      contents,
-      await listClusterVolumes(server),
-    );
+    const claims = new ClaimRestorer(client, machines, contents, await listClusterVolumes(server));
     const steps: ClaimStep[] = [];
     for (const step of await planObjects(client, contents, part, request.overwrite))
-      steps.push(step.saved.resource === CLAIMS ? await claims.plan(step, request.toNode) : step);
+      steps.push(step.saved.resource === CLAIMS ? await claims.plan(step, part, request.toNode) : step);
     const transfers = steps.flatMap(({ transfer }) => transfer ?? []);
     if (request.toNode !== undefined && transfers.length === 0)
       say('--to-node has no effect, because no data of a volume is restored.');
@@ -103,6 +114,30 @@ async function restore(server: LocalServer, client: ObjectClient, request: Resto
   } catch (cause) {
     throw new UserError(`${errorMessage(toUserError(cause))}\n${advice}`, { cause });
   }
+}
+
+/** Refuses what can be refused without the backup, which may take hours to read. @throws UserError */
+async function checkRequest(
+  client: ObjectClient,
+  machines: Machines,
+  volumes: readonly ClusterVolume[],
+  { part, toNode, overwrite }: RestoreRequest,
+): Promise<void> {
+  if (toNode !== undefined) await machines.find(toNode);
+  if ('node' in part) return;
+  const namespace = 'claim' in part ? part.as.namespace : part.as;
+  checkNamespace(
+    namespace,
+    await ignoring(client.get(resources.namespaces, { namespace: '', name: namespace }), 'NotFound'),
+    part,
+  );
+  if (!('claim' in part) || !overwrite) return;
+  const current = volumes.find(({ claim, isBound }) => isBound && claim === `${namespace}/${part.as.name}`);
+  if (current === undefined) return;
+  // A missing directory is filled while its pods wait.
+  const staysInPlace = !current.isReplicated && (toNode ?? current.node) === current.node;
+  if (staysInPlace && !(await machines.find(current.node)).volumes.includes(current.name)) return;
+  await checkUnused(client, part.as, current);
 }
 
 /** All volumes are unpacked on this server. One that stays here exists twice while it is delivered. */

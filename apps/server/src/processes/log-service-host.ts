@@ -1,8 +1,9 @@
+import { existsSync } from 'node:fs';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { resources } from '#api';
+import { type EndpointSlice, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { delay, ignoring, objectKey, systemClock } from '#machinery';
+import { type DeepReadonly, delay, ignoring, objectKey, systemClock } from '#machinery';
 import { type Logger } from '#telemetry';
 import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
@@ -87,16 +88,23 @@ export class LogServiceHost implements OnApplicationBootstrap {
   }
 
   /**
-   * Deletes what the log service of a removed server has left, above all an APIService that would never be available again.
+   * Deletes what the log service of a removed or replaced server has left, above all an APIService that would never be available again.
    * @returns the servers that have an endpoint of the log service, this one first
    */
   private async forgetRemovedServers(client: ObjectClient): Promise<string[]> {
     const lease = await ignoring(client.get(resources.leases, leaseKey), 'NotFound');
     const { items: slices } = await client.list(resources.endpointSlices, endpoints);
-    const names = this.servers.current().map(({ name }) => name);
-    const sliceName = (server: string): string => `nestor-logs-${server}`;
-    const running = names.filter((name) => slices.some(({ metadata }) => metadata?.name === sliceName(name)));
-    const stale = slices.map(objectKey).filter(({ name }) => !names.map(sliceName).includes(name));
+    const { self, config, directory } = this.local;
+    const servers = this.servers.current();
+    const runsHere = config.options.logs || existsSync(directory.logsMarker);
+    // After a restore, the slice with this server's name is from the machine that it replaces.
+    const isOf = (slice: DeepReadonly<EndpointSlice>, { name, address }: ServerAddress): boolean =>
+      slice.metadata?.name === `nestor-logs-${name}` &&
+      (name !== self.name || (runsHere && slice.endpoints?.[0]?.addresses?.[0] === address));
+    const running = servers.filter((server) => slices.some((slice) => isOf(slice, server))).map(({ name }) => name);
+    const stale = slices.filter((slice) => !servers.some((server) => isOf(slice, server))).map(objectKey);
+    const hasLostRole = !runsHere && stale.some(({ name }) => name === `nestor-logs-${self.name}`);
+    const names = servers.map(({ name }) => name).filter((name) => name !== self.name || !hasLostRole);
     // The slices go last, so that an interrupted call is repeated.
     if (stale.length > 0 && running.length === 0)
       await ignoring(client.delete(resources.apiServices, logsApiKey), 'NotFound');

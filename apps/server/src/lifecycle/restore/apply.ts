@@ -5,6 +5,8 @@ import { resources } from '#api';
 import {
   asAdministrator,
   createDataDirectory,
+  readKnownServers,
+  readServerIdentity,
   serverDirectory,
   type ServerDirectory,
   storedVolumes,
@@ -14,9 +16,11 @@ import { errorMessage, formatTime, ignoring } from '#machinery';
 import { readOptional, removeDirectory } from '#process/host';
 import { stagingOf } from '#snapshot';
 import { UserError, withInterruption } from '#terminal';
+import { volumePools } from '#volumes/replicated';
 import { describeGaps } from '../../backup/backup-catalog';
 import { backupAt, readKey, withLocation } from '../../backup/open-location';
 import { inspectBackup, installBackup, stageBackup } from '../../backup/stage-backup';
+import { markSilent } from '../../membership/former-servers';
 import { restoredServerAnnotation } from '../../membership/protocol';
 import { describeConsequences, type Dialog, dryRunNote } from '../dialog';
 import { unlessRefused } from '../outcome';
@@ -129,8 +133,16 @@ async function finish({ say, warn }: Dialog, directory: ServerDirectory, record:
   const { others } = record;
   await asAdministrator({ dataDir: directory.root }, async (client) => {
     const patch = { metadata: { annotations: { [restoredServerAnnotation]: 'true' } } };
-    for (const name of others)
+    const self = readServerIdentity(directory);
+    // Servers may have joined while a killed restore waited for its repetition.
+    const joined = readKnownServers(directory, self).map(({ name }) => name);
+    const restore = self.recoveries?.[0];
+    for (const name of others.filter((other) => !joined.includes(other))) {
       await ignoring(client.patch(resources.nodes, { namespace: '', name }, 'merge', patch), 'NotFound');
+      await ignoring(client.delete(volumePools, { namespace: '', name }), 'NotFound');
+    }
+    for (const node of (await client.list(resources.nodes)).items)
+      if (restore !== undefined && !joined.includes(node.metadata?.name ?? '')) await markSilent(client, node, restore);
   });
   for (const gap of record.gaps) warn(`Note: the backup ${gap}.`);
   const command = await joinCommand(directory);
