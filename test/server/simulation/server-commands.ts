@@ -295,7 +295,7 @@ export class ServerCommands {
       volumes: [...state.volumes.values()],
       pools: [...state.pools.values()],
       readyNodes: nodes.map(([name]) => name).filter(isReady),
-      cordonedNodes: nodes.flatMap(([name, { isCordoned }]) => (isCordoned ? name : [])),
+      now: this.world.now(),
     };
   }
 }

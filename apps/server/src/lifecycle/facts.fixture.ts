@@ -38,6 +38,7 @@ export function peer(name: string, fields: Partial<Peer> = {}): Peer {
 export function record(fields: Partial<Records[string]> = {}): Records[string] {
   return {
     generation: 1,
+    generationId: '',
     primary: 'a',
     hasLive: true,
     current: latest,

@@ -3,6 +3,7 @@ import {
   type CopyStatus,
   isLaterSnapshot,
   isPrimaryLost,
+  isSameGeneration,
   type Records,
   type ReplicatedVolume,
   type VolumePool,
@@ -15,14 +16,12 @@ export interface VolumeFacts {
   readonly volumes: readonly ReplicatedVolume[];
   readonly pools: readonly VolumePool[];
   readonly readyNodes: readonly string[];
-  /** Milliseconds since the epoch. Without it, only a standby that reports `isCurrent` counts as current. */
-  readonly now?: number;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
 }
 
-type Generation = Pick<CopyStatus, 'generation' | 'generationId' | 'primary'>;
-
 /** What one server has of a volume, by its record or by its last report. */
-interface HeldCopy extends Generation, Pick<CopyStatus, 'kept' | 'named'> {
+interface HeldCopy extends Pick<CopyStatus, 'generation' | 'generationId' | 'primary' | 'kept' | 'named'> {
   /** It has the writable files. */
   readonly hasLive: boolean;
   /** Its latest complete snapshot. */
@@ -79,7 +78,7 @@ export function listSnapshots(
 export function listCurrentStandbys(volume: ReplicatedVolume, cluster: VolumeFacts): string[] {
   return listIntactCopies(volume, cluster).filter((node) => {
     const copy = volume.status.copies[node]!;
-    const ageMs = copyAgeMs(copy, true, cluster.now ?? Infinity);
+    const ageMs = copyAgeMs(copy, true, cluster.now);
     return node !== volume.spec.primary && !copy.isCutOff && ageMs <= MAX_CURRENT_AGE_MS;
   });
 }
@@ -95,10 +94,6 @@ function listIntactCopies(volume: ReplicatedVolume, { readyNodes }: VolumeFacts)
     if (!isReady(node) || isOutdated || copy.error !== undefined || copy.isDamaged) return false;
     return node === spec.primary ? isPrimaryWell : copy.snapshot !== undefined && !spec.retired.includes(node);
   });
-}
-
-function isSameGeneration(a: Generation, b: Generation): boolean {
-  return a.generation === b.generation && a.primary === b.primary && (a.generationId ?? '') === (b.generationId ?? '');
 }
 
 /** The volumes that have data in a server's pool, by their claims if the records know those. Empty if the pool cannot be read. */
