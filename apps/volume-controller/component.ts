@@ -40,10 +40,16 @@ export const component = electedComponent({
       absent: 'the cluster has not been recovered',
       help: 'ID of the last recovery, after which replicated volumes are compared with the disks; nestor server sets it',
     },
+    DELETED_VOLUME_RETENTION: {
+      kind: 'duration',
+      isWiring: true,
+      default: '0s',
+      help: 'how long the data of a deleted claim stays; on servers, deletedVolumeRetention sets it',
+    },
   },
   async create(settings, dependencies) {
     const { VolumeControllerModule: module } = await import('./index.js');
-    const config = { clientAs: dependencies.clientAs, lineage: settings.STORE_LINEAGE };
+    const config = { clientAs: dependencies.clientAs, lineage: settings.STORE_LINEAGE, retentionMs: settings.DELETED_VOLUME_RETENTION };
     const own = dependencies.forController('persistent-volume-binder');
     return startController({ name: 'volume-controller', module, dependencies: own, config });
   },

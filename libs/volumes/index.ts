@@ -2,8 +2,17 @@
 export { volumeAnnotations } from './src/annotations';
 export { attachmentName, isAttachmentOf, uniqueVolumeName } from './src/attachments';
 export { referenceTo, volumeBoundTo } from './src/bind-volume';
-export { localPath, type RemovalState } from './src/local-path';
+export { localPath, type LocalRequest, type RemovalState, requestAnnotation } from './src/local-path';
+export {
+  type ClaimIdentity,
+  claimIdentity,
+  type LocalRecord,
+  type LocalRecords,
+  reportedRecords,
+  whySuperseded,
+  withFormerClaim,
+} from './src/local-records';
 export { findVolume, hasOtherVolumeMode, isReachableFrom, isVolumeOf, mismatch } from './src/match-volume';
 export { csiDriverOf } from './src/migrated-plugins';
-export { claimNameOf, isClaimOf } from './src/pod-claims';
+export { claimNameOf, ephemeralMark, isClaimOf } from './src/pod-claims';
 export { choosesStorageClass, defaultStorageClass, storageClassOf, defaultClassAnnotations } from './src/storage-class';

@@ -20,7 +20,7 @@ import { PodManager } from './pods/worker/pod-manager';
 import { NodeServer } from './server/server';
 import { AgentHarness } from './testing/agent-harness';
 import { CsiDrivers } from './volumes/csi/drivers';
-import { DeletedVolumes } from './volumes/local-volumes';
+import { DeletedVolumes } from './volumes/deleted-volumes';
 
 let harness: AgentHarness;
 let dataDir: string;
@@ -118,7 +118,11 @@ describe('a start that fails stops what has started', () => {
 it('stops all other providers if one fails to stop, and reports the failure', async () => {
   const servers = listeningServers();
   await start();
-  jest.spyOn(DeletedVolumes.prototype, 'onModuleDestroy').mockRejectedValue(new Error('injected'));
+  const { onModuleDestroy } = DeletedVolumes.prototype;
+  jest.spyOn(DeletedVolumes.prototype, 'onModuleDestroy').mockImplementation(async function (this: DeletedVolumes) {
+    await onModuleDestroy.call(this);
+    throw new Error('injected');
+  });
   await expect(harness.agent!.stop()).rejects.toThrow('injected');
   await expectNothingLeft(servers);
 });

@@ -26,7 +26,7 @@ import { ProbeManager } from './probes/probe-manager';
 import { NodeServer } from './server/server';
 import { RUNTIME } from './tokens';
 import { CsiDrivers } from './volumes/csi/drivers';
-import { DeletedVolumes } from './volumes/local-volumes';
+import { DeletedVolumes } from './volumes/deleted-volumes';
 
 export interface RunningNodeAgent extends RunningComponent {
   /** Port that serves logs and exec; 0 if there is no server. */

@@ -5,11 +5,13 @@ import { EphemeralVolumeReconciler } from './ephemeral-volume.reconciler';
 import { ExpandReconciler } from './expand.reconciler';
 import { DefaultClassReconciler } from './local-path/default-class.reconciler';
 import { LocalVolumes } from './local-path/local-volumes';
+import { NodeRecordsReconciler } from './local-path/node-records.reconciler';
 import { CloneSources } from './replicated/clone-sources';
 import { VolumePlacer } from './replicated/placer';
 import { ReplicatedProvisioner } from './replicated/provisioner';
 import { ReplicatedReconciler } from './replicated/replicated.reconciler';
 import { VolumeReporter } from './replicated/reporter';
+import { VolumeRetention } from './replicated/retention';
 import { VolumeCache } from './replicated/volume-cache';
 import { VolumeBinder } from './volume-binder';
 import { VolumeMetrics } from './volume-metrics';
@@ -23,11 +25,13 @@ import { VolumeReconciler } from './volume.reconciler';
     ClaimReconciler,
     VolumeReconciler,
     DefaultClassReconciler,
+    NodeRecordsReconciler,
     EphemeralVolumeReconciler,
     ExpandReconciler,
     AttachmentReconciler,
     VolumeCache,
     CloneSources,
+    VolumeRetention,
     ReplicatedProvisioner,
     VolumePlacer,
     VolumeReporter,

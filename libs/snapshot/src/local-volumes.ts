@@ -16,7 +16,7 @@ export interface LocalVolume {
   readonly directory: string;
 }
 
-/** The volumes that pods have used, ordered by node. Their directories may be missing. */
+/** The volumes that pods have used, without those of deleted claims, ordered by node. Their directories may be missing. */
 export async function findLocalVolumes({ nodes }: Pick<DataDirectory, 'nodes'>): Promise<LocalVolume[]> {
   const volumes: LocalVolume[] = [];
   for (const node of await namesIn(nodes)) {
@@ -28,6 +28,7 @@ export async function findLocalVolumes({ nodes }: Pick<DataDirectory, 'nodes'>):
       const record = JSON.parse((await readPrivateFile(join(records, name))) ?? '{}') as Partial<
         Record<string, string>
       >;
+      if (record['deletedAt'] !== undefined) continue;
       volumes.push({
         node,
         name,

@@ -12,7 +12,7 @@ export {
   whyNoSnapshot,
 } from './src/health';
 export { findVolumeProblems, volumeArgument } from './src/problems';
-export { newPersistentVolume, newReplicatedVolume } from './src/new-volume';
+export { migratedPrefix, newPersistentVolume, newReplicatedVolume, parsePolicy } from './src/new-volume';
 export {
   type CopyStatus,
   type Move,
@@ -26,6 +26,7 @@ export {
   volumePools,
   type VolumeSpec,
 } from './src/objects';
+export { chooseYielding, disposableVolumes, findDependent, isUsedSinceDeletion, lastWriteTime } from './src/retention';
 export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
 export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';
 export { decide, type Machine, REBUILD_AFTER_MS, schedulableNodes, type Situation } from './src/controller/decide';

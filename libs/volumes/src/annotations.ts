@@ -11,4 +11,6 @@ export const volumeAnnotations = {
   /** On a claim: the provisioner that is to create a volume for it. */
   storageProvisioner: 'volume.kubernetes.io/storage-provisioner',
   betaStorageProvisioner: 'volume.beta.kubernetes.io/storage-provisioner',
+  /** On a volume of Nestor's provisioners: its claim belongs to a pod, so its data is not retained. */
+  ephemeral: 'volumes.nestor.dev/ephemeral',
 } as const;

@@ -27,7 +27,7 @@ describeWith([...needs], 'replicated volumes with damaged and full disks', () =>
     lab = await VolumeLab.create();
     await lab.formCluster('');
     await lab.importImage();
-    await lab.sh('nestor server config set replicatedVolumes=1Gi volumeRebuildRate=2');
+    await lab.sh('nestor server config set replicatedVolumes=1Gi volumeRebuildRate=2 deletedVolumeRetention=0');
   });
   afterEach(async () => {
     await lab.sh('kubectl delete pod,pvc --all');

@@ -83,4 +83,25 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
     expect(await lab.inPod('rescued', 'cat /data/note')).toBe('last');
     await lab.sh(`nestor volume delete-snapshot data-postgres-0 ${snapshot}`);
   });
+
+  it('brings back deleted claims of both classes, also in place of new ones', async () => {
+    const classes = { plain: 'local-path', copied: 'replicated' };
+    for (const [name, storageClass] of Object.entries(classes)) {
+      await lab.startPod(name, storageClass);
+      await lab.inPod(name, `echo ${name} >/data/note`);
+    }
+    await lab.sh(`volumes=$(kubectl get pvc plain copied -o jsonpath={.items[*].spec.volumeName})
+      kubectl delete pod,pvc plain copied; kubectl wait pv $volumes --for delete --timeout 30s`);
+    expect((await lab.sh('nestor volume list')).match(/^default\/(plain|copied) +deleted /gm)).toHaveLength(2);
+
+    await lab.startPod('plain', 'local-path');
+    expect(await lab.inPod('plain', 'ls /data')).toBe('');
+    await expect(lab.sh('nestor volume undelete plain </dev/null')).rejects.toThrow('Nothing was changed');
+    const [discard] = /nestor volume discard [\w-]+/.exec(await lab.sh('nestor volume undelete plain --yes')) ?? [];
+    await lab.sh('nestor volume undelete copied');
+    await lab.startPod('copied');
+    for (const name of Object.keys(classes))
+      expect(await lab.until(() => lab.inPod(name, 'cat /data/note'))).toBe(name);
+    expect(await lab.sh(`${discard} --yes`)).toContain('is deleted');
+  });
 });

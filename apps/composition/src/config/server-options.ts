@@ -90,6 +90,11 @@ export const serverOptions = {
     default: '50',
     help: 'nestor server: limit for the full copies of replicated volumes that a server sends, in MiB/s',
   },
+  deletedVolumeRetention: {
+    kind: 'duration',
+    default: '24h',
+    help: 'nestor server: how long the data of a deleted claim stays for nestor volume undelete; 0 deletes it at once',
+  },
   storeReserve: {
     kind: 'integer',
     bounds: [8, 2 ** 20],

@@ -2,7 +2,7 @@ import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { systemClock } from '#machinery';
 import { alignColumns, bytes, type OutputOptions, printJson, terminalText } from '#terminal';
 import { copyAgeMs, describeAge, findVolumeProblems, type ReplicatedVolume } from '#volumes/replicated';
-import { listReplicatedVolumes, readReadiness } from '../../../server';
+import { findUnclaimedData, readClaimFacts, type UnclaimedData } from '../../../server';
 
 /** A replicated volume in the JSON output of `nestor volume list` and `nestor status`. */
 export interface VolumeSummary {
@@ -20,14 +20,29 @@ export interface VolumeSummary {
 }
 
 /** `nestor volume list`. */
-export async function listVolumes(options: AdministratorOptions & OutputOptions): Promise<void> {
-  const all = await asAdministrator(options, async (client) =>
-    summarize(await listReplicatedVolumes(client), await readReadiness(client)),
-  );
-  if (options.output === 'json') return printJson(all);
-  if (all.length === 0) return console.log('There are no replicated volumes.');
-  console.log(describeSummaries(all));
+export async function listVolumes(
+  options: AdministratorOptions & OutputOptions & { readonly unclaimed: boolean },
+): Promise<void> {
+  const facts = await asAdministrator(options, (client) => readClaimFacts(client));
+  const unclaimed = findUnclaimedData(facts);
+  const live = facts.replicatedVolumes.filter(({ spec }) => !spec.isDeleted && spec.deletedAt === undefined);
+  const all = summarize(live, (node) => facts.readyNodes.includes(node));
+  if (options.output === 'json') return printJson(options.unclaimed ? unclaimed : all);
+  if (options.unclaimed)
+    return console.log(unclaimed.length === 0 ? 'All data has a claim.' : describeUnclaimed(unclaimed));
+  console.log(all.length === 0 ? 'There are no replicated volumes.' : describeSummaries(all));
   for (const { claim, problem } of all) if (problem !== undefined) console.log(`\n${claim}: ${terminalText(problem)}`);
+  if (unclaimed.length > 0) console.log(`\n${describeUnclaimed(unclaimed)}`);
+}
+
+function describeUnclaimed(all: readonly UnclaimedData[]): string {
+  const rows = all.map(({ claim = '-', state, deletedAt, volume, kind, size = '-', nodes }) =>
+    [claim, state === 'deleted' ? `deleted ${deletedAt}` : state, kind, size, nodes.join(',') || '-', volume].map(
+      (text) => terminalText(String(text)),
+    ),
+  );
+  const table = alignColumns([['FORMER CLAIM', 'STATE', 'KIND', 'SIZE', 'ON', 'VOLUME'], ...rows]);
+  return `${table}\nnestor volume undelete CLAIM or adopt VOLUME brings data back, and discard VOLUME deletes it.`;
 }
 
 export function summarize(volumes: readonly ReplicatedVolume[], isReady: (node: string) => boolean): VolumeSummary[] {

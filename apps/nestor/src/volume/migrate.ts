@@ -20,6 +20,6 @@ export function migrateClaim(text: string, options: MigrateOptions & { readonly 
     await applyMigration(client, collected, plan, console.log);
     const { claim, source } = plan.volume.spec;
     console.log(`${claim} is replicated now. Its old files stay until you run:
-  kubectl patch pv ${source?.localVolume} -p '{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}'`);
+  nestor volume discard ${source?.localVolume}`);
   });
 }

@@ -10,7 +10,8 @@ export function addVolumeCommands(volume: Command): void {
   const forClaim = (name: string, description: string): Command =>
     command(name, description).argument('<claim>', 'namespace/name; without a namespace, in default');
 
-  command('list', 'print where the copies are, and their age')
+  command('list', 'print where the copies are, their age, and the data that has no claim')
+    .option('--unclaimed', 'print only the data that has no claim, also as JSON', false)
     .addOption(outputOption())
     .action(lazyCommand(async () => (await import('./list.js')).listVolumes));
   forClaim('promote', 'continue from a standby, without the last writes of a lost machine')
@@ -44,4 +45,20 @@ export function addVolumeCommands(volume: Command): void {
     .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
     .option('--dry-run', 'only print what would be done', false)
     .action(lazyCommand(async () => (await import('./migrate.js')).migrateClaim));
+  const withPlan = (added: Command): Command =>
+    added
+      .option('--dry-run', 'only print what would be done', false)
+      .option('--yes', 'do not ask for confirmation', false);
+  withPlan(forClaim('undelete', 'bring back a deleted claim, with its data'))
+    .option('--volume <name>', 'which one, if several deleted claims had this name')
+    .option('--as <claim>', 'another name for the claim; without a namespace, in the same one')
+    .action(lazyCommand(async () => (await import('./adopt.js')).undeleteClaim));
+  withPlan(command('adopt', 'give data on a disk its claim back, and keep the volume that this claim has now'))
+    .argument('<volume>', 'as nestor status or nestor volume list prints it')
+    .option('--as <claim>', 'another claim: namespace/name; without a namespace, in default')
+    .option('--size <quantity>', 'the size of the claim (default: the size that it had)')
+    .action(lazyCommand(async () => (await import('./adopt.js')).adoptVolume));
+  withPlan(command('discard', 'delete data that has no claim, for good'))
+    .argument('<volume>', 'as nestor volume list prints it')
+    .action(lazyCommand(async () => (await import('./adopt.js')).discardVolume));
 }

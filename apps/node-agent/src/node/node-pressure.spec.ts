@@ -146,6 +146,7 @@ describe('PressureEvictor', () => {
       stub({ refresh: () => void steps.push(pressure.conditions.join()) }),
       meter,
       pods,
+      stub({ makeRoom: () => Promise.resolve() }),
     );
     evictor.onApplicationBootstrap();
     await clock.advance(60_000);

@@ -9,7 +9,7 @@ import { isUsablePodCidr, PodAddressPool } from '../node/pod-addresses';
 import { findPodCidrConflict } from '../node/pod-cidrs';
 import { CONFIG } from '../tokens';
 import { CsiDrivers } from '../volumes/csi/drivers';
-import { DeletedVolumes } from '../volumes/local-volumes';
+import { DeletedVolumes } from '../volumes/deleted-volumes';
 
 /** Reacts to what others write to the Node: its podCIDR, attached volumes, and volumes to remove. */
 @Injectable()

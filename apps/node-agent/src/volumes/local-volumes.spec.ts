@@ -4,10 +4,13 @@ import path from 'node:path';
 import { resources } from '#api';
 import { silentLogger } from '#telemetry';
 import { apiError, FakeCluster, node, pod, settle } from '#testing';
+import { type LocalRequest, reportedRecords, requestAnnotation } from '#volumes';
+import { type NodeConfig } from '../config';
 import { ObjectReader } from '../node/object-reader';
 import { ScriptedRuntime } from '../testing/scripted-runtime';
 import { testConfig } from '../testing/stubs';
-import { DeletedVolumes } from './local-volumes';
+import { DeletedVolumes } from './deleted-volumes';
+import { readRecords } from './local-volumes';
 import { VolumeManager } from './volume-manager';
 
 const removal = 'remove.local-path.nestor.dev/';
@@ -26,7 +29,7 @@ describe('volumes of the class local-path', () => {
   afterEach(() => fs.rm(root, { recursive: true }));
 
   /** Sets up the pod `uid` with the volume `pvc-1`, whose path is in `directory`, on a node whose files are in `nodeDirectory`. */
-  function startAgent(nodeDirectory = root) {
+  function startAgent(nodeDirectory = root, claimUid = 'u1') {
     const { client, clock } = cluster;
     cluster.add(
       {
@@ -38,7 +41,7 @@ describe('volumes of the class local-path', () => {
       {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
-        metadata: { namespace: 'default', name: 'data' },
+        metadata: { namespace: 'default', name: 'data', uid: claimUid },
         spec: { volumeName: 'pvc-1' },
         status: { phase: 'Bound' },
       } as never,
@@ -102,7 +105,9 @@ describe('volumes of the class local-path', () => {
     const { client, clock } = cluster;
     const annotations = { [`${removal}pvc-1`]: 'requested', [`${removal}..`]: 'requested', other: 'requested' };
     cluster.add(node('n1').with(({ metadata }) => (metadata!.annotations = annotations)));
-    const deleted = new DeletedVolumes(testConfig({ directory: root }), client, clock, silentLogger());
+    const deleted = new DeletedVolumes(testConfig({ directory: root }), client, clock, silentLogger(), {
+      event: jest.fn(),
+    });
     cluster.failNext('patch', resources.nodes, apiError(500, 'InternalError'));
     deleted.follow(cluster.get(resources.nodes, 'n1')!);
     while (clock.pending === 0) await settle();
@@ -112,6 +117,83 @@ describe('volumes of the class local-path', () => {
     expect(cluster.get(resources.nodes, 'n1')?.metadata?.annotations).toEqual({
       ...annotations,
       [`${removal}pvc-1`]: 'done',
+    });
+  });
+
+  describe('whose claim is gone', () => {
+    const claim = JSON.stringify({ name: 'default/data', uid: 'u1' });
+    const event = jest.fn();
+    const rows = (folder: string) => fs.readFile(path.join(root, folder, 'pvc-1/rows'), 'utf8');
+
+    /** Starts an agent, which responds to the request. @returns the records that it reports */
+    async function ask(request: LocalRequest, value = '', config: Partial<NodeConfig> = {}) {
+      const { client, clock } = cluster;
+      const annotations = {
+        [requestAnnotation(request, 'pvc-1')]: value,
+        [`${removal}pvc-1`]: request === 'retain' ? 'requested' : null,
+      };
+      const asked = await client.patch(resources.nodes, { namespace: '', name: 'n1' }, 'merge', {
+        metadata: { annotations },
+      });
+      const deleted = new DeletedVolumes(testConfig({ ...config, directory: root }), client, clock, silentLogger(), {
+        event,
+      });
+      deleted.follow(asked);
+      while (clock.pending === 0) await settle();
+      await deleted.onModuleDestroy();
+      const responded = cluster.get(resources.nodes, 'n1')!;
+      expect(responded.metadata?.annotations?.[requestAnnotation(request, 'pvc-1')]).toBeUndefined();
+      return reportedRecords(responded);
+    }
+
+    beforeEach(async () => {
+      cluster.add(node('n1'));
+      await startAgent()('a');
+      await fs.writeFile(path.join(host, 'rows'), 'kept');
+    });
+    afterEach(() => jest.restoreAllMocks());
+
+    it('starts no pod through that claim again, but through a new one', async () => {
+      await ask('release', claim);
+      await expect(startAgent()('b')).rejects.toThrow('went back in time');
+      expect(await startAgent(root, 'u2')('c')).toBe(host);
+    });
+
+    it('retains the data, and restores it', async () => {
+      expect(await ask('retain', claim)).toMatchObject({ 'pvc-1': { deletedAt: expect.any(String) } });
+      expect(await rows('deleted-volumes')).toBe('kept');
+      await expect(startAgent(root, 'u2')('b')).rejects.toThrow('was deleted at');
+      await ask('restore');
+      expect(await startAgent(root, 'u2')('b')).toBe(host);
+      expect(await rows('local-volumes')).toBe('kept');
+    });
+
+    it('retains the data in place on a disk of its own', async () => {
+      const { rename } = fs;
+      const crossesDisks = Object.assign(new Error('cross-device link'), { code: 'EXDEV' });
+      jest
+        .spyOn(fs, 'rename')
+        .mockImplementation((from, to) => (from === host ? Promise.reject(crossesDisks) : rename(from, to)));
+      const { deletedAt } = (await ask('retain', claim))['pvc-1']!;
+      expect(await rows('local-volumes')).toBe('kept');
+      expect(await ask('expire', deletedAt)).toEqual({});
+      expect(await fs.readdir(directory)).toEqual([]);
+    });
+
+    it('ignores the expiry of a deletion that was undone', async () => {
+      const { deletedAt } = (await ask('retain', claim))['pvc-1']!;
+      await ask('restore');
+      await ask('expire', deletedAt);
+      expect(await rows('local-volumes')).toBe('kept');
+    });
+
+    it('deletes retained data before an eviction threshold is met, and says so', async () => {
+      const thresholds = [{ signal: 'nodefs.available', amount: { percent: 51 }, gracePeriodMs: 0 }] as const;
+      const eviction = { thresholds, maxPodGraceSeconds: 0, transitionMs: 0 };
+      expect(await ask('release', claim, { eviction })).toHaveProperty('pvc-1');
+      expect(await ask('retain', claim, { eviction })).toEqual({});
+      expect(await readRecords(root)).toEqual({});
+      expect(event).toHaveBeenCalledWith('Warning', 'DeletedVolumeDiscarded', expect.stringContaining('default/data'));
     });
   });
 });

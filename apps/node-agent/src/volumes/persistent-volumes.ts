@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { type DeepReadonly, ignoring } from '#machinery';
-import { isClaimOf, localPath, volumeAnnotations } from '#volumes';
+import { claimIdentity, isClaimOf, localPath, volumeAnnotations } from '#volumes';
 import { containersOf, type PodObject } from '../pod-model/pod-containers';
 import { persistentCsiVolume } from './csi/volume-request';
 import { reserveVolume } from './exclusive-use';
@@ -104,9 +104,8 @@ async function mountVolume(
     throw new Error(`the volume type of persistent volume ${name} is not supported by this node`);
   const isProvisioned = metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner;
   const nodeDirectory = path.join(context.podDirectory, '../..');
-  const directory = isProvisioned
-    ? await locateLocalVolume(nodeDirectory, { name, path: local.path, isInUse: hasStarted(context.pod) })
-    : local.path;
+  const use = { name, path: local.path, size: spec?.capacity?.storage, isInUse: hasStarted(context.pod) };
+  const directory = isProvisioned ? await locateLocalVolume(nodeDirectory, use, claimIdentity(claim)) : local.path;
   const check = (): Promise<MountedVolume> => checkHostPath({ path: directory, type: 'Directory' }, services.hostRoot);
   const mounted = await check();
   // As the kubelet: fsGroup does not apply to the other types.

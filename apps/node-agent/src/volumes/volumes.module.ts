@@ -13,7 +13,7 @@ import { ObjectReader } from '../node/object-reader';
 import { CLIENT, CLOCK, CONFIG, LOGGER, RECORDER, RUNTIME } from '../tokens';
 import { CsiVolumes } from './csi/csi-volumes';
 import { CsiDrivers } from './csi/drivers';
-import { DeletedVolumes } from './local-volumes';
+import { DeletedVolumes } from './deleted-volumes';
 import { MemoryBacking } from './memory-backing';
 import { VolumeManager } from './volume-manager';
 

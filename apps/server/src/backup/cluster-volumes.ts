@@ -37,13 +37,13 @@ export function localVolumeOf(volume: DeepReadonly<PersistentVolume>): ClusterVo
   return describeVolume(volume, term?.matchExpressions?.[0]?.values?.[0] ?? 'an unknown node');
 }
 
-/** Empty in a cluster without pools. */
+/** Empty in a cluster without pools. @param includesDeleted also those of deleted claims, retained or not */
 export async function listReplicatedVolumes(
   client: ObjectClient,
   includesDeleted = false,
 ): Promise<ReplicatedVolume[]> {
   const { items = [] } = (await ignoring(client.list(replicatedVolumes), 'NotFound')) ?? {};
-  return items.filter(({ spec }) => includesDeleted || !spec.isDeleted) as ReplicatedVolume[];
+  return items.filter(({ spec }) => includesDeleted || (!spec.isDeleted && !spec.deletedAt)) as ReplicatedVolume[];
 }
 
 /** What no volume has reserved in the node's pool. Undefined if the node has no working pool. */

@@ -52,6 +52,9 @@ async function writeRecords(
 ): Promise<void> {
   const records = join(nodes, node, 'volume-records');
   for (const volume of volumes) {
+    // The record of data that is already here says whether it is superseded.
+    const present = [records, join(nodes, node, 'local-volumes')].map((folder) => exists(join(folder, volume.name)));
+    if ((await Promise.all(present)).every(Boolean)) continue;
     await mkdir(records, { recursive: true, mode: 0o750 });
     await writeFileAtomically(join(records, volume.name), volumeRecord(volume));
   }

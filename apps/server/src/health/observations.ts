@@ -1,5 +1,6 @@
 import { type AcmeCertificate, acmeCertificates } from '#acme';
 import { resources } from '#api';
+import { type ObjectClient } from '#client';
 import {
   asAdministrator,
   operateEach,
@@ -26,6 +27,8 @@ import { askServer } from '../machine/supervisor-client';
 import { Members } from '../membership/members';
 import { restoredServerAnnotation } from '../membership/protocol';
 import { type ServerStatus } from '../processes/server-status';
+import { readClaimFacts } from '../unclaimed/read-claim-facts';
+import { type ClaimFacts } from '../unclaimed/unclaimed-data';
 import { type WorkerStatus } from '../worker/worker-service';
 
 /** Why something could not be read. */
@@ -65,6 +68,7 @@ export interface ApiObjects {
   readonly volumes: readonly ClusterVolume[];
   readonly replicatedVolumes?: readonly ReplicatedVolume[];
   readonly pools?: readonly DeepReadonly<VolumePool>[];
+  readonly claims?: ClaimFacts;
   readonly certificates?: readonly DeepReadonly<AcmeCertificate>[];
 }
 
@@ -117,11 +121,11 @@ async function readServer(directory: ServerDirectory, server: ServerAddress): Pr
 }
 
 async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [nodeList, apiList, volumes, replicatedVolumes, pools, certificates] = await asAdministrator(
+  const [{ nodeList, claims }, apiList, volumes, replicatedVolumes, pools, certificates] = await asAdministrator(
     { dataDir: directory.root },
     (client) =>
       Promise.all([
-        client.list(resources.nodes),
+        readNodesAndClaims(client),
         client.list(resources.apiServices),
         listClusterVolumes({ directory }),
         listReplicatedVolumes(client),
@@ -157,7 +161,20 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     const available = findCondition(status, 'Available');
     return available?.status === 'False' ? { name: metadata?.name ?? '', message: available.message ?? '' } : [];
   });
-  return { nodes, unavailableApis, volumes, replicatedVolumes, pools: pools?.items, certificates: certificates?.items };
+  return {
+    nodes,
+    unavailableApis,
+    volumes,
+    replicatedVolumes,
+    pools: pools?.items,
+    claims,
+    certificates: certificates?.items,
+  };
+}
+
+async function readNodesAndClaims(client: ObjectClient) {
+  const nodeList = await client.list(resources.nodes);
+  return { nodeList, claims: await readClaimFacts(client, nodeList.items) };
 }
 
 function addWorkerVersions(

@@ -6,6 +6,7 @@ import { findVolumeProblems } from '#volumes/replicated';
 import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
 import { findDifferences } from '../settings/differences';
 import { poolPaths } from '../volumes/pool/pool-files';
+import { findClaimProblems } from './claim-problems';
 import { type ApiObjects, type Observations } from './observations';
 
 export interface Problem {
@@ -87,6 +88,7 @@ class ProblemFinder {
     } else {
       this.checkObjects(api);
       this.checkReplicatedVolumes(api);
+      if (api.claims !== undefined) this.problems.push(...findClaimProblems(api.claims));
       this.checkTlsCertificates(api);
     }
     this.compareServers();
@@ -236,7 +238,7 @@ class ProblemFinder {
     }
     for (const {
       metadata: { name = '' } = {},
-      status: { error, risk, unknownVolumes },
+      status: { error, risk, unknownVolumes, unknownCopies = [] },
     } of pools) {
       if (!isReady(name)) continue;
       const { data, volumes } = poolPaths(this.directory);
@@ -252,11 +254,12 @@ class ProblemFinder {
           `${name}: a full disk would make its pool read-only, because ${risk}`,
           `replace the pool's file, as "The pool's file" in docs/replicated-volumes.md describes`,
         );
-      if (unknownVolumes.length > 0)
+      const undescribed = unknownVolumes.filter((one) => !unknownCopies.some(({ volume }) => volume === one));
+      if (undescribed.length > 0)
         this.add(
           `nodes/${name}/unknown-volumes`,
-          `${name}: its pool has volumes that the cluster does not know: ${someOf(unknownVolumes)}`,
-          `save their files there, and run btrfs subvolume delete ${volumes}/<volume>/*`,
+          `${name}: its pool has subvolumes that it has no record of: ${someOf(undescribed)}`,
+          `run nestor upgrade if it has an older version; otherwise run mv ${volumes}/${undescribed[0]} ${data}/ there, which keeps the files`,
         );
     }
   }

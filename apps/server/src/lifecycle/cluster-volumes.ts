@@ -1,4 +1,4 @@
-import { type PersistentVolumeClaim, type Pod, resources } from '#api';
+import { type PersistentVolume, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
 import {
   type DeepReadonly,
@@ -11,13 +11,20 @@ import {
   systemClock,
 } from '#machinery';
 import { UserError } from '#terminal';
-import { claimNameOf, volumeAnnotations } from '#volumes';
+import {
+  claimNameOf,
+  type LocalRecords,
+  type LocalRequest,
+  reportedRecords,
+  requestAnnotation,
+  volumeAnnotations,
+} from '#volumes';
 import { type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
 
 export type Claim = DeepReadonly<PersistentVolumeClaim>;
 
 const POLL_MS = 250;
-const CLAIM_MS = 60_000;
+const WAIT_MS = 60_000;
 
 /** @throws UserError */
 export async function readClaim(
@@ -71,7 +78,7 @@ export async function retainVolume(client: ObjectClient, name: string): Promise<
 /** Resolves when the claim with this UID is gone. @throws UserError */
 export async function deleteClaim(client: ObjectClient, key: ObjectKey, uid: string): Promise<void> {
   await ignoring(client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } }), 'NotFound');
-  await waitUntil(CLAIM_MS, async () =>
+  await waitUntil(WAIT_MS, async () =>
     (await findClaim(client, key))?.metadata?.uid === uid
       ? 'the old claim is still in use; stop its pods, and run this command again'
       : undefined,
@@ -92,7 +99,7 @@ export function successorOf(key: ObjectKey, old: Claim | undefined, spec: Claim[
 /** Creates the claim unless it exists, and waits until it is bound to the volume that it names. @throws UserError */
 export function createBoundClaim(client: ObjectClient, claim: Claim): Promise<void> {
   const volume = claim.spec?.volumeName;
-  return waitUntil(CLAIM_MS, async () => {
+  return waitUntil(WAIT_MS, async () => {
     const found = await findClaim(client, objectKey(claim));
     if (found?.status?.phase === 'Bound' && found.spec?.volumeName === volume) return undefined;
     // A ResourceQuota counts the old claim for a moment longer.
@@ -101,4 +108,32 @@ export function createBoundClaim(client: ObjectClient, claim: Claim): Promise<vo
       : await client.create(resources.persistentVolumeClaims, claim).then(() => undefined, errorMessage);
     return `${refusal ?? `the claim is not bound to ${volume}`}; correct that, and run this command again`;
   });
+}
+
+export function findPersistentVolume(
+  client: ObjectClient,
+  name: string,
+): Promise<DeepReadonly<PersistentVolume> | undefined> {
+  return ignoring(client.get(resources.persistentVolumes, { namespace: '', name }), 'NotFound');
+}
+
+/** Asks a node agent to change a local volume. @returns the node's records afterwards. @throws UserError */
+export async function askNode(
+  client: ObjectClient,
+  name: string,
+  request: LocalRequest,
+  volume: string,
+): Promise<LocalRecords> {
+  const [key, annotation] = [{ namespace: '', name }, requestAnnotation(request, volume)];
+  let node = await client.patch(resources.nodes, key, 'merge', {
+    metadata: { annotations: { [annotation]: 'requested' } },
+  });
+  await waitUntil(WAIT_MS, async () => {
+    node = await client.get(resources.nodes, key);
+    return (
+      node.metadata?.annotations?.[annotation] &&
+      `${name} has not responded yet, and the request stays; see the log of its node agent`
+    );
+  });
+  return reportedRecords(node);
 }

@@ -126,6 +126,7 @@ function wiringOf(
     'volume-controller': lineage === undefined ? {} : { STORE_LINEAGE: lineage },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
+    'volume-controller': { DELETED_VOLUME_RETENTION: `${config.options.deletedVolumeRetention}ms` },
     logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },
     'node-agent': {
       NODE_NAME: name,

@@ -27,7 +27,8 @@ const RETRY_MS = 30_000;
 @Injectable()
 export class DatabaseVolume implements OnApplicationBootstrap {
   private readonly folder: string;
-  private isAttached = false;
+  /** The name of the volume on which the database runs here. */
+  private attached: string | undefined;
   private isClaimed = false;
 
   constructor(
@@ -46,7 +47,7 @@ export class DatabaseVolume implements OnApplicationBootstrap {
     const follow = (): Promise<void> =>
       this.follow().catch(async (error: unknown) => {
         if (this.lifetime.signal.aborted) return;
-        this.isAttached = false;
+        this.attached = undefined;
         await this.services.placeDatabase(asError(error));
         await this.lifetime.pause(RETRY_MS);
       });
@@ -55,7 +56,9 @@ export class DatabaseVolume implements OnApplicationBootstrap {
 
   private async follow(): Promise<void> {
     if (this.api.list === undefined) return;
-    const volume = this.api.list().find(({ spec }) => spec.claim === replicated.databaseClaim && !spec.isDeleted);
+    const volume = this.api
+      .list()
+      .find(({ spec }) => spec.claim === replicated.databaseClaim && !spec.isDeleted && !spec.deletedAt);
     const isHere = volume?.spec.primary === this.local.self.name && volume.spec.move === undefined;
     if (volume === undefined || volume.spec.source !== undefined) {
       await this.services.placeDatabase({ directory: this.local.directory.postgres });
@@ -66,7 +69,13 @@ export class DatabaseVolume implements OnApplicationBootstrap {
       const message = `it runs only on ${server}, which has its replicated volume; run this command there, or see nestor volume list`;
       await this.services.placeDatabase(new LogsElsewhereError(server, message));
       await this.detach();
-    } else if (!this.isAttached) await this.attach(volume);
+    } else if (this.attached === undefined) {
+      await this.attach(volume);
+    } else if (this.attached !== volume.metadata.name) {
+      // `nestor volume adopt` has given the claim another volume.
+      await this.services.placeDatabase(undefined);
+      await this.detach();
+    }
   }
 
   /** It asks for a tenth of the pool, and at least for what the existing data needs. */
@@ -107,7 +116,7 @@ export class DatabaseVolume implements OnApplicationBootstrap {
     await this.services.placeDatabase({ directory: folder, logsSpace: Math.floor(spec.bytes / MiB / LOGS_SHARE) });
     this.services.request('logs');
     if (pathsIn(folder).some((path) => basename(path).startsWith('dashboard-of-'))) this.services.request('dashboard');
-    this.isAttached = true;
+    this.attached = metadata.name;
   }
 
   private async moveLocalData(): Promise<void> {
@@ -127,7 +136,7 @@ export class DatabaseVolume implements OnApplicationBootstrap {
   }
 
   private async detach(): Promise<void> {
-    this.isAttached = false;
+    this.attached = undefined;
     if (!(await isMountPoint(this.folder))) return;
     await endOrphan(this.folder);
     await this.mounter.unmount(this.folder);

@@ -3,10 +3,12 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, systemClock } from '#machinery';
+import { readPrivateFile, writeFileAtomically } from '#pki';
 import { removeDirectory, runProgram, measureDirectory } from '#process/host';
 import { findLocalVolumes } from '#snapshot';
 import { UserError } from '#terminal';
-import { LIVE, type VolumeSpec } from '#volumes/replicated';
+import { type LocalRecord, withFormerClaim } from '#volumes';
+import { LIVE, migratedPrefix, type VolumeSpec } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
 import { PoolService } from './pool.service';
@@ -21,6 +23,8 @@ const METADATA_FACTOR = 1.1;
 export class Seeder implements OnApplicationBootstrap {
   private readonly failures = new Map<string, { message: string; retryAt: number; bytes: number }>();
   private readonly running = new Map<string, Promise<void>>();
+  /** The migrated volumes whose old files are marked. */
+  private readonly marked = new Set<string>();
 
   constructor(
     private readonly local: LocalServer,
@@ -29,7 +33,10 @@ export class Seeder implements OnApplicationBootstrap {
   ) {}
 
   onApplicationBootstrap(): void {
-    const running = this.pool.passes.each(this.lifetime.signal, () => this.startMissing());
+    const running = this.pool.passes.each(this.lifetime.signal, async () => {
+      await this.markMigrated();
+      this.startMissing();
+    });
     this.lifetime.track(running.finally(() => Promise.all(this.running.values())));
   }
 
@@ -40,6 +47,31 @@ export class Seeder implements OnApplicationBootstrap {
   /** The size that a claim needs for the files of a volume of `local-path`. Zero if they cannot be measured. */
   async measure(localVolume: string): Promise<number> {
     return Math.ceil(METADATA_FACTOR * ((await measureDirectory(await this.findFiles(localVolume)))?.usedBytes ?? 0));
+  }
+
+  /** Version 0.2.0 has not marked the files that it migrated, and the store may have gone back to before that. */
+  private async markMigrated(): Promise<void> {
+    const { records = {}, specs = new Map<string, VolumeSpec>() } = this.pool.open?.copies ?? {};
+    for (const name of [...Object.keys(records), ...specs.keys()]) {
+      if (this.marked.has(name) || !name.startsWith(migratedPrefix)) continue;
+      // After a failure, the next pass tries again.
+      await this.markSuperseded(name, `pvc-${name.slice(migratedPrefix.length)}`).then(
+        () => this.marked.add(name),
+        () => undefined,
+      );
+    }
+  }
+
+  /** Records with the files of a migrated claim that this claim is gone, so that no pod starts on them through it. */
+  private async markSuperseded(name: string, localVolume: string): Promise<void> {
+    const file = join(this.local.directory.nodes, this.local.self.name, 'volume-records', localVolume);
+    const text = await readPrivateFile(file);
+    if (text === undefined) return;
+    const record = JSON.parse(text) as LocalRecord;
+    const uid = name.slice(migratedPrefix.length);
+    const { formerClaims } = withFormerClaim(record, { name: '', uid });
+    if (!record.formerClaims?.includes(uid))
+      await writeFileAtomically(file, JSON.stringify({ ...record, formerClaims }));
   }
 
   private startMissing(): void {
@@ -67,6 +99,7 @@ export class Seeder implements OnApplicationBootstrap {
     const { source, bytes } = spec;
     const node = join(this.local.directory.nodes, this.local.self.name);
     const restored = join(node, 'local-volumes', name);
+    if (source?.localVolume !== undefined) await this.markSuperseded(name, source.localVolume);
     if (source !== undefined)
       return this.create(name, spec, source.localVolume && (await this.findFiles(source.localVolume)));
     await rm(join(node, 'volume-records', name), { force: true });

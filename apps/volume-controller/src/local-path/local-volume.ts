@@ -1,13 +1,10 @@
 import path from 'node:path';
 import { type Node, type PersistentVolume, type StorageClass } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { localPath, referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
+import { type ClaimIdentity, ephemeralMark, localPath, referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
 import { type ClaimView, type VolumeView } from '../volume-binder';
 
 const hostname = 'kubernetes.io/hostname';
-
-/** The volume stays until its directory is removed, also if a user deletes it. */
-export const removalFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer';
 
 /** A volume for a claim, in a directory of a node. Its name derives from the claim, so it cannot be created twice. @throws if the claim cannot have one */
 export function localVolume(
@@ -30,8 +27,8 @@ export function localVolume(
     kind: 'PersistentVolume',
     metadata: {
       name,
-      annotations: { [volumeAnnotations.provisionedBy]: localPath.provisioner },
-      ...(policy === 'Delete' ? { finalizers: [removalFinalizer] } : {}),
+      annotations: { ...ephemeralMark(claim), [volumeAnnotations.provisionedBy]: localPath.provisioner },
+      ...(policy === 'Delete' ? { finalizers: [localPath.finalizer] } : {}),
     },
     spec: {
       accessModes: [...accessModes],
@@ -59,4 +56,10 @@ export function checkSupported({ spec }: ClaimView): void {
 export function isLocalVolume({ metadata, spec }: VolumeView): boolean {
   const provisioner = metadata?.annotations?.[volumeAnnotations.provisionedBy];
   return provisioner === localPath.provisioner && spec?.local !== undefined;
+}
+
+/** The claim that a released volume had. */
+export function formerClaimOf({ spec }: VolumeView): ClaimIdentity {
+  const { namespace, name, uid = '' } = spec?.claimRef ?? {};
+  return { name: `${namespace}/${name}`, uid };
 }

@@ -4,15 +4,17 @@ import { type ObjectClient } from '#client';
 import {
   type EventRecorder,
   InjectClient,
+  InjectConfig,
   type Lister,
   InjectLister,
   InjectRecorder,
   removeFinalizer,
 } from '#controller';
 import { type DeepReadonly, errorMessage, ignoring } from '#machinery';
-import { isReachableFrom, localPath, type RemovalState, volumeAnnotations } from '#volumes';
+import { isReachableFrom, localPath, type RemovalState, requestAnnotation, volumeAnnotations } from '#volumes';
+import { type VolumeControllerConfig } from '../config';
 import { type ClaimView, type VolumeView } from '../volume-binder';
-import { localVolume, removalFinalizer } from './local-volume';
+import { formerClaimOf, localVolume } from './local-volume';
 
 /**
  * Creates and deletes the volumes of the StorageClass `local-path`. The node agent creates a directory when a pod uses it for the first time, and
@@ -25,6 +27,7 @@ export class LocalVolumes {
     @InjectClient('local-path-provisioner') private readonly provisioner: ObjectClient,
     @InjectRecorder(localPath.provisioner) private readonly recorder: EventRecorder,
     @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
+    @InjectConfig() private readonly config: VolumeControllerConfig,
   ) {}
 
   async provision(claim: ClaimView, storageClass: DeepReadonly<StorageClass>): Promise<void> {
@@ -61,7 +64,7 @@ export class LocalVolumes {
   }
 
   /**
-   * Takes one step: requests that the node removes the directory, or deletes the volume when the node has done so. The directory of a node that
+   * Takes one step: requests that the node removes or retains the directory, or deletes the volume when the node has done so. The directory of a node that
    * has left the cluster stays.
    */
   async delete(volume: VolumeView): Promise<void> {
@@ -70,23 +73,27 @@ export class LocalVolumes {
     const node = this.nodes.list().find((candidate) => isReachableFrom(volume, candidate));
     const state = node?.metadata?.annotations?.[annotation] as RemovalState | undefined;
     if (node !== undefined && state !== 'done') {
-      if (state === undefined) await this.annotate(node, annotation, 'requested');
+      const isRetained = this.config.retentionMs && !volume.metadata?.annotations?.[volumeAnnotations.ephemeral];
+      const retention = isRetained
+        ? { [requestAnnotation('retain', name)]: JSON.stringify(formerClaimOf(volume)) }
+        : {};
+      if (state === undefined) await this.annotate(node, { [annotation]: 'requested', ...retention });
       return;
     }
     await this.deleteObject(volume);
-    if (node !== undefined) await this.annotate(node, annotation, null);
+    if (node !== undefined) await this.endRemoval(node, name);
   }
 
   /** Removes the response of the node if the volume is gone. It is left if the controller stopped before it could do so. */
   async forget(name: string): Promise<void> {
     const annotation = `${localPath.removal}${name}`;
     for (const node of this.nodes.list()) {
-      if (node.metadata.annotations?.[annotation] !== undefined) await this.annotate(node, annotation, null);
+      if (node.metadata.annotations?.[annotation] !== undefined) await this.endRemoval(node, name);
     }
   }
 
   removeFinalizer(volume: VolumeView): Promise<VolumeView> {
-    return removeFinalizer(this.client, resources.persistentVolumes, volume, removalFinalizer, 'update');
+    return removeFinalizer(this.client, resources.persistentVolumes, volume, localPath.finalizer, 'update');
   }
 
   private async deleteObject(volume: VolumeView): Promise<void> {
@@ -99,10 +106,12 @@ export class LocalVolumes {
       await ignoring(this.removeFinalizer(current), 'NotFound');
   }
 
-  private async annotate(node: DeepReadonly<Node>, name: string, state: RemovalState | null): Promise<void> {
+  private endRemoval(node: DeepReadonly<Node>, name: string): Promise<void> {
+    return this.annotate(node, { [localPath.removal + name]: null, [requestAnnotation('retain', name)]: null });
+  }
+
+  private async annotate(node: DeepReadonly<Node>, annotations: Record<string, string | null>): Promise<void> {
     const key = { namespace: '', name: node.metadata?.name ?? '' };
-    await this.provisioner.patch(resources.nodes, key, 'merge', {
-      metadata: { annotations: { [name]: state } },
-    });
+    await this.provisioner.patch(resources.nodes, key, 'merge', { metadata: { annotations } });
   }
 }

@@ -12,7 +12,7 @@ import {
 } from '#controller';
 import { errorMessage, ignoring, keyOf, objectKey, type Stored, type DeepReadonly, type Clock } from '#machinery';
 import { bytes as formatBytes } from '#terminal';
-import { referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
+import { ephemeralMark, referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
 import {
   newPersistentVolume,
   newReplicatedVolume,
@@ -25,6 +25,7 @@ import {
 } from '#volumes/replicated';
 import { checkSupported } from '../local-path/local-volume';
 import { CloneSources } from './clone-sources';
+import { VolumeRetention } from './retention';
 import { PROVISIONER, VolumeCache } from './volume-cache';
 
 type Claim = Stored<PersistentVolumeClaim>;
@@ -40,6 +41,7 @@ export class ReplicatedProvisioner {
   constructor(
     private readonly cache: VolumeCache,
     private readonly sources: CloneSources,
+    private readonly retention: VolumeRetention,
     @InjectClock() private readonly clock: Clock,
     @InjectClient() private readonly binder: ObjectClient,
     @InjectClient(PROVISIONER) private readonly client: ObjectClient,
@@ -58,7 +60,9 @@ export class ReplicatedProvisioner {
       checkSupported(claim);
       if (mountOptions.length + allowedTopologies.length > 0)
         throw new Error('mountOptions and allowedTopologies are not supported');
-      planned = newReplicatedVolume(volume, { claim: keyOf(claim), ...this.chooseStart(claim) });
+      const start = await this.chooseStart(claim);
+      if (start === undefined) return;
+      planned = newReplicatedVolume(volume, { claim: keyOf(claim), ...start });
     } catch (error) {
       const text = `failed to provision volume with StorageClass "${storageClassOf(claim)}": ${errorMessage(error)}`;
       return this.warn(claim, 'ProvisioningFailed', text);
@@ -93,6 +97,7 @@ export class ReplicatedProvisioner {
         (node) => (machines.get(node)?.freeBytes ?? Infinity) < needed,
       );
       if (full === undefined) return this.cache.write(volume, { bytes });
+      if (await this.retention.makeRoom([spec.primary, ...spec.standbys], needed, `the claim ${spec.claim}`)) return;
       const text = `the pool on ${full} cannot reserve another ${formatBytes(needed)}; enlarge it, or lower the request`;
       return this.warn(claim, 'VolumeResizeFailed', text);
     }
@@ -117,7 +122,7 @@ export class ReplicatedProvisioner {
         return this.binder.delete(resources.persistentVolumes, objectKey(persistent), { preconditions });
       }
       const volume = this.cache.get(metadata.name);
-      if (volume !== undefined) await this.cache.write(volume, { isDeleted: true });
+      if (volume !== undefined) await this.retention.begin(volume, persistent);
     }
     if (metadata.deletionTimestamp !== undefined)
       await removeFinalizer(this.binder, resources.persistentVolumes, persistent, replicated.finalizer, 'update');
@@ -159,11 +164,16 @@ export class ReplicatedProvisioner {
         storageClassName: storageClass.metadata.name,
       },
       storageClass.parameters,
+      ephemeralMark(claim),
     );
   }
 
-  /** Prefers the node that the scheduler has selected. If the volume is elsewhere, the scheduler chooses again. @throws */
-  private chooseStart(claim: Claim): Pick<VolumeSpec, 'primary' | 'source'> {
+  /**
+   * Prefers the node that the scheduler has selected. If the volume is elsewhere, the scheduler chooses again.
+   * @returns undefined while the data of deleted claims makes room
+   * @throws
+   */
+  private async chooseStart(claim: Claim): Promise<Pick<VolumeSpec, 'primary' | 'source'> | undefined> {
     const bytes = storageBytes(claim.spec?.resources?.requests?.storage);
     const { source = {}, nodes } = this.sources.find(claim, bytes) ?? {};
     const usable = [...this.cache.machines(this.cache.podsOf(claim))]
@@ -178,6 +188,8 @@ export class ReplicatedProvisioner {
     const primary =
       roomy.find((node) => node === claim.metadata.annotations?.[volumeAnnotations.selectedNode]) ?? roomy[0];
     if (primary !== undefined) return { primary, source };
+    const candidates = usable.map(([node]) => node);
+    if (await this.retention.makeRoomOnAny(candidates, needed, `the claim ${keyOf(claim)}`)) return undefined;
     throw new Error(
       `it needs ${formatBytes(needed)} for data and snapshots, and no server ${where} has more than ${formatBytes(Math.max(0, usable[0][1].freeBytes))} left in a pool with fewer than ${replicated.maxCopies} volumes; the setting replicatedVolumes enlarges the pools`,
     );

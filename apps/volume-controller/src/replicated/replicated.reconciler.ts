@@ -16,6 +16,7 @@ import { replicated } from '#volumes/replicated';
 import { VolumePlacer } from './placer';
 import { ReplicatedProvisioner } from './provisioner';
 import { VolumeReporter } from './reporter';
+import { VolumeRetention } from './retention';
 import { claimKeys, VolumeCache } from './volume-cache';
 
 const KEY = 'all';
@@ -31,6 +32,7 @@ export class ReplicatedReconciler implements KeyReconciler {
   constructor(
     private readonly cache: VolumeCache,
     private readonly provisioner: ReplicatedProvisioner,
+    private readonly retention: VolumeRetention,
     private readonly placer: VolumePlacer,
     private readonly reporter: VolumeReporter,
     @InjectClock() private readonly clock: Clock,
@@ -63,6 +65,7 @@ export class ReplicatedReconciler implements KeyReconciler {
     await this.each(cache.list(), (volume) => placer.forgetStaleCopies(volume));
     await this.each(cache.list(), (volume) => provisioner.expand(volume));
     await this.each(this.persistentVolumes.list(), (volume) => provisioner.reclaim(volume));
+    await this.each([() => this.retention.expire(), () => this.retention.relieve()], (step) => step());
     await this.each(cache.list(), (volume) => provisioner.finalize(volume));
     await this.each(cache.list(), (volume) => this.reporter.report(volume));
     return { requeueAfterMs: replicated.intervalMs };

@@ -77,6 +77,10 @@ export class VolumeCache {
     return all.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   }
 
+  listPools(): readonly Stored<VolumePool>[] {
+    return this.pools?.lister.list() ?? [];
+  }
+
   get(name: string): ReplicatedVolume | undefined {
     return this.volumes?.lister.get('', name) as ReplicatedVolume | undefined;
   }

@@ -22,7 +22,10 @@ const folders: ReadonlyMap<string, { readonly sign: RegExp; readonly depth?: num
   ['images', { sign: /^(images\.json|blobs|layers)$/ }],
   ['namespace', { sign: /^(holder\.json|resolv\.conf)/ }],
   ['native', { sign: /^(sandboxes|exits|programs)$/, depth: 2 }],
-  ['nodes', { sign: /^(pods|logs|plugins_registry|log-shipping|volume-records|(local|image)-volumes)$/, depth: 2 }],
+  [
+    'nodes',
+    { sign: /^(pods|logs|plugins_registry|log-shipping|volume-records|(local|image|deleted)-volumes)$/, depth: 2 },
+  ],
   ['pki', { sign: /^(ca|service-account)\.key/ }],
   ['postgres', { sign: /^(socket|postgres\.log|data\.draft)$/ }],
   ['registry', { sign: /^(manifests\.json|blobs|uploads)$/ }],

@@ -6,7 +6,7 @@ import { errorMessage } from '#machinery';
 import { isWithin, removeDirectory } from '#process/host';
 import { deletedPrefix } from './directory-contents';
 import { unmountTree } from './mounts';
-import { describeVolumes, pathsIn, storedVolumes, volumeFolders } from './stored-volumes';
+import { deletedVolumes, describeVolumes, isVolumeFolder, pathsIn, storedVolumes } from './stored-volumes';
 
 /** The local volumes that may be deleted: all, or the ones with these names. */
 export type VolumeSelection = 'all' | readonly string[];
@@ -46,7 +46,7 @@ export async function removeData(
   say: (line: string) => void,
 ): Promise<string[]> {
   const nodes = join(root, 'nodes');
-  const volumes = storedVolumes(nodes).filter(existsSync);
+  const volumes = [...storedVolumes(nodes), ...deletedVolumes(nodes)].filter(existsSync);
   const realVolumes = volumes.map((path) => realpathSync(path));
   const spared = volumes.filter((path) => selection !== 'all' && !selection.includes(basename(path)));
   const rank = (name: string): number => order.indexOf(order.includes(name) ? name : '*');
@@ -93,7 +93,7 @@ function agentFiles(nodes: string): string[] {
   return pathsIn(nodes)
     .filter((node) => lstatSync(node).isDirectory())
     .flatMap(pathsIn)
-    .filter((path) => !volumeFolders.includes(basename(path)));
+    .filter((path) => !isVolumeFolder(path));
 }
 
 export function explainRemaining(error: unknown, path: string): string {

@@ -6,6 +6,19 @@ const dataFolder = 'local-volumes';
 /** What stays of a node's folder when its volumes are kept. Without its record, a volume with a missing directory would start empty. */
 export const volumeFolders: readonly string[] = [dataFolder, 'volume-records'];
 
+/** The node agent retains the local volumes of deleted claims there. They stay when the other volumes do. */
+const deletedFolder = 'deleted-volumes';
+
+/** Whether a path in a node's folder has volumes or their records. */
+export function isVolumeFolder(path: string): boolean {
+  return [...volumeFolders, deletedFolder].includes(basename(path));
+}
+
+/** The paths of the local volumes of deleted claims. */
+export function deletedVolumes(nodes: string): string[] {
+  return pathsIn(nodes).flatMap((node) => pathsIn(join(node, deletedFolder)));
+}
+
 /** The paths of the local volumes below a folder that has one folder for each node. Includes what users have put beside them. */
 export function storedVolumes(nodes: string): string[] {
   return pathsIn(nodes)
@@ -15,9 +28,7 @@ export function storedVolumes(nodes: string): string[] {
 
 /** Whether no node agent has used the folder since it was created, or since a removal that kept the volumes. */
 export function hasOnlyVolumes(nodes: string): boolean {
-  return pathsIn(nodes)
-    .flatMap(pathsIn)
-    .every((path) => volumeFolders.includes(basename(path)));
+  return pathsIn(nodes).flatMap(pathsIn).every(isVolumeFolder);
 }
 
 /** For a message: `pvc-1, pvc-2 in /var/lib/nestor/nodes/host1/local-volumes`. */

@@ -4,6 +4,9 @@ import { volumeAnnotations } from '#volumes';
 import { replicated, type ReplicatedVolume, type VolumePolicy, type VolumeSpec } from './objects';
 import { storageBytes } from './space';
 
+/** The volume of a migrated claim has this prefix, and then the UID of the old claim. */
+export const migratedPrefix = 'replicated-';
+
 /** Reads the parameters of a StorageClass. @throws with the parameter that is wrong */
 export function parsePolicy(parameters: Readonly<Record<string, string>> = {}): VolumePolicy {
   const { standbys = '1', hourlySnapshots = '24', dailySnapshots = '7', failoverMaxAge, ...unknown } = parameters;
@@ -32,13 +35,14 @@ export function newPersistentVolume(
   name: string,
   spec: DeepReadonly<PersistentVolume['spec']>,
   parameters: Readonly<Record<string, string>> | undefined,
+  annotations: Readonly<Record<string, string>> = {},
 ): DeepReadonly<PersistentVolume> {
   // The node affinity cannot change, so the controller moves a label instead.
   const hasLabel = { key: replicated.nodeLabel + name, operator: 'Exists' };
   return {
     metadata: {
       name,
-      annotations: { [volumeAnnotations.provisionedBy]: replicated.driver },
+      annotations: { ...annotations, [volumeAnnotations.provisionedBy]: replicated.driver },
       finalizers: [replicated.finalizer],
     },
     spec: {

@@ -178,6 +178,8 @@ export interface VolumePool extends KubernetesObject {
     readonly unknownCopies?: readonly UnknownCopy[];
     /** Why a full disk would harm the pool. Unlike one with an `error`, it is used as usual. */
     readonly risk?: string;
+    /** The volumes of deleted claims yield. */
+    readonly isAlmostFull?: boolean;
     readonly error?: string;
   };
 }

@@ -15,6 +15,8 @@ export function reservedBytes({ bytes }: Pick<VolumeSpec, 'bytes'>): number {
 
 /** The nodes in whose pools the volume reserves space. */
 export function holdersOf({ spec, status }: ReplicatedVolume): string[] {
+  // The object of a deleted volume stays while a machine with a copy is down.
+  if (spec.isDeleted) return Object.keys(status.copies);
   return [...new Set([spec.primary, ...spec.standbys, ...Object.keys(status.copies)])];
 }
 

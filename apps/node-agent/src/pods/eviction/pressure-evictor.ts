@@ -10,6 +10,7 @@ import { NodeReporter } from '../../node/node-reporter';
 import { signals } from '../../node/thresholds';
 import { isCriticalPod, podText } from '../../pod-model/pod-containers';
 import { CLOCK, CONFIG, LOGGER, RUNTIME } from '../../tokens';
+import { DeletedVolumes } from '../../volumes/deleted-volumes';
 import { immediateGraceSeconds, PodEvictor } from './pod-evictor';
 import { evictionMessage, rankForEviction } from './ranking';
 import { ResourceMeter } from './resource-meter';
@@ -35,6 +36,7 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
     private readonly reporter: NodeReporter,
     private readonly meter: ResourceMeter,
     private readonly evictor: PodEvictor,
+    private readonly deletedVolumes: DeletedVolumes,
   ) {}
 
   onApplicationBootstrap(): void {
@@ -63,6 +65,8 @@ export class PressureEvictor implements OnApplicationBootstrap, OnModuleDestroy 
 
   /** @returns whether a pod was evicted, so that the next check is due at once */
   private async relieve(): Promise<boolean> {
+    // Before the check, because DiskPressure stays for minutes once it is seen.
+    await this.atMost(periodMs, this.deletedVolumes.makeRoom());
     let shortage = await this.check();
     if (shortage === undefined) return false;
     const { resource, condition } = signals[shortage.threshold.signal];

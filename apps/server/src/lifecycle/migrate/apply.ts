@@ -76,12 +76,9 @@ async function createPersistentVolume(
     claimRef: parseKey(facts.claim),
     persistentVolumeReclaimPolicy: oldVolume?.spec?.persistentVolumeReclaimPolicy,
   };
-  const persistent = newPersistentVolume(record.volume.metadata.name, spec, facts.classParameters);
-  const annotations = { ...persistent.metadata?.annotations, [migrationAnnotation]: JSON.stringify(record) };
-  await client.create(resources.persistentVolumes, {
-    ...persistent,
-    metadata: { ...persistent.metadata, annotations },
-  });
+  const annotations = { [migrationAnnotation]: JSON.stringify(record) };
+  const persistent = newPersistentVolume(record.volume.metadata.name, spec, facts.classParameters, annotations);
+  await client.create(resources.persistentVolumes, persistent);
 }
 
 function awaitCopy(client: ObjectClient, { volume: { metadata, spec } }: MigrationPlan): Promise<void> {

@@ -8,11 +8,12 @@ import {
   readServerIdentity,
   serverDirectory,
 } from '#cluster';
-import { type DeepReadonly, formatKey, ignoring, type ObjectKey } from '#machinery';
+import { type DeepReadonly, formatKey, ignoring, isConditionTrue, type ObjectKey } from '#machinery';
+import { claimIdentity, reportedRecords, whySuperseded } from '#volumes';
 import { replicated } from '#volumes/replicated';
 import { localVolumeOf, readPoolRoom } from '../../backup/cluster-volumes';
 import { askServer } from '../../machine/supervisor-client';
-import { type Claim, findClaim, listClaimUsers, readReadiness } from '../cluster-volumes';
+import { type Claim, findClaim, listClaimUsers } from '../cluster-volumes';
 import { type LocalSource, type MigrationFacts, type MigrationPlan, planMigration } from './plan';
 
 export type MigrateOptions = AdministratorOptions & { readonly class: string; readonly size?: string };
@@ -67,7 +68,7 @@ export async function collectMigration(
     },
     begun: record,
   });
-  let source = oldVolume && (await readSource(client, oldVolume));
+  let source = oldVolume && oldClaim && (await readSource(client, oldVolume, oldClaim));
   // Measuring can take minutes, so every other check comes first.
   if (source !== undefined && record === undefined && !('refusal' in planMigration(factsWith(source))))
     source = { ...source, neededBytes: await measure(options, source) };
@@ -77,11 +78,19 @@ export async function collectMigration(
 async function readSource(
   client: ObjectClient,
   volume: DeepReadonly<PersistentVolume>,
+  claim: Claim,
 ): Promise<LocalSource | undefined> {
   const local = localVolumeOf(volume);
   if (local === undefined) return undefined;
   const { name, node } = local;
-  return { name, node, isReady: (await readReadiness(client))(node), freeBytes: await readPoolRoom(client, node) };
+  const object = await ignoring(client.get(resources.nodes, { namespace: '', name: node }), 'NotFound');
+  return {
+    name,
+    node,
+    isReady: isConditionTrue(object?.status, 'Ready'),
+    superseded: object && whySuperseded(name, claimIdentity(claim), reportedRecords(object)),
+    freeBytes: await readPoolRoom(client, node),
+  };
 }
 
 /** Only a server can ask another for the size of files. From elsewhere, a claim that is too small fails during the copy. */

@@ -34,6 +34,7 @@ describe('planMigration', () => {
     ['a claim in use', { current: { ...current, user: 'db-0' } }, 'the pod db-0 uses the claim'],
     ['an old claim that is in use again', { begun, current: { ...current, user: 'db-0' } }, 'the pod db-0'],
     ['a node that is not ready', withSource({ isReady: false }), 'a, which is not ready'],
+    ['files that are superseded', withSource({ superseded: 'it was migrated' }), 'outdated: it was migrated'],
     ['a node without a pool', withSource({ freeBytes: undefined }), 'a has no working pool'],
     ['a full pool', withSource({ freeBytes: 199 * MiB }), 'the pool on a has'],
     ['files that do not fit', withSource({ neededBytes: 101 * MiB }), '--size 101Mi or more'],

@@ -1,6 +1,12 @@
 import { errorMessage } from '#machinery';
 import { bytes } from '#terminal';
-import { newPersistentVolume, newReplicatedVolume, type ReplicatedVolume, reservedBytes } from '#volumes/replicated';
+import {
+  migratedPrefix,
+  newPersistentVolume,
+  newReplicatedVolume,
+  type ReplicatedVolume,
+  reservedBytes,
+} from '#volumes/replicated';
 
 /** What `nestor volume migrate` was asked for, and what it has found. */
 export interface MigrationFacts {
@@ -29,6 +35,8 @@ export interface LocalSource {
   readonly name: string;
   readonly node: string;
   readonly isReady: boolean;
+  /** Why the node gives these files to no pod of the claim. */
+  readonly superseded?: string;
   /** What no volume has reserved in the node's pool. Absent if the node has no working pool. */
   readonly freeBytes?: number;
   /** The size that the files need. Absent if it was not measured. */
@@ -75,7 +83,7 @@ export function planMigration(facts: MigrationFacts): MigrationPlan | { readonly
   const storage = facts.size ?? current.size;
   let volume: ReplicatedVolume;
   try {
-    const persistent = newPersistentVolume(`replicated-${uid}`, { capacity: { storage } }, classParameters);
+    const persistent = newPersistentVolume(migratedPrefix + uid, { capacity: { storage } }, classParameters);
     volume = newReplicatedVolume(persistent, { claim, primary: local.node, source: { localVolume: local.name } });
   } catch (error) {
     return { refusal: `cannot create a volume of ${storage} in the class ${className}: ${errorMessage(error)}` };
@@ -88,6 +96,7 @@ export function planMigration(facts: MigrationFacts): MigrationPlan | { readonly
 function checkSource(local: LocalSource, { spec }: ReplicatedVolume): string | undefined {
   const { node, isReady, freeBytes, neededBytes = 0 } = local;
   if (!isReady) return `the files are on ${node}, which is not ready`;
+  if (local.superseded !== undefined) return `the claim's files are outdated: ${local.superseded}; see nestor status`;
   if (freeBytes === undefined) return `${node} has no working pool for replicated volumes`;
   if (freeBytes < reservedBytes(spec))
     return `data and snapshots need ${bytes(reservedBytes(spec))}, and the pool on ${node} has ${bytes(freeBytes)} left`;

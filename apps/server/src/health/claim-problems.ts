@@ -1,0 +1,64 @@
+import { someOf } from '#cluster';
+import {
+  type ClaimFact,
+  type ClaimFacts,
+  findUnclaimedData,
+  type UnclaimedData,
+  whyBlocked,
+} from '../unclaimed/unclaimed-data';
+import { type Problem } from './problems';
+
+/**
+ * Data that has lost its claim, and claims that have lost their data. Each next step begins with a command that works as printed, and
+ * that deletes no data.
+ */
+export function findClaimProblems(facts: ClaimFacts): Problem[] {
+  const all = findUnclaimedData(facts);
+  const isReachable = ({ nodes }: UnclaimedData): boolean => nodes.some((node) => facts.readyNodes.includes(node));
+  const problems: Problem[] = [];
+  for (const data of all.filter(isReachable)) {
+    const { volume, claim: name, state, nodes } = data;
+    const add = (summary: string, nextStep: string): void =>
+      void problems.push({ id: `volumes/${volume}/${state}`, summary, nextStep });
+    const claim = facts.claims.find((one) => one.name === name);
+    // Of several histories of one claim, only the latest may take its place.
+    const isBlocked = claim !== undefined && whyBlocked(claim, facts) !== undefined;
+    const histories = all.filter((one) => one.claim === name && (isBlocked || one.state === 'unknown'));
+    const latest = name === undefined ? undefined : histories.find(isReachable);
+    if (state === 'adopting') {
+      add(`giving the volume ${volume} to the claim ${name} has not finished`, `run nestor volume adopt ${volume}`);
+    } else if (all.some((one) => one.state === 'adopting' && one.claim === name)) {
+      continue;
+    } else if (state === 'superseded' && claim !== undefined) {
+      add(`no pod starts with the claim ${name}: ${whyBlocked(claim, facts)}`, adviseSuperseded(data, latest, facts));
+    } else if (state === 'unknown') {
+      const owner = name === undefined ? 'an unknown claim' : `the claim ${name}`;
+      const takesPlace = data === latest && (claim === undefined || isBlocked || isOutdated(claim, data, facts));
+      add(
+        `the volume ${volume} on ${someOf(nodes)} has data of ${owner}, and the cluster does not know it`,
+        takesPlace ? `run nestor volume adopt ${volume}` : adviseAside(data),
+      );
+    }
+  }
+  return problems;
+}
+
+/** Whether the claim has no history of its own that is later than the data. */
+function isOutdated({ uid, volume, createdAt = '' }: ClaimFact, data: UnclaimedData, facts: ClaimFacts): boolean {
+  if (volume === undefined || Date.parse(createdAt) < data.usedAt) return true;
+  // A pool mounts no volume while it has an unknown copy for the same claim, so a new volume there is still empty.
+  const primary = facts.replicatedVolumes.find(({ metadata }) => metadata.name === volume)?.spec.primary ?? '';
+  return volume === `pvc-${uid}` && data.kind === 'replicated' && data.nodes.includes(primary);
+}
+
+function adviseSuperseded(data: UnclaimedData, latest: UnclaimedData | undefined, facts: ClaimFacts): string {
+  if (latest !== undefined && latest !== data) return `run nestor volume adopt ${latest.volume}, which has later data`;
+  const down = Object.keys(facts.localRecords).filter((node) => !facts.readyNodes.includes(node));
+  const goOn = `run nestor volume adopt ${data.volume} to go on with the data in that volume`;
+  return down.length === 0 ? goOn : `bring ${someOf(down)} back, which may have later data; otherwise ${goOn}`;
+}
+
+function adviseAside({ volume, claim = 'default/recovered' }: UnclaimedData): string {
+  const aside = `${claim.slice(0, 200).replace(/[.-]+$/, '')}-${volume.slice(-6)}`;
+  return `run nestor volume adopt ${volume} --as ${aside} to keep it under that name`;
+}

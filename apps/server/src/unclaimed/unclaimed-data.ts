@@ -1,0 +1,146 @@
+import { groupBy } from '#machinery';
+import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
+import {
+  isUsedSinceDeletion,
+  lastWriteTime,
+  migratedPrefix,
+  parseSnapshot,
+  type ReplicatedVolume,
+  type UnknownCopy,
+} from '#volumes/replicated';
+
+export interface ClaimFact extends ClaimIdentity {
+  readonly size?: string;
+  /** Absent while the claim has no volume. */
+  readonly volume?: string;
+}
+
+export interface PersistentVolumeFact {
+  readonly name: string;
+  /** `namespace/name` in its `claimRef`. */
+  readonly claim?: string;
+  readonly isBound: boolean;
+  /** The claim to which an unfinished `nestor volume adopt` gives it. */
+  readonly adoptedAs?: string;
+}
+
+/** What the store says about claims, and what the disks say about their data. */
+export interface ClaimFacts {
+  readonly readyNodes: readonly string[];
+  readonly claims: readonly ClaimFact[];
+  readonly persistentVolumes: readonly PersistentVolumeFact[];
+  /** Including those of deleted claims. */
+  readonly replicatedVolumes: readonly ReplicatedVolume[];
+  /** For each Node, also one that is not ready. */
+  readonly localRecords: Readonly<Record<string, LocalRecords>>;
+  /** By node. */
+  readonly unknownCopies: Readonly<Record<string, readonly UnknownCopy[]>>;
+}
+
+/**
+ * - `unknown`: a disk has the data, and the store knows nothing of it.
+ * - `superseded`: a claim is bound to it, but that claim is from a store that went back in time.
+ * - `deleted`: its claim was deleted, and it is retained for a time.
+ * - `released`: its claim is gone, and the reclaim policy `Retain` keeps it.
+ * - `adopting`: a command that gives it a claim has not finished.
+ */
+export type UnclaimedState = 'unknown' | 'superseded' | 'deleted' | 'released' | 'adopting';
+
+/** Data on a disk that no pod can use. */
+export interface UnclaimedData {
+  readonly volume: string;
+  readonly kind: 'local' | 'replicated';
+  readonly state: UnclaimedState;
+  /** The claim that it had. Version 0.2.0 has not recorded that. */
+  readonly claim?: string;
+  readonly nodes: readonly string[];
+  readonly size?: string;
+  readonly deletedAt?: string;
+  /** It was in use at this time or later, in milliseconds; 0 if that is unknown. */
+  readonly usedAt: number;
+}
+
+/** The data that was used last comes first. */
+export function findUnclaimedData(facts: ClaimFacts): UnclaimedData[] {
+  const volumes = new Map(facts.persistentVolumes.map((volume) => [volume.name, volume]));
+  return [...findLocal(facts, volumes), ...findReplicated(facts, volumes), ...findUnknownCopies(facts)]
+    .map((data): UnclaimedData => {
+      const claim = volumes.get(data.volume)?.adoptedAs;
+      return claim === undefined ? data : { ...data, state: 'adopting', claim };
+    })
+    .sort((a, b) => b.usedAt - a.usedAt || a.volume.localeCompare(b.volume));
+}
+
+/** Why the node of the claim's local volume starts no pod with it. */
+export function whyBlocked(claim: ClaimFact, { localRecords }: ClaimFacts): string | undefined {
+  const { volume = '' } = claim;
+  const records = Object.values(localRecords).find((some) => Object.hasOwn(some, volume));
+  return records && whySuperseded(volume, claim, records);
+}
+
+type Volumes = ReadonlyMap<string, PersistentVolumeFact>;
+
+function findLocal(facts: ClaimFacts, volumes: Volumes): UnclaimedData[] {
+  const claims = new Map(facts.claims.map((claim) => [claim.name, claim]));
+  const replicatedNames = new Set(facts.replicatedVolumes.map(({ metadata }) => metadata.name));
+  return Object.entries(facts.localRecords).flatMap(([node, records]) =>
+    Object.entries(records).flatMap(([volume, { claim, size, deletedAt }]): UnclaimedData[] => {
+      // A restore delivers the files of a replicated volume as a local one.
+      if (replicatedNames.has(volume)) return [];
+      const persistent = volumes.get(volume);
+      const usedAt = Date.parse(claim?.createdAt ?? '') || 0;
+      const data = { volume, kind: 'local', nodes: [node], size, deletedAt, usedAt } as const;
+      const bound = persistent?.isBound ? claims.get(persistent.claim ?? '') : undefined;
+      if (bound !== undefined) {
+        const isUsable = persistent?.adoptedAs === undefined && whySuperseded(volume, bound, records) === undefined;
+        return isUsable ? [] : [{ ...data, state: 'superseded', claim: bound.name }];
+      }
+      const state = deletedAt === undefined ? stateWithoutClaim(persistent) : 'deleted';
+      return [{ ...data, state, claim: claim?.name ?? persistent?.claim }];
+    }),
+  );
+}
+
+function stateWithoutClaim(persistent: PersistentVolumeFact | undefined): UnclaimedState {
+  return persistent === undefined ? 'unknown' : 'released';
+}
+
+function findReplicated({ replicatedVolumes }: ClaimFacts, volumes: Volumes): UnclaimedData[] {
+  return replicatedVolumes.flatMap((volume): UnclaimedData[] => {
+    const { metadata, spec, status } = volume;
+    const persistent = volumes.get(metadata.name);
+    const isStarting = spec.source !== undefined && spec.deletedAt === undefined;
+    if (spec.isDeleted || ((persistent?.isBound || isStarting) && persistent?.adoptedAs === undefined)) return [];
+    const nodes = Object.entries(status.copies)
+      .filter(([, copy]) => copy.isWritable || copy.snapshot !== undefined || (copy.kept ?? []).length > 0)
+      .map(([node]) => node);
+    const deletedState = isUsedSinceDeletion(volume) ? 'unknown' : 'deleted';
+    const state = spec.deletedAt === undefined ? 'released' : deletedState;
+    const { claim, deletedAt } = spec;
+    const [size, usedAt] = [quantityOf(spec.bytes), lastWriteTime(volume)];
+    return [{ volume: metadata.name, kind: 'replicated', state, claim, nodes, size, deletedAt, usedAt }];
+  });
+}
+
+function findUnknownCopies({ unknownCopies, replicatedVolumes, claims }: ClaimFacts): UnclaimedData[] {
+  const copies = Object.entries(unknownCopies)
+    .flatMap(([node, some]) => some.map((copy) => ({ ...copy, node })))
+    .filter(({ volume }) => !replicatedVolumes.some(({ metadata }) => metadata.name === volume));
+  return [...groupBy(copies, ({ volume }) => volume)].map(([volume, same]) => {
+    const migrated = claims.find(({ uid }) => volume === migratedPrefix + uid);
+    const bytes = Math.max(...same.map((copy) => copy.bytes ?? 0));
+    return {
+      volume,
+      kind: 'replicated',
+      state: 'unknown',
+      claim: same.find(({ claim }) => claim !== undefined)?.claim ?? migrated?.name,
+      nodes: same.map(({ node }) => node),
+      size: bytes > 0 ? quantityOf(bytes) : undefined,
+      usedAt: Math.max(...same.map(({ snapshot }) => (snapshot === undefined ? 0 : parseSnapshot(snapshot).time))),
+    };
+  });
+}
+
+function quantityOf(bytes: number): string {
+  return bytes % 2 ** 20 === 0 ? `${bytes / 2 ** 20}Mi` : String(bytes);
+}
