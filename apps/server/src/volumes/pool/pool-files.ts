@@ -64,7 +64,7 @@ export async function checkPool(directory: Directory, setting: string | undefine
     (!existsSync(volumes) || pathsIn(volumes).flatMap(pathsIn).length > 0)
   )
     throw new UserError(
-      `the pool in ${current} has replicated volumes; delete them before you change its place or turn it off`,
+      `the pool in ${current} has replicated volumes; before you change its place or turn it off, delete their claims, and run nestor volume discard for each that nestor volume list still prints`,
     );
   if (setting === undefined) return;
   if (!(await hasProgram('btrfs')))

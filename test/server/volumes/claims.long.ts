@@ -1,0 +1,80 @@
+import { describeWith } from '../../tools/requirements';
+import { START_MS } from '../servers-lab';
+import { DISK, needs, VolumeLab } from './volume-lab';
+
+jest.setTimeout(4 * START_MS);
+
+describeWith([...needs], 'data without its claim', () => {
+  let lab: VolumeLab;
+  const status = (): Promise<string> => lab.sh('nestor status 2>&1 || true');
+  const noteOf = (pod: string): Promise<string> => lab.until(() => lab.inPod(pod, 'cat /data/note'));
+
+  async function create(name: string, storageClass: string, note: string, claim?: object): Promise<void> {
+    await lab.startPod(name, storageClass, claim);
+    await lab.inPod(name, `echo ${note} >/data/note`);
+  }
+
+  beforeAll(async () => {
+    lab = await VolumeLab.create();
+    await lab.addDisks(2);
+    await lab.formCluster(`--replicated-volumes ${DISK}`);
+    await lab.importImage();
+  });
+  afterAll(() => lab?.servers.destroy());
+
+  it('lets the data of a deleted claim yield to a new one, and expire', async () => {
+    const large = { resources: { requests: { storage: '800Mi' } } };
+    await create('first', 'replicated', 'first', large);
+    await lab.replicated('default/first');
+    await lab.sh('kubectl delete pod,pvc first');
+    await create('second', 'replicated', 'second', large);
+    await lab.replicated('default/second');
+    expect(await lab.sh('kubectl events')).toMatch(/deleted claim default\/first, because .*default\/second needs/);
+
+    await create('plain', 'local-path', 'plain');
+    await lab.sh('kubectl delete pod,pvc second plain');
+    await lab.until(async () => expect((await lab.sh('nestor volume list')).match(/ deleted /g)).toHaveLength(2));
+    await lab.sh('nestor server config set deletedVolumeRetention=0');
+    await lab.until(async () => expect(await lab.sh('nestor volume list --unclaimed')).toBe('All data has a claim.'));
+    await lab.sh('nestor server config unset deletedVolumeRetention');
+  });
+
+  it('starts no pod on superseded data after a recovery from an old backup, and advises how to get all data back', async () => {
+    await lab.startDatabase('local-path', '200Mi');
+    await create('anew', 'local-path', 'old');
+    await lab.sh('nestor server backup store');
+    const backup = await lab.sh('ls -t /var/lib/nestor/server/store-backups/*.tar* | head -1');
+
+    await lab.sh(`kubectl scale statefulset postgres --replicas 0; kubectl wait pod/postgres-0 --for delete
+      nestor volume migrate data-postgres-0; kubectl scale statefulset postgres --replicas 1
+      kubectl delete pod,pvc anew`);
+    await lab.query('insert into written default values');
+    await create('anew', 'local-path', 'new');
+    await create('later', 'local-path', 'later');
+    await create('unwanted', 'replicated', 'unwanted');
+    const unwanted = (await lab.replicated('default/unwanted')).volume;
+    await lab.replicated();
+
+    for (const host of lab.servers.hosts) await lab.servers.corruptStore(host);
+    for (const host of lab.servers.hosts) await lab.servers.crash(host);
+    for (const host of lab.servers.hosts) await lab.reboot(host);
+    await lab.sh(`echo yes | nestor server recover --from-backup ${backup}`);
+    for (const host of lab.servers.hosts.slice(1)) await lab.servers.sh(host, 'echo yes | nestor server repair');
+
+    const advice = await lab.until(async () => {
+      const commands = new Set((await status()).match(/nestor volume adopt [\w-]+/g));
+      expect(commands.size).toBe(4);
+      return [...commands].filter((command) => !command.endsWith(unwanted));
+    });
+    await lab.until(async () => expect(await lab.sh('kubectl describe pod postgres-0')).toContain('went back in time'));
+    await lab.sh(`nestor volume discard ${unwanted} --yes`);
+    for (const command of advice) await lab.sh(`echo yes | ${command}`);
+
+    expect(await lab.query('select count(*) from written')).toBe('1');
+    expect(await lab.sh('kubectl get pvc data-postgres-0 -o jsonpath={.spec.storageClassName}')).toBe('replicated');
+    expect(await noteOf('anew')).toBe('new');
+    await lab.startPod('later');
+    expect(await noteOf('later')).toBe('later');
+    await lab.servers.waitUntilHealthy('host1');
+  });
+});
