@@ -6,7 +6,7 @@ import {
   type UnclaimedData,
   whyBlocked,
 } from '../unclaimed/unclaimed-data';
-import { type Problem } from './problems';
+import { type Problem } from './problem';
 
 /**
  * Data that has lost its claim, and claims that have lost their data. Each next step begins with a command that works as printed, and

@@ -8,14 +8,9 @@ import { findDifferences } from '../settings/differences';
 import { poolPaths } from '../volumes/pool/pool-files';
 import { findClaimProblems } from './claim-problems';
 import { type ApiObjects, type Observations } from './observations';
+import { type Problem } from './problem';
 
-export interface Problem {
-  /** Stays the same while the problem lasts, even if its text changes: `nodes/host1/DiskPressure`. */
-  readonly id: string;
-  readonly summary: string;
-  /** What to do, with a command. */
-  readonly nextStep: string;
-}
+export { type Problem };
 
 export interface Findings {
   /** A lost majority is the first. */
