@@ -43,7 +43,7 @@ describeWith([...needs], 'data without its claim', () => {
     await lab.startDatabase('local-path', '200Mi');
     await create('anew', 'local-path', 'old');
     await lab.sh('nestor server backup store');
-    const backup = await lab.sh('ls -t /var/lib/nestor/server/store-backups/*.tar* | head -1');
+    const backup = await lab.sh('ls -t /var/lib/nestor/server/store-backups/*.tar | head -1');
 
     await lab.sh(`kubectl scale statefulset postgres --replicas 0; kubectl wait pod/postgres-0 --for delete
       nestor volume migrate data-postgres-0; kubectl scale statefulset postgres --replicas 1
