@@ -26,7 +26,7 @@ export {
   volumePools,
   type VolumeSpec,
 } from './src/objects';
-export { chooseYielding, disposableVolumes, findDependent, isUsedSinceDeletion, lastWriteTime } from './src/retention';
+export { chooseYielding, disposableVolumes, findDependent } from './src/retention';
 export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
 export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';
 export { decide, type Machine, REBUILD_AFTER_MS, schedulableNodes, type Situation } from './src/controller/decide';

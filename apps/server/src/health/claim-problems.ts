@@ -33,9 +33,9 @@ export function findClaimProblems(facts: ClaimFacts): Problem[] {
       add(`no pod starts with the claim ${name}: ${whyBlocked(claim, facts)}`, adviseSuperseded(data, latest, facts));
     } else if (state === 'unknown') {
       const owner = name === undefined ? 'an unknown claim' : `the claim ${name}`;
-      const takesPlace = data === latest && (claim === undefined || isBlocked || isOutdated(claim, data, facts));
+      const takesPlace = data === latest && (claim === undefined || isBlocked || isOutdated(claim, data));
       add(
-        `the volume ${volume} on ${someOf(nodes)} has data of ${owner}, and the cluster does not know it`,
+        `the volume ${volume} on ${someOf(nodes)} has data of ${owner}, but no PersistentVolume`,
         takesPlace ? `run nestor volume adopt ${volume}` : adviseAside(data),
       );
     }
@@ -44,11 +44,8 @@ export function findClaimProblems(facts: ClaimFacts): Problem[] {
 }
 
 /** Whether the claim has no history of its own that is later than the data. */
-function isOutdated({ uid, volume, createdAt = '' }: ClaimFact, data: UnclaimedData, facts: ClaimFacts): boolean {
-  if (volume === undefined || Date.parse(createdAt) < data.usedAt) return true;
-  // A pool mounts no volume while it has an unknown copy for the same claim, so a new volume there is still empty.
-  const primary = facts.replicatedVolumes.find(({ metadata }) => metadata.name === volume)?.spec.primary ?? '';
-  return volume === `pvc-${uid}` && data.kind === 'replicated' && data.nodes.includes(primary);
+function isOutdated({ volume, createdAt = '' }: ClaimFact, data: UnclaimedData): boolean {
+  return volume === undefined || Date.parse(createdAt) < data.usedAt;
 }
 
 function adviseSuperseded(data: UnclaimedData, latest: UnclaimedData | undefined, facts: ClaimFacts): string {
@@ -58,7 +55,8 @@ function adviseSuperseded(data: UnclaimedData, latest: UnclaimedData | undefined
   return down.length === 0 ? goOn : `bring ${someOf(down)} back, which may have later data; otherwise ${goOn}`;
 }
 
-function adviseAside({ volume, claim = 'default/recovered' }: UnclaimedData): string {
-  const aside = `${claim.slice(0, 200).replace(/[.-]+$/, '')}-${volume.slice(-6)}`;
-  return `run nestor volume adopt ${volume} --as ${aside} to keep it under that name`;
+function adviseAside({ volume, claim }: UnclaimedData): string {
+  const alternative = claim === undefined ? '' : `; without --as, it becomes the data of ${claim}`;
+  const aside = `${(claim ?? 'default/recovered').slice(0, 200).replace(/[.-]+$/, '')}-${volume.slice(-6)}`;
+  return `run nestor volume adopt ${volume} --as ${aside} to keep it under that name${alternative}`;
 }

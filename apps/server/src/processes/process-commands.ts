@@ -123,10 +123,12 @@ function wiringOf(
       SUPERVISOR_PORT: String(serverPorts.supervisor),
       ...(existsSync(directory.encryptionFile) && { ENCRYPTION_PROVIDER_CONFIG: directory.encryptionFile }),
     },
-    'volume-controller': lineage === undefined ? {} : { STORE_LINEAGE: lineage },
+    'volume-controller': {
+      DELETED_VOLUME_RETENTION: `${config.options.deletedVolumeRetention}ms`,
+      ...(lineage !== undefined && { STORE_LINEAGE: lineage }),
+    },
     dns: { LISTEN_ADDRESS: `${address}:${serverPorts.dns}` },
     autoscaler: { LISTEN_ADDRESS: `${address}:${serverPorts.metricsApi}` },
-    'volume-controller': { DELETED_VOLUME_RETENTION: `${config.options.deletedVolumeRetention}ms` },
     logs: { LISTEN_ADDRESS: `${address}:${serverPorts.logsApi}` },
     'node-agent': {
       NODE_NAME: name,

@@ -1,13 +1,6 @@
 import { groupBy } from '#machinery';
 import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
-import {
-  isUsedSinceDeletion,
-  lastWriteTime,
-  migratedPrefix,
-  parseSnapshot,
-  type ReplicatedVolume,
-  type UnknownCopy,
-} from '#volumes/replicated';
+import { migratedPrefix, parseSnapshot, type ReplicatedVolume, type UnknownCopy } from '#volumes/replicated';
 
 export interface ClaimFact extends ClaimIdentity {
   readonly size?: string;
@@ -38,7 +31,7 @@ export interface ClaimFacts {
 }
 
 /**
- * - `unknown`: a disk has the data, and the store knows nothing of it.
+ * - `unknown`: a disk has the data, and it has no PersistentVolume.
  * - `superseded`: a claim is bound to it, but that claim is from a store that went back in time.
  * - `deleted`: its claim was deleted, and it is retained for a time.
  * - `released`: its claim is gone, and the reclaim policy `Retain` keeps it.
@@ -114,10 +107,12 @@ function findReplicated({ replicatedVolumes }: ClaimFacts, volumes: Volumes): Un
     const nodes = Object.entries(status.copies)
       .filter(([, copy]) => copy.isWritable || copy.snapshot !== undefined || (copy.kept ?? []).length > 0)
       .map(([node]) => node);
-    const deletedState = isUsedSinceDeletion(volume) ? 'unknown' : 'deleted';
-    const state = spec.deletedAt === undefined ? 'released' : deletedState;
+    const state = spec.deletedAt === undefined ? stateWithoutClaim(persistent) : 'deleted';
     const { claim, deletedAt } = spec;
-    const [size, usedAt] = [quantityOf(spec.bytes), lastWriteTime(volume)];
+    const [size, usedAt] = [
+      quantityOf(spec.bytes),
+      latestOf(Object.values(status.copies).flatMap(({ snapshot, history = [] }) => snapshot ?? history)),
+    ];
     return [{ volume: metadata.name, kind: 'replicated', state, claim, nodes, size, deletedAt, usedAt }];
   });
 }
@@ -136,9 +131,13 @@ function findUnknownCopies({ unknownCopies, replicatedVolumes, claims }: ClaimFa
       claim: same.find(({ claim }) => claim !== undefined)?.claim ?? migrated?.name,
       nodes: same.map(({ node }) => node),
       size: bytes > 0 ? quantityOf(bytes) : undefined,
-      usedAt: Math.max(...same.map(({ snapshot }) => (snapshot === undefined ? 0 : parseSnapshot(snapshot).time))),
+      usedAt: latestOf(same.flatMap(({ snapshot }) => snapshot ?? [])),
     };
   });
+}
+
+function latestOf(snapshots: readonly string[]): number {
+  return Math.max(0, ...snapshots.map((name) => parseSnapshot(name).time));
 }
 
 function quantityOf(bytes: number): string {

@@ -28,6 +28,8 @@ export class Housekeeper implements OnApplicationBootstrap {
   readonly errors: Partial<Record<'makeRoom' | 'verify', string>> = {};
   /** The volumes that use more than they have reserved, while the pool is short of space. */
   readonly overdrawn = new Set<string>();
+  /** The volumes could not all grow to their sizes. */
+  isShort = false;
   /** Why a full disk would harm this pool. */
   risk: string | undefined;
 
@@ -55,13 +57,14 @@ export class Housekeeper implements OnApplicationBootstrap {
   async makeRoom({ copies, disk }: OpenPool): Promise<void> {
     const { bavail, blocks, bsize } = await statfs(disk.root);
     const held = [...copies.specs].flatMap(([name, spec]) =>
-      copies.records[name] ? { name, spec, record: copies.records[name] } : [],
+      copies.records[name] && spec.deletedAt === undefined ? { name, spec, record: copies.records[name] } : [],
     );
     const growth = held.reduce((sum, { name, spec, record }) => {
       const copy = record.hasLive ? disk.quotas.describe(name) : disk.inventory.get(name)?.get(record.current ?? '');
       return sum + Math.max(0, spec.bytes - (copy?.usedBytes ?? 0));
     }, 0);
     const isShort = (bavail - blocks * SPARE_SHARE) * bsize < growth;
+    this.isShort = isShort && held.length > 0;
     const greedy: typeof held = [];
     for (const copy of isShort ? held : [])
       if (await this.exceeds(disk, copy.name, reservedBytes(copy.spec))) greedy.push(copy);

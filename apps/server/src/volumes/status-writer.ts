@@ -67,6 +67,7 @@ export class StatusWriter implements OnApplicationBootstrap {
     const status = {
       allocatableBytes: Math.floor(blocks * (1 - SPARE_SHARE)) * bsize,
       unknownVolumes,
+      isShort: this.housekeeper.isShort || undefined,
       risk: this.housekeeper.risk,
       unknownCopies: open?.copies.unknownCopies().filter(({ volume }) => !known.has(volume)),
       error: error?.slice(0, MAX_ERROR_LENGTH),

@@ -119,7 +119,9 @@ export class VolumePlacer {
 
   /** A server that was removed, or dropped by a recovery, cannot withdraw its own status. If it returns, it writes that again. */
   async forgetStaleCopies(volume: ReplicatedVolume): Promise<void> {
-    const fresh = Object.entries(withoutStaleCopies(volume, this.config.lineage).status.copies);
+    // A deleted volume waits for each node that may have a copy.
+    const { status } = volume.spec.isDeleted ? volume : withoutStaleCopies(volume, this.config.lineage);
+    const fresh = Object.entries(status.copies);
     const remaining = fresh.filter(([node]) => this.cache.hasNode(node));
     if (remaining.length < Object.keys(volume.status.copies).length)
       await this.cache.write({ ...volume, status: { copies: Object.fromEntries(remaining) } });

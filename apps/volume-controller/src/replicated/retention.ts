@@ -80,16 +80,16 @@ export class VolumeRetention {
     return best !== undefined && this.makeRoom([best.node], needed, purpose);
   }
 
-  /** Yields to missing standbys, to volumes that a command has placed in a pool, and to a pool that is almost full. */
+  /** Yields to missing standbys, to volumes that a command has placed in a pool, and to a pool that is short of space. */
   async relieve(): Promise<void> {
     if (disposableVolumes(this.cache.list()).length === 0) return;
     for (const group of this.cache.groups()) await this.makeRoomForStandby(group);
     for (const { metadata, status } of this.cache.listPools()) {
       await this.makeRoom([metadata.name], 0, 'a restored or migrated volume');
-      if (!status.isAlmostFull || this.clock.monotonic() - this.yieldedToFullPoolAt < FULL_POOL_PAUSE_MS) continue;
+      if (!status.isShort || this.clock.monotonic() - this.yieldedToFullPoolAt < FULL_POOL_PAUSE_MS) continue;
       const oldest = disposableVolumes(this.cache.list()).find((volume) => holdersOf(volume).includes(metadata.name));
       if (oldest === undefined || !this.cache.isReady(metadata.name)) continue;
-      await this.discard(oldest, `the pool on ${metadata.name} is almost full`, 'Warning');
+      await this.discard(oldest, `the pool on ${metadata.name} is short of space`, 'Warning');
       this.yieldedToFullPoolAt = this.clock.monotonic();
     }
   }
@@ -111,6 +111,8 @@ export class VolumeRetention {
   }
 
   private async discard(volume: ReplicatedVolume, cause: string, type: 'Normal' | 'Warning' = 'Normal'): Promise<void> {
+    // The volume may have been undeleted after the time to which a recovery has returned.
+    if (volume.spec.lineage !== this.config.lineage) return;
     // `nestor volume undelete` creates the PersistentVolume first.
     if (this.persistentVolumes.get('', volume.metadata.name) !== undefined) return;
     await this.cache.write(volume, { isDeleted: true });

@@ -178,8 +178,8 @@ export interface VolumePool extends KubernetesObject {
     readonly unknownCopies?: readonly UnknownCopy[];
     /** Why a full disk would harm the pool. Unlike one with an `error`, it is used as usual. */
     readonly risk?: string;
-    /** The volumes of deleted claims yield. */
-    readonly isAlmostFull?: boolean;
+    /** The live volumes could not all grow to their sizes, so those of deleted claims yield. */
+    readonly isShort?: boolean;
     readonly error?: string;
   };
 }

@@ -1,7 +1,6 @@
 import { newPersistentVolume, newReplicatedVolume } from './new-volume';
 import { type CopyStatus, type ReplicatedVolume, type VolumeSpec } from './objects';
 import { chooseYielding } from './retention';
-import { snapshotName } from './snapshot-names';
 
 const day = (n: number): string => `2030-01-0${n}T00:00:00Z`;
 
@@ -23,7 +22,6 @@ it.each<[string, ReplicatedVolume[], number, string[] | undefined]>([
   ['nothing more while nodes are deleting', [volume('old', { isDeleted: true }), young], 2, []],
   ['no volume with a VolumeSnapshot', [oldWith({ named: { 'snapshot-1': 's' } }), young], 2, ['young']],
   ['no source of a clone', [old, volume('clone', { source: { volume: 'old' } })], 2, undefined],
-  ['no volume that was used since', [oldWith({ snapshot: snapshotName(1, Date.parse(day(3))) }), young], 2, ['young']],
   [
     'no volume that a recovery has put in doubt',
     [volume('old', { deletedAt: day(1), awaitsPrimary: true }), young],

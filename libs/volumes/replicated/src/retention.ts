@@ -1,21 +1,6 @@
 import { type DeepReadonly } from '#machinery';
 import { type ReplicatedVolume, type VolumePool } from './objects';
-import { parseSnapshot } from './snapshot-names';
 import { freeBytesIn, holdersOf } from './space';
-
-/** The last snapshot of a volume follows the deletion of its claim by seconds. This also covers clocks that differ. */
-const LAST_SNAPSHOT_MS = 60_000;
-
-/** The time of the latest snapshot that a node reports; 0 without one. */
-export function lastWriteTime({ status }: ReplicatedVolume): number {
-  const snapshots = Object.values(status.copies).flatMap(({ snapshot, history = [] }) => snapshot ?? history);
-  return Math.max(0, ...snapshots.map((name) => parseSnapshot(name).time));
-}
-
-/** The volume was brought back and used, and the store is from before that. */
-export function isUsedSinceDeletion(volume: ReplicatedVolume): boolean {
-  return lastWriteTime(volume) > Date.parse(volume.spec.deletedAt ?? '') + LAST_SNAPSHOT_MS;
-}
 
 /** What still needs the data of a volume that has no claim. */
 export function findDependent(volume: ReplicatedVolume, all: readonly ReplicatedVolume[]): string | undefined {
@@ -30,7 +15,7 @@ export function findDependent(volume: ReplicatedVolume, all: readonly Replicated
 export function disposableVolumes(all: readonly ReplicatedVolume[]): ReplicatedVolume[] {
   return all
     .filter(({ spec }) => spec.deletedAt !== undefined && !spec.isDeleted && !spec.awaitsPrimary)
-    .filter((volume) => !isUsedSinceDeletion(volume) && findDependent(volume, all) === undefined)
+    .filter((volume) => findDependent(volume, all) === undefined)
     .sort((a, b) => a.spec.deletedAt!.localeCompare(b.spec.deletedAt!));
 }
 

@@ -86,16 +86,11 @@ describe('the advice of status', () => {
     ],
     ['a claim with a later history of its own', { ...bound(3), ...forgotten }, ['pvc-u2 --as shop/db-pvc-u2']],
     [
-      'a new replicated volume that its pool does not mount',
-      { ...bound(3), replicatedVolumes: [object('pvc-u3', 3)], unknownCopies: { a: [copy('pvc-u2', 2)] } },
-      ['pvc-u2'],
-    ],
-    [
       'an adopted volume beside an older history',
       { ...bound(4, 'pvc-u3'), replicatedVolumes: [object('pvc-u3', 3)], unknownCopies: { a: [copy('pvc-u2', 2)] } },
       ['pvc-u2 --as shop/db-pvc-u2'],
     ],
-    ['a store from before an undelete', { replicatedVolumes: [object('pvc-u1', 3, day(2))] }, ['pvc-u1']],
+    ['a retention that a recovery has ended', { replicatedVolumes: [object('pvc-u1', 3)] }, ['pvc-u1']],
     [
       'a directory of version 0.2.0',
       { localRecords: { a: { 'pvc-u1': {} } } },

@@ -1,11 +1,11 @@
 import { someOf } from '#cluster';
 import { errorMessage } from '#machinery';
 import {
+  adoptedSpec,
   newPersistentVolume,
   newReplicatedVolume,
   type ReplicatedVolume,
   storageBytes,
-  type UnknownCopy,
 } from '#volumes/replicated';
 import { type ClaimFact, type ClaimFacts, findUnclaimedData, type UnclaimedData } from '../../unclaimed/unclaimed-data';
 
@@ -118,15 +118,21 @@ function chooseData(all: readonly UnclaimedData[], facts: AdoptionFacts): Unclai
   }
   const named = all.filter((data) => data.volume === (volume ?? data.volume));
   const begun = named.find(({ state, claim }) => state === 'adopting' && claim === as);
-  const deleted = named
-    .filter(({ state, claim, nodes }) => state === 'deleted' && claim === deletedClaim && nodes.length > 0)
-    .sort((a, b) => b.deletedAt!.localeCompare(a.deletedAt!));
+  // A recovery ends the retention of replicated volumes, and `Retain` never begins one.
+  const former = named.filter(
+    ({ state, claim, nodes }) =>
+      claim === deletedClaim && nodes.length > 0 && state !== 'superseded' && state !== 'adopting',
+  );
+  const deleted = former.some(({ state }) => state === 'deleted')
+    ? former.filter(({ state }) => state !== 'released')
+    : former;
   const chosen = begun ?? deleted[0];
   if (chosen === undefined) return { refusal: `no data of a deleted claim ${deletedClaim} is retained; ${hint}` };
   if (begun !== undefined || deleted.length === 1) return chosen;
   // The latest one is often the empty claim that a controller has created after the mistake.
   const commands = deleted.map(
-    (data) => `\n  nestor volume undelete ${deletedClaim} --volume ${data.volume}  # deleted at ${data.deletedAt}`,
+    (data) =>
+      `\n  nestor volume undelete ${deletedClaim} --volume ${data.volume}  # ${data.state} ${data.deletedAt ?? ''}`,
   );
   return { refusal: `${deleted.length} deleted claims had the name ${deletedClaim}; choose one:${commands.join('')}` };
 }
@@ -143,7 +149,7 @@ function newObject(
       .map((copy) => [node, copy] as const),
   );
   if (copies.length === 0) throw new Error(`no ready machine has a copy of ${data.volume}`);
-  const start = adoptedSpec(Object.fromEntries(copies));
+  const start = adoptedSpec(new Map(copies));
   const persistent = newPersistentVolume(data.volume, { capacity: { storage: data.size } }, undefined);
   const volume = newReplicatedVolume(persistent, { claim: data.claim, primary: start.primary });
   const policy = copies.find(([, copy]) => copy.policy !== undefined)?.[1].policy ?? volume.spec.policy;
@@ -169,11 +175,4 @@ function describe(plan: Omit<AdoptionPlan, 'lines'>, all: readonly UnclaimedData
     later && `The volume ${later.volume} has later data of this claim.`,
     data.state !== 'deleted' && down.length > 0 && `Not ready, and may have later data: ${someOf(down)}.`,
   ].filter((line): line is string => Boolean(line));
-}
-
-/** Continues the latest generation that a copy knows. */
-function adoptedSpec(copies: Readonly<Record<string, UnknownCopy>>) {
-  const [latest] = Object.values(copies).sort((a, b) => b.generation - a.generation);
-  const { generation, generationId, primary, handovers = [] } = latest!;
-  return { generation, generationId, primary, handovers };
 }
