@@ -1,6 +1,6 @@
 import { Administrator } from './administrator';
 import { checkGreen } from './promises';
-import { isCommand, pauses, type Sequence, type Step } from './steps';
+import { describeSequence, isCommand, pauses, type Sequence, type Step } from './steps';
 import { World } from './world';
 import { BrokenPromise } from './writes';
 
@@ -83,6 +83,14 @@ export async function simulate(sequence: Sequence, log?: (line: string) => void)
     if (failure instanceof BrokenPromise) return { failure, counts };
     throw new Error(`the sequence ${sequence.seed} has failed`, { cause: failure });
   }
+}
+
+/** The shortest sequence with this failure, and what happens in it. */
+export async function explain(sequence: Sequence, failure: BrokenPromise): Promise<string> {
+  const shortest = await shrink(sequence, failure);
+  const log: string[] = [];
+  const outcome = await simulate(shortest, (line) => log.push(line));
+  return [outcome.failure?.message, describeSequence(shortest), '', ...log].join('\n');
 }
 
 /** Removes steps, and simplifies the others and the setup, as long as the same promise breaks in the same way. */

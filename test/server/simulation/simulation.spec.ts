@@ -1,0 +1,33 @@
+import { isLong, seed } from '../../tools/run-settings';
+import { explain, simulate } from './simulate';
+import { drawSequence } from './steps';
+
+const SEQUENCES = isLong ? 30_000 : 1_000;
+const EVENTS = [
+  'departures',
+  'failovers',
+  'migrations',
+  'moves',
+  'promotions',
+  'recoveries',
+  'recoveries from a backup',
+  'removals',
+  'repairs',
+  'restores',
+  'rollbacks',
+];
+
+it(
+  `keeps the four promises in ${SEQUENCES} sequences`,
+  async () => {
+    const totals = new Map<string, number>();
+    for (let index = 0; index < SEQUENCES; index++) {
+      const sequence = drawSequence(seed + index);
+      const { failure, counts } = await simulate(sequence);
+      if (failure !== undefined) throw new Error(await explain(sequence, failure));
+      for (const [event, count] of counts) totals.set(event, (totals.get(event) ?? 0) + count);
+    }
+    expect(EVENTS.filter((event) => (totals.get(event) ?? 0) < SEQUENCES / 100)).toEqual([]);
+  },
+  30 * 60_000,
+);
