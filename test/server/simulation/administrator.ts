@@ -1,4 +1,5 @@
 import { findVolumeProblems } from '#volumes/replicated';
+import { findClaimProblems } from '../../../apps/server/src/health/claim-problems';
 import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
 import { CLAIM, type Cluster } from './cluster';
 import { type Host } from './host';
@@ -36,7 +37,7 @@ export class Administrator {
     const client = online.find((one) => one === target) ?? online[choice % online.length];
     const cluster = client?.cluster;
     const empty = world.hosts.find((one) => one.cluster === undefined && one.power === 'on');
-    if (command === 'restore' && servers.backup) servers.restore(world.host(servers.backup.state.members[0]!));
+    if (command === 'restore' && servers.backup) servers.restore(target ?? world.host('host1'));
     if (host === undefined) return;
     if (command === 'advice') this.follow(client ?? host, choice);
     if (command === 'recover') this.start(host, () => servers.recover(host, false));
@@ -45,6 +46,7 @@ export class Administrator {
     if (command === 'leave') this.start(host, () => servers.leave(host, choice % 4 === 3, choice % 3 !== 2));
     if (client === undefined || cluster === undefined) return;
     if (command === 'backup') servers.takeBackup(cluster);
+    if (command === 'restoreClaim') servers.restoreClaim(client);
     if (command === 'join' && empty) servers.join(empty, cluster);
     if (command === 'promote') volumes.promote(cluster, CLAIM);
     if (command === 'snapshot') volumes.takeSnapshot(cluster);
@@ -76,12 +78,21 @@ export class Administrator {
     const cluster = host.cluster!;
     if (!cluster.serves(host)) return [this.adviseOutage(host)];
     const ofServers = this.world.hosts.flatMap((other) => this.adviseMachine(host, other) ?? []);
-    const ofVolumes = [...cluster.state.volumes.values()].flatMap((volume) =>
-      findVolumeProblems(volume, cluster.isReady, this.world.now()),
-    );
+    const ofVolumes = cluster
+      .liveVolumes()
+      .flatMap((volume) => findVolumeProblems(volume, cluster.isReady, this.world.now()));
+    const { node } = cluster.state.claim ?? {};
+    const isStranded =
+      node !== undefined &&
+      !(cluster.state.nodes.has(node) && this.world.host(node).files(cluster.state.claim!.volume));
+    if (isStranded)
+      ofServers.push({
+        text: `the local volume on ${node} is gone`,
+        remedies: [() => this.servers.restoreClaim(host)],
+      });
     return [
       ...ofServers,
-      ...ofVolumes.map(({ summary, nextStep }) => ({
+      ...[...ofVolumes, ...findClaimProblems(cluster.claimFacts())].map(({ summary, nextStep }) => ({
         text: `${summary}. Next: ${nextStep}`,
         remedies: this.read(host, nextStep),
       })),
@@ -101,6 +112,8 @@ export class Administrator {
         (target, name) => volumes.deleteSnapshot(cluster, target, name),
       ],
       [/nestor volume accept-loss (\S+)/g, (target) => volumes.acceptLoss(cluster, target)],
+      [/nestor volume adopt ([\w-]+)(?: --as (\S+))?/g, (volume, as) => volumes.adopt(cluster, volume, as)],
+      [/nestor volume discard ([\w-]+)/g, (volume) => volumes.discard(cluster, volume)],
       [/nestor server backup restore <backup> --claim/g, () => this.servers.restoreClaim(host)],
       [/join another server/g, () => this.addServer(host)],
     ];

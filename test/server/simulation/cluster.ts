@@ -1,4 +1,5 @@
-import { ignoring } from '#machinery';
+import { ignoring, parseKey } from '#machinery';
+import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
 import {
   type CopyStatus,
   type Machine,
@@ -8,6 +9,7 @@ import {
   type VolumePool,
   type VolumeSpec,
 } from '#volumes/replicated';
+import { type ClaimFacts } from '../../../apps/server/src/unclaimed/unclaimed-data';
 import { VolumePlacer } from '../../../apps/volume-controller/src/replicated/placer';
 import { type Host } from './host';
 import { VisibleWrites } from './promises';
@@ -30,7 +32,11 @@ export interface State {
   volumes: Map<string, ReplicatedVolume>;
   pools: Map<string, VolumePool>;
   /** `node` is present for the class `local-path`. */
-  claim?: { readonly uid: string; readonly volume: string; readonly node?: string };
+  claim?: ClaimIdentity & { readonly volume: string; readonly node?: string };
+  /** The other PersistentVolumes, with the claim that each is bound to. */
+  otherVolumes: Readonly<Record<string, string | undefined>>;
+  /** What each node has reported last. */
+  localRecords: Readonly<Record<string, LocalRecords>>;
   migration?: { readonly oldClaimUid: string; readonly volume: ReplicatedVolume };
   /** The only pod of a StatefulSet. */
   pod?: { readonly uid: number; readonly node: string; readonly isTerminating?: boolean };
@@ -87,6 +93,57 @@ export class Cluster {
     return node !== undefined && node.notReadySince === undefined;
   };
 
+  /** The volumes that commands and the status consider. */
+  liveVolumes(): ReplicatedVolume[] {
+    return [...this.state.volumes.values()].filter(({ spec }) => !spec.isDeleted);
+  }
+
+  claimFacts(): ClaimFacts {
+    const { claim, otherVolumes, nodes, volumes, pools, localRecords, migration } = this.state;
+    const all = {
+      ...otherVolumes,
+      ...(migration && { [migration.volume.metadata.name]: undefined }),
+      ...(claim && { [claim.volume]: CLAIM }),
+    };
+    const others = Object.entries(otherVolumes).flatMap(([volume, name]) =>
+      name ? { name, uid: volume, volume } : [],
+    );
+    return {
+      readyNodes: [...nodes.keys()].filter(this.isReady),
+      claims: [...others, claim ?? []].flat(),
+      persistentVolumes: Object.entries(all).map(([name, bound]) => ({
+        name,
+        claim: bound ?? CLAIM,
+        isBound: bound !== undefined,
+      })),
+      replicatedVolumes: [...volumes.values()],
+      localRecords,
+      unknownCopies: Object.fromEntries(
+        [...pools].flatMap(([node, { status }]) => (nodes.has(node) ? [[node, status.unknownCopies ?? []]] : [])),
+      ),
+    };
+  }
+
+  /** Deletes the claim with its pod, and retains its volume. */
+  releaseClaim(): void {
+    const { state } = this;
+    if (state.claim !== undefined) state.otherVolumes = { ...state.otherVolumes, [state.claim.volume]: undefined };
+    state.claim = undefined;
+    state.pod = undefined;
+  }
+
+  /** @param node of a local volume */
+  bindClaim(volume: string, node?: string, uid = String(this.world.now())): void {
+    this.forgetVolume(volume);
+    this.state.claim = { name: CLAIM, uid, createdAt: new Date(this.world.now()).toISOString(), volume, node };
+  }
+
+  forgetVolume(volume: string): void {
+    this.state.otherVolumes = Object.fromEntries(
+      Object.entries(this.state.otherVolumes).filter(([name]) => name !== volume),
+    );
+  }
+
   /** Whether the machine reaches the API. */
   serves(host: Host): boolean {
     const isIn = host.isWorker || this.state.members.includes(host.name);
@@ -118,6 +175,9 @@ export class Cluster {
 
   deleteNode(name: string): void {
     this.state.nodes.delete(name);
+    this.state.localRecords = Object.fromEntries(
+      Object.entries(this.state.localRecords).filter(([node]) => node !== name),
+    );
     if (this.state.pod?.node === name) this.state.pod = undefined;
   }
 
@@ -149,7 +209,10 @@ export class Cluster {
       else if (node && now - node.heartbeatAt > 10_000)
         this.updateNode(host.name, { notReadySince: node.notReadySince ?? now });
     }
-    for (const volume of state.volumes.values()) await placer.place([volume]);
+    for (const [name, volume] of state.volumes) {
+      if (!volume.spec.isDeleted) await placer.place([volume]);
+      else if (!Object.keys(volume.status.copies).some((node) => state.nodes.has(node))) state.volumes.delete(name);
+    }
     for (const volume of state.volumes.values()) await ignoring(placer.deleteDisplacedPods(volume), 'NotFound');
     for (const volume of state.volumes.values()) await placer.forgetStaleCopies(volume);
     if (state.pod === undefined && state.claim !== undefined && !state.isScaledDown) this.schedule(state.claim);
@@ -159,6 +222,8 @@ export class Cluster {
   runPod(host: Host): void {
     const { state } = this;
     const { pod, claim } = state;
+    if (state.localRecords[host.name] !== host.localRecords)
+      state.localRecords = { ...state.localRecords, [host.name]: host.localRecords };
     const isHere = pod?.node === host.name;
     if (!isHere || pod.isTerminating || host.container?.pod !== pod.uid) host.container = undefined;
     if (isHere && pod.isTerminating) state.pod = undefined;
@@ -167,8 +232,10 @@ export class Cluster {
       const isUsable =
         claim.node === undefined
           ? host.copies.whyNotMountable(claim.volume) === undefined
-          : host.localVolumes.has(claim.volume);
+          : host.localVolumes.has(claim.volume) && whySuperseded(claim.volume, claim, host.localRecords) === undefined;
       if (!isUsable) return;
+      if (claim.node)
+        host.localRecords = { ...host.localRecords, [claim.volume]: { ...host.localRecords[claim.volume], claim } };
       host.container = { pod: pod.uid, volume: claim.volume };
     }
     this.visible.serve(host.files(claim.volume)?.data ?? empty, host.name);
@@ -206,15 +273,17 @@ export class Cluster {
 
   private createCache() {
     const { state } = this;
-    const claim = { metadata: { namespace: 'default', name: 'data' } };
+    const claim = { metadata: parseKey(CLAIM) };
+    const otherClaim = (name?: string) => name && { metadata: parseKey(name) };
     return {
       isReady: this.isReady,
       hasNode: (name: string) => state.nodes.has(name),
       machines: () => this.machines(),
       groups: () => [...state.volumes.values()].map((volume) => [volume]),
-      claimOf: ({ metadata }: ReplicatedVolume) => (metadata.name === state.claim?.volume ? claim : undefined),
+      claimOf: ({ metadata }: ReplicatedVolume) =>
+        metadata.name === state.claim?.volume ? claim : otherClaim(state.otherVolumes[metadata.name]),
       podsOf: (bound: unknown) =>
-        bound && state.pod ? [{ metadata: { name: 'db-0' }, spec: { nodeName: state.pod.node } }] : [],
+        bound === claim && state.pod ? [{ metadata: { name: 'db-0' }, spec: { nodeName: state.pod.node } }] : [],
       write: async (volume: ReplicatedVolume, change: Partial<VolumeSpec> = {}) => {
         const { generation = 0, lastSwitch } = change;
         if (

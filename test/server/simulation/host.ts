@@ -1,8 +1,10 @@
 import { type Recovery } from '#cluster';
+import { type LocalRecords, withFormerClaim } from '#volumes';
 import {
   type CopyStatus,
   type Disk,
   LIVE,
+  migratedPrefix,
   type Offer,
   type SnapshotLists,
   type Records,
@@ -49,6 +51,7 @@ export class Host implements Disk {
   subvolumes = new Map<string, Map<string, StoredSubvolume>>();
   saved: Records = {};
   localVolumes = new Map<string, LocalVolume>();
+  localRecords: LocalRecords = {};
   copies!: VolumeCopies;
   /** The supervisor's last view of the API. */
   view?: readonly ReplicatedVolume[];
@@ -104,6 +107,11 @@ export class Host implements Disk {
   erasePool(): void {
     this.subvolumes = new Map();
     this.saved = {};
+  }
+
+  deleteLocalVolumes(names: readonly string[] = [...this.localVolumes.keys()]): void {
+    for (const name of names) this.localVolumes.delete(name);
+    this.localRecords = Object.fromEntries(Object.entries(this.localRecords).filter(([name]) => !names.includes(name)));
   }
 
   /** The files that a container of this volume has. */
@@ -227,6 +235,10 @@ export class Host implements Disk {
     const local = source === undefined ? name : source.localVolume;
     const data = local === undefined ? empty : this.localVolumes.get(local)?.data;
     if (data === undefined) throw new DiskFault('the data of the volume is missing');
+    if (source?.localVolume !== undefined) {
+      const claim = { name: '', uid: name.slice(migratedPrefix.length) };
+      this.localRecords = { ...this.localRecords, [local!]: withFormerClaim(this.localRecords[local!] ?? {}, claim) };
+    }
     await this.copies.register(name);
     this.put(name, LIVE, data);
     await this.copies.update((records) => void (records[name]!.hasLive = true));

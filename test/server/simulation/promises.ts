@@ -62,6 +62,7 @@ export class VisibleWrites {
       throw new BrokenPromise(3, `the pod on ${host} has gone back in time by ${unasked.length} writes`);
     }
     if (this.hasFailedOver && !this.isAccepted) this.unnoticed.push(...lost);
+    this.unnoticed = this.unnoticed.filter((write) => !contains(data, write));
     this.last = data;
     this.hasFailedOver = false;
     this.excused.clear();

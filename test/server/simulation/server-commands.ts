@@ -3,6 +3,7 @@ import { formatTime } from '#machinery';
 import { newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
 import {
   findDrainObstacle,
+  findMissingStandby,
   type LeaveFacts,
   mayDeletePool,
   planLeave,
@@ -11,6 +12,7 @@ import { type DataItem } from '../../../apps/server/src/lifecycle/outcome';
 import { planRecover } from '../../../apps/server/src/lifecycle/recover/plan';
 import { planRemove } from '../../../apps/server/src/lifecycle/remove/plan';
 import { chooseSource, planRepair } from '../../../apps/server/src/lifecycle/repair/plan';
+import { planRestore } from '../../../apps/server/src/lifecycle/restore/plan';
 import { type MemberFacts, type OwnStore, type Peer } from '../../../apps/server/src/lifecycle/store-facts';
 import { type VolumeFacts } from '../../../apps/server/src/lifecycle/volume-facts';
 import { CLAIM, type Cluster, copyState, type State } from './cluster';
@@ -113,11 +115,11 @@ export class ServerCommands {
         localVolumes: [...host.localVolumes.keys()],
         records: host.saved,
         members: hasMajority ? this.listMembers(cluster) : 'no majority',
-        cluster: cluster.serves(host) ? this.readVolumes(cluster) : 'no API',
+        cluster: hasMajority ? this.readVolumes(cluster) : 'no API',
       };
     };
     let plan = planLeave(collect());
-    let named: readonly DataItem[] = [];
+    let named: readonly DataItem[] = plan.kind === 'leave' ? plan.deletes : [];
     if (plan.kind === 'refusal' && plan.atStake !== undefined && followsAdvice) {
       named = plan.atStake;
       deleteVolumes = true;
@@ -135,9 +137,14 @@ export class ServerCommands {
     }
     if (plan.departure !== 'none' && cluster.serves(host)) this.dropMember(cluster, host);
     else if (plan.departure !== 'none') return;
-    Object.assign(host, { isServerRunning: false, container: undefined });
+    host.container = undefined;
+    for (let round = 0; findMissingStandby(plan, collect()); round++) {
+      if (round === 8) return world.log(findMissingStandby(plan, collect())!);
+      yield;
+    }
+    host.isServerRunning = false;
     yield;
-    this.clean(host, named, deleteVolumes, mayDeletePool(plan, collect()));
+    this.clean(host, named, plan.deletes, mayDeletePool(plan, collect()));
     world.count('departures');
   }
 
@@ -165,14 +172,19 @@ export class ServerCommands {
   }
 
   /** After the loss of all machines. The others join under their old names. */
-  restore(first: Host): void {
+  restore(target: Host): void {
     const { world } = this;
     const { state, data } = this.backup!;
+    const backup = { version, servers: state.members, volumes: [] };
+    const machine = { name: target.name, isNameGiven: false, localVolumes: [], version };
+    const plan = planRestore({ ...machine, backup, author: state.members[0]!, gaps: [] });
+    if (plan.kind === 'refusal') return world.log(plan.message);
+    const first = world.host(plan.name);
     for (const host of world.hosts) {
       host.powerOff();
       this.erase(host);
       host.erasePool();
-      host.localVolumes.clear();
+      host.deleteLocalVolumes();
       Object.assign(host, { side: 0, isFull: false }).powerOn();
     }
     const survivor = this.identify(first);
@@ -191,7 +203,9 @@ export class ServerCommands {
   restoreClaim(host: Host): void {
     const cluster = host.cluster!;
     const [{ state }, { data }, volume] = [cluster, this.backup!, `pvc-${this.world.now()}`];
-    Object.assign(state, { claim: { uid: volume, volume }, pod: undefined, migration: undefined, isScaledDown: false });
+    cluster.releaseClaim();
+    cluster.bindClaim(volume);
+    Object.assign(state, { migration: undefined, isScaledDown: false });
     host.localVolumes.set(volume, { data });
     const persistent = newPersistentVolume(volume, {}, this.world.parameters);
     cluster.writeVolume(newReplicatedVolume(persistent, { claim: CLAIM, primary: host.name }));
@@ -214,7 +228,7 @@ export class ServerCommands {
       .map((name) => this.world.host(name));
   }
 
-  private clean(host: Host, named: readonly DataItem[], deletesVolumes: boolean, deletesPool: boolean): void {
+  private clean(host: Host, named: readonly DataItem[], deletes: readonly DataItem[], deletesPool: boolean): void {
     const isNamed = (volume: string, name?: string): boolean =>
       named.some((item) => item.volume === volume && (item.snapshot ?? name) === name);
     const all = [
@@ -225,12 +239,13 @@ export class ServerCommands {
         ),
       ),
     ];
-    if (deletesVolumes) host.localVolumes.clear();
+    host.deleteLocalVolumes(deletes.flatMap(({ kind, volume }) => (kind === 'local-volume' ? volume : [])));
     if (deletesPool) host.erasePool();
     this.erase(host);
     const [spoken, unnamed] = [all.filter((one) => one.isNamed), all.filter((one) => !one.isNamed)];
     const isCovered = ({ data }: { data: Write }) => spoken.some((one) => contains(one.data, data));
     const deleted = unnamed.filter((one) => !isCovered(one)).map(({ data }) => data);
+    for (const { data } of spoken) this.world.release(data);
     this.world.checkDeletion(deleted, `${host.name} has left`);
   }
 

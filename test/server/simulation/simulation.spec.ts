@@ -4,6 +4,7 @@ import { drawSequence } from './steps';
 
 const SEQUENCES = isLong ? 30_000 : 1_000;
 const EVENTS = [
+  'adoptions',
   'departures',
   'failovers',
   'migrations',

@@ -1,4 +1,6 @@
 import { snapshotCopies, whyNoSnapshot } from '#volumes/replicated';
+import { planAdoption } from '../../../apps/server/src/lifecycle/adopt/plan';
+import { planDiscard } from '../../../apps/server/src/lifecycle/discard/plan';
 import { planMigration } from '../../../apps/server/src/lifecycle/migrate/plan';
 import { planPromote } from '../../../apps/server/src/lifecycle/promote/plan';
 import { planRollback } from '../../../apps/server/src/lifecycle/rollback/plan';
@@ -37,7 +39,8 @@ export class VolumeCommands {
   }
 
   deleteSnapshot(cluster: Cluster, target: string, name: string): void {
-    const { volume } = this.collect(cluster, target)!;
+    const { volume } = this.collect(cluster, target) ?? {};
+    if (volume === undefined) return;
     for (const { node, snapshot } of snapshotCopies(volume).filter((one) => one.name === name)) {
       const data = this.world.host(node).subvolumes.get(volume.metadata.name)?.get(snapshot)?.data;
       if (data !== undefined) this.world.release(data);
@@ -46,8 +49,36 @@ export class VolumeCommands {
   }
 
   acceptLoss(cluster: Cluster, target: string): void {
+    const { volume } = this.collect(cluster, target) ?? {};
+    if (volume === undefined) return;
     cluster.visible.acceptLosses();
-    cluster.writeVolume(this.collect(cluster, target)!.volume, { losses: undefined });
+    cluster.writeVolume(volume, { losses: undefined });
+  }
+
+  adopt(cluster: Cluster, volume: string, as?: string): void {
+    const facts = { ...cluster.claimFacts(), namespaces: { default: 'Active' }, pods: [] } as const;
+    const plan = planAdoption({ ...facts, request: { volume, as } });
+    if ('refusal' in plan) return this.world.log(plan.refusal);
+    if (plan.replicatedVolume !== undefined) cluster.writeVolume(plan.replicatedVolume);
+    this.world.count('adoptions');
+    if (plan.claim !== CLAIM) {
+      cluster.state.otherVolumes = { ...cluster.state.otherVolumes, [volume]: plan.claim };
+      return;
+    }
+    cluster.releaseClaim();
+    cluster.bindClaim(volume, plan.data.kind === 'local' ? plan.data.nodes[0] : undefined);
+    Object.assign(cluster.state, { migration: undefined, isScaledDown: false });
+    cluster.visible.excuse(() => true);
+  }
+
+  discard(cluster: Cluster, volume: string): void {
+    const plan = planDiscard(cluster.claimFacts(), volume);
+    if ('refusal' in plan) return this.world.log(plan.refusal);
+    for (const { subvolumes } of this.world.hosts)
+      for (const { data } of subvolumes.get(volume)?.values() ?? []) this.world.release(data);
+    cluster.forgetVolume(volume);
+    if (plan.data.kind === 'local') this.world.host(plan.data.nodes[0]!).deleteLocalVolumes([volume]);
+    else cluster.writeVolume(plan.tombstone ?? cluster.state.volumes.get(volume)!, { isDeleted: true });
   }
 
   /** With the steps that the manual has before and after it. */
@@ -69,6 +100,8 @@ export class VolumeCommands {
       freeBytes: state.pools.get(node)?.status.allocatableBytes,
     };
     const current = claim && { uid: claim.uid, size: '1Gi', local: local || undefined, user: pod && 'db-0' };
+    // Measuring the files fails if they are gone.
+    if (node && !this.world.host(node).files(claim.volume)) return void (state.isScaledDown = false);
     const plan = planMigration({
       claim: CLAIM,
       className: 'replicated',
@@ -85,9 +118,9 @@ export class VolumeCommands {
       while (step === 'finish' && state.volumes.get(name)?.spec.source !== undefined && cluster.serves(host)) yield;
       if (!cluster.serves(host)) return;
       if (step === 'record') state.migration = plan;
-      if (step === 'release') state.claim = undefined;
+      if (step === 'release') cluster.releaseClaim();
       if (step === 'create' && !state.volumes.has(name)) cluster.writeVolume(plan.volume);
-      if (step === 'bind') state.claim ??= { uid: `claim-${this.world.now()}`, volume: name };
+      if (step === 'bind' && state.claim === undefined) cluster.bindClaim(name);
       if (step === 'finish') Object.assign(state, { migration: undefined, isScaledDown: false });
       else if (step !== 'create') yield;
     }
@@ -95,7 +128,8 @@ export class VolumeCommands {
   }
 
   private collect(cluster: Cluster, target: string): GroupFacts | undefined {
-    const volume = target === CLAIM ? cluster.volume : cluster.state.volumes.get(target);
+    const other = Object.keys(cluster.state.otherVolumes).find((name) => cluster.state.otherVolumes[name] === target);
+    const volume = target === CLAIM ? cluster.volume : cluster.state.volumes.get(other ?? target);
     return volume && { volume, group: [volume], pods: [], isReady: cluster.isReady, now: this.world.now() };
   }
 

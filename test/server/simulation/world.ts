@@ -61,6 +61,8 @@ export class World {
       nodes: new Map(),
       volumes: new Map(),
       pools: new Map(),
+      otherVolumes: {},
+      localRecords: {},
     };
     const cluster = this.found(state, members);
     for (const host of this.hosts) if (host.isWorker) host.cluster = cluster;
@@ -68,7 +70,7 @@ export class World {
     // The last machine of a cluster with workers is a worker.
     const home = workers > 1 ? this.hosts.at(-1)! : members[seed % servers]!;
     const isLocal = storageClass === 'local-path';
-    state.claim = { uid: 'first', volume: 'pvc-first', node: isLocal ? home.name : undefined };
+    cluster.bindClaim('pvc-first', isLocal ? home.name : undefined, 'first');
     if (isLocal) home.localVolumes.set('pvc-first', { data: empty });
     else {
       const start = { claim: CLAIM, primary: members[seed % servers]!.name, source: {} };

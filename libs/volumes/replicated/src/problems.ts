@@ -50,7 +50,7 @@ function findOutage(volume: ReplicatedVolume, isReady: IsReady, now: number): Vo
     return {
       reason: 'PrimaryFails',
       summary: `${primary} reports: ${error}`,
-      nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}`,
+      nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}${source ? '; if the source of the volume is gone, delete the claim' : ''}`,
     };
   return isPrimaryLost(volume, isReady) ? describeLostPrimary(volume, isReady, now) : undefined;
 }
