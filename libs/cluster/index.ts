@@ -58,6 +58,7 @@ export {
 export { stopHolder } from './src/data-directory/stop-holder';
 export {
   describeVolumes,
+  deletedVolumes,
   hasOnlyVolumes,
   pathsIn,
   storedVolumes,

@@ -11,7 +11,7 @@ export interface ClaimIdentity {
 
 /** What a node's disk says about a volume of `local-path`. It stays true when the store goes back in time. */
 export interface LocalRecord {
-  /** The last claim that a pod has used it through. Version 0.2.0 has not recorded it. */
+  /** Its last claim that a pod has used, or that was deleted. Version 0.2.0 has not recorded it. */
   readonly claim?: ClaimIdentity;
   readonly size?: string;
   /** UIDs of claims that were deleted. Only a store from the past has such a claim. */
@@ -46,7 +46,11 @@ export function whySuperseded(volume: string, claim: ClaimIdentity, records: Loc
 /** The record after a claim of the volume was deleted. */
 export function withFormerClaim<T extends LocalRecord>(record: T, claim: ClaimIdentity): T {
   const others = (record.formerClaims ?? []).filter((uid) => uid !== claim.uid);
-  return { claim, ...record, formerClaims: [...others, claim.uid].slice(-MAX_FORMER_CLAIMS) };
+  return {
+    ...record,
+    claim: { ...record.claim, ...claim },
+    formerClaims: [...others, claim.uid].slice(-MAX_FORMER_CLAIMS),
+  };
 }
 
 /** The volumes whose data a node reports. Names from it appear in advice for administrators, so malformed entries are left out. */

@@ -39,6 +39,29 @@ describeWith([...needs], 'data without its claim', () => {
     await lab.sh('nestor server config unset deletedVolumeRetention');
   });
 
+  it.each(['local-path', 'replicated'])('brings a claim of %s back after its namespace was deleted', async (name) => {
+    await create(name, name, 'kept');
+    const undelete = (from: string, to: string) => lab.until(() => lab.sh(`nestor volume undelete ${from} --as ${to}`));
+    await lab.sh(`kubectl delete pod,pvc ${name}`);
+    await undelete(name, `shop/${name}`);
+    await lab.sh('kubectl delete namespace shop');
+    await undelete(`shop/${name}`, `default/${name}`);
+    await lab.startPod(name);
+    expect(await noteOf(name)).toBe('kept');
+  });
+
+  it('finishes an undelete that was killed while it replaced a claim', async () => {
+    await create('killed', 'local-path', 'old');
+    await lab.sh('kubectl delete pod,pvc killed');
+    await create('killed', 'local-path', 'new');
+    const command = lab.servers.start(lab.client, 'exec nestor volume undelete killed --yes');
+    await lab.sh('kubectl wait pod/killed --for jsonpath={.metadata.deletionTimestamp}');
+    await command.stop('SIGKILL');
+    const [advice] = /nestor volume adopt [\w-]+/.exec(await status()) ?? [];
+    await lab.sh(`${advice} --yes`);
+    expect(await noteOf('killed')).toBe('old');
+  });
+
   it('starts no pod on superseded data after a recovery from an old backup, and advises how to get all data back', async () => {
     await lab.startDatabase('local-path', '200Mi');
     await create('anew', 'local-path', 'old');

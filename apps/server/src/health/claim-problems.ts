@@ -31,9 +31,10 @@ export function findClaimProblems(facts: ClaimFacts): Problem[] {
       continue;
     } else if (state === 'superseded' && claim !== undefined) {
       add(`no pod starts with the claim ${name}: ${whyBlocked(claim, facts)}`, adviseSuperseded(data, latest, facts));
-    } else if (state === 'unknown') {
+    } else if (state === 'unknown' && !(isBlocked && data === latest)) {
+      // The latest data of a blocked claim is in the advice above.
       const owner = name === undefined ? 'an unknown claim' : `the claim ${name}`;
-      const takesPlace = data === latest && (claim === undefined || isBlocked || isOutdated(claim, data));
+      const takesPlace = data === latest && (claim === undefined || isOutdated(claim, data));
       add(
         `the volume ${volume} on ${someOf(nodes)} has data of ${owner}, but no PersistentVolume`,
         takesPlace ? `run nestor volume adopt ${volume}` : adviseAside(data),

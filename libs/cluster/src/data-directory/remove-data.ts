@@ -46,7 +46,7 @@ export async function removeData(
   say: (line: string) => void,
 ): Promise<string[]> {
   const nodes = join(root, 'nodes');
-  const volumes = [...storedVolumes(nodes), ...deletedVolumes(nodes)].filter(existsSync);
+  const volumes = [...new Set([...storedVolumes(nodes), ...deletedVolumes(nodes)])].filter(existsSync);
   const realVolumes = volumes.map((path) => realpathSync(path));
   const spared = volumes.filter((path) => selection !== 'all' && !selection.includes(basename(path)));
   const rank = (name: string): number => order.indexOf(order.includes(name) ? name : '*');

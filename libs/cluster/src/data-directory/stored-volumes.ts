@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { someOf } from './directory-contents';
 
@@ -14,9 +14,14 @@ export function isVolumeFolder(path: string): boolean {
   return [...volumeFolders, deletedFolder].includes(basename(path));
 }
 
-/** The paths of the local volumes of deleted claims. */
+/** The paths of the local volumes of deleted claims. On a disk of their own they are not moved, so those are among `storedVolumes` too. */
 export function deletedVolumes(nodes: string): string[] {
-  return pathsIn(nodes).flatMap((node) => pathsIn(join(node, deletedFolder)));
+  const isMarked = (path: string): boolean => {
+    const record = join(path, '../../volume-records', basename(path));
+    return existsSync(record) && readFileSync(record, 'utf8').includes('"deletedAt":');
+  };
+  const moved = pathsIn(nodes).flatMap((node) => pathsIn(join(node, deletedFolder)));
+  return [...moved, ...storedVolumes(nodes).filter(isMarked)];
 }
 
 /** The paths of the local volumes below a folder that has one folder for each node. Includes what users have put beside them. */

@@ -61,7 +61,7 @@ describe('the advice of status', () => {
       { ...bound(2), localRecords: { a: { 'pvc-u1': deleted(1), 'pvc-u2': used(2) } } },
       [],
     ],
-    ['a store from before a migration', beforeMigration, ['replicated-u1', 'replicated-u1']],
+    ['a store from before a migration', beforeMigration, ['replicated-u1']],
     [
       'a store from before a migration by version 0.2.0',
       {
@@ -69,13 +69,13 @@ describe('the advice of status', () => {
         localRecords: { a: { 'pvc-u1': { formerClaims: ['u1'] } } },
         unknownCopies: { a: [{ ...copy('replicated-u1', 2), claim: undefined, bytes: undefined }] },
       },
-      ['replicated-u1', 'replicated-u1'],
+      ['replicated-u1'],
     ],
     ['a migrated claim whose new data is lost', migrated, ['pvc-u1']],
     [
       'a store from before the claim was created anew',
       { ...bound(1), localRecords: { a: { 'pvc-u1': deleted(1) }, b: { 'pvc-u2': used(2) } } },
-      ['pvc-u2', 'pvc-u2'],
+      ['pvc-u2'],
     ],
     ['a store from before the claim was deleted', { ...bound(1), ...oneDeleted }, ['pvc-u1']],
     ['a store from before the claim was created', forgotten, ['pvc-u2']],
@@ -95,6 +95,11 @@ describe('the advice of status', () => {
       'a directory of version 0.2.0',
       { localRecords: { a: { 'pvc-u1': {} } } },
       ['pvc-u1 --as default/recovered-pvc-u1'],
+    ],
+    [
+      'a claim with a later one on its node, of which only the disk knows',
+      { ...bound(1), localRecords: { a: { 'pvc-u1': used(1), 'pvc-u2': used(2) } } },
+      ['pvc-u2'],
     ],
     ['a killed command', halfDone(false), ['pvc-u2']],
   ])('for %s is a command that is accepted', (_, change, expected) => {

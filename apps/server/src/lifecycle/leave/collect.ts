@@ -1,7 +1,6 @@
-import { join } from 'node:path';
 import {
   holderOf,
-  pathsIn,
+  deletedVolumes,
   readCredentials,
   readKnownServers,
   readServerIdentity,
@@ -50,10 +49,11 @@ export async function collectData(
 export function listDirectories(
   directory: ServerDirectory,
 ): Pick<LeaveFacts, 'localVolumes' | 'heldVolumes' | 'deletedVolumes'> {
+  const deleted = deletedVolumes(directory.nodes);
   return {
-    localVolumes: storedVolumes(directory.nodes),
+    localVolumes: storedVolumes(directory.nodes).filter((path) => !deleted.includes(path)),
     heldVolumes: storedVolumes(heldFolder(directory)),
-    deletedVolumes: pathsIn(directory.nodes).flatMap((node) => pathsIn(join(node, 'deleted-volumes'))),
+    deletedVolumes: deleted,
   };
 }
 

@@ -127,6 +127,11 @@ describe('planLeave', () => {
     });
   });
 
+  it('refuses while it has the only copy of a VolumeSnapshot of a deleted claim', () => {
+    const records = { pv: record({ named: { 'snapshot-1': older } }) };
+    expect(plan({ records, cluster: cluster({ deletedAt }) })).toMatchObject({ reason: 'has-data' });
+  });
+
   it('says that no other server can have the standby', () => {
     expect(plan({ members: members('ab') })).toMatchObject({
       keeps: [expect.stringContaining('with 0 of 1 standbys')],

@@ -176,8 +176,10 @@ function listData(facts: LeaveFacts, canMove: boolean): DataItem[] {
   const inPool = Object.keys(typeof records === 'string' ? {} : records).flatMap((name): DataItem[] => {
     const spec = findVolume(cluster, name)?.spec;
     if (spec?.isDeleted) return [];
-    if (spec?.deletedAt !== undefined) return [{ kind: 'deleted-claim', volume: name, claim: spec.claim }];
-    return listPoolData(facts, name, canMove);
+    if (spec?.deletedAt === undefined) return listPoolData(facts, name, canMove);
+    // A VolumeSnapshot outlives its claim.
+    const snapshots = listPoolData(facts, name, false).filter((item) => item.name?.startsWith('snapshot-'));
+    return [{ kind: 'deleted-claim', volume: name, claim: spec.claim }, ...snapshots];
   });
   return [
     ...localVolumes.map((volume): DataItem => ({ kind: 'local-volume', volume })),
