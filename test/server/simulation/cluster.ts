@@ -1,5 +1,5 @@
 import { ignoring, parseKey } from '#machinery';
-import { type ClaimIdentity, type LocalRecords, whySuperseded } from '#volumes';
+import { type ClaimIdentity, type LocalRecords, whySuperseded, withFormerClaim } from '#volumes';
 import {
   type CopyStatus,
   type Machine,
@@ -35,6 +35,8 @@ export interface State {
   claim?: ClaimIdentity & { readonly volume: string; readonly node?: string };
   /** The other PersistentVolumes, with the claim that each is bound to. */
   otherVolumes: Readonly<Record<string, string | undefined>>;
+  /** The claims of local volumes that were deleted, which their nodes record. */
+  releases?: readonly NonNullable<State['claim']>[];
   /** What each node has reported last. */
   localRecords: Readonly<Record<string, LocalRecords>>;
   migration?: { readonly oldClaimUid: string; readonly volume: ReplicatedVolume };
@@ -99,7 +101,7 @@ export class Cluster {
   }
 
   claimFacts(): ClaimFacts {
-    const { claim, otherVolumes, nodes, volumes, pools, localRecords, migration } = this.state;
+    const { claim, otherVolumes, nodes, volumes, localRecords, migration } = this.state;
     const all = {
       ...otherVolumes,
       ...(migration && { [migration.volume.metadata.name]: undefined }),
@@ -118,9 +120,7 @@ export class Cluster {
       })),
       replicatedVolumes: [...volumes.values()],
       localRecords,
-      unknownCopies: Object.fromEntries(
-        [...pools].flatMap(([node, { status }]) => (nodes.has(node) ? [[node, status.unknownCopies ?? []]] : [])),
-      ),
+      unknownCopies: this.unknownCopies(),
     };
   }
 
@@ -128,6 +128,7 @@ export class Cluster {
   releaseClaim(): void {
     const { state } = this;
     if (state.claim !== undefined) state.otherVolumes = { ...state.otherVolumes, [state.claim.volume]: undefined };
+    if (state.claim?.node !== undefined) state.releases = [...(state.releases ?? []), state.claim];
     state.claim = undefined;
     state.pod = undefined;
   }
@@ -182,7 +183,8 @@ export class Cluster {
   }
 
   writeVolume(volume: ReplicatedVolume, change: Partial<VolumeSpec> = {}): void {
-    const metadata = { name: volume.metadata.name, resourceVersion: String(this.world.now()) };
+    const { name, creationTimestamp = new Date(this.world.now()).toISOString() } = volume.metadata;
+    const metadata = { name, creationTimestamp, resourceVersion: String(this.world.now()) };
     this.state.volumes.set(metadata.name, { metadata, spec: { ...volume.spec, ...change }, status: volume.status });
   }
 
@@ -222,6 +224,11 @@ export class Cluster {
   runPod(host: Host): void {
     const { state } = this;
     const { pod, claim } = state;
+    for (const released of state.releases ?? []) {
+      const record = host.localRecords[released.volume];
+      if (record && !record.formerClaims?.includes(released.uid))
+        host.localRecords = { ...host.localRecords, [released.volume]: withFormerClaim(record, released) };
+    }
     if (state.localRecords[host.name] !== host.localRecords)
       state.localRecords = { ...state.localRecords, [host.name]: host.localRecords };
     const isHere = pod?.node === host.name;
@@ -253,6 +260,11 @@ export class Cluster {
     if (chosen !== undefined) this.state.pod = { uid: this.world.now(), node: chosen };
   }
 
+  private unknownCopies(): ClaimFacts['unknownCopies'] {
+    const pools = [...this.state.pools].filter(([node]) => this.state.nodes.has(node));
+    return Object.fromEntries(pools.map(([node, { status }]) => [node, status.unknownCopies ?? []]));
+  }
+
   private machines(): Map<string, Machine> {
     const machines = new Map<string, Machine>();
     for (const [name, { status }] of this.state.pools) {
@@ -278,6 +290,7 @@ export class Cluster {
     return {
       isReady: this.isReady,
       hasNode: (name: string) => state.nodes.has(name),
+      unknownCopies: () => Object.values(this.unknownCopies()).flat(),
       machines: () => this.machines(),
       groups: () => [...state.volumes.values()].map((volume) => [volume]),
       claimOf: ({ metadata }: ReplicatedVolume) =>

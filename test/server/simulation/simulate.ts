@@ -44,7 +44,8 @@ export class Simulation {
       const servers = world.hosts.filter((host) => host.cluster !== undefined && !host.isWorker);
       const client = world.clusters.findLast(({ majority }) => majority.length > 0)?.majority[0];
       const host = client ?? servers[attempt % servers.length];
-      if (host === undefined) return world.count('deleted clusters');
+      const isDeleted = world.latest.state.members.every((name) => world.host(name).cluster === undefined);
+      if (host === undefined || isDeleted) return world.count('deleted clusters');
       if (world.running.length > 0) continue;
       if (client) administrator.uncordon(client.cluster!);
       if (this.isGreen()) return;

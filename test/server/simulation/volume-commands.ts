@@ -115,8 +115,9 @@ export class VolumeCommands {
     }
     const { name } = plan.volume.metadata;
     for (const step of plan.steps) {
-      while (step === 'finish' && state.volumes.get(name)?.spec.source !== undefined && cluster.serves(host)) yield;
-      if (!cluster.serves(host)) return;
+      const isCopying = () => step === 'finish' && state.volumes.get(name)?.spec.source !== undefined;
+      while (isCopying() && cluster.serves(host) && cluster.isReady(plan.volume.spec.primary)) yield;
+      if (isCopying() || !cluster.serves(host)) return;
       if (step === 'record') state.migration = plan;
       if (step === 'release') cluster.releaseClaim();
       if (step === 'create' && !state.volumes.has(name)) cluster.writeVolume(plan.volume);

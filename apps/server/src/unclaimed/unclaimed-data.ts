@@ -98,11 +98,12 @@ function stateWithoutClaim(persistent: PersistentVolumeFact | undefined): Unclai
   return persistent === undefined ? 'unknown' : 'released';
 }
 
-function findReplicated({ replicatedVolumes }: ClaimFacts, volumes: Volumes): UnclaimedData[] {
+function findReplicated({ replicatedVolumes, readyNodes }: ClaimFacts, volumes: Volumes): UnclaimedData[] {
   return replicatedVolumes.flatMap((volume): UnclaimedData[] => {
     const { metadata, spec, status } = volume;
     const persistent = volumes.get(metadata.name);
-    const isStarting = spec.source !== undefined && spec.deletedAt === undefined;
+    const canStart = readyNodes.includes(spec.primary) && status.copies[spec.primary]?.error === undefined;
+    const isStarting = spec.source !== undefined && spec.deletedAt === undefined && canStart;
     if (spec.isDeleted || ((persistent?.isBound || isStarting) && persistent?.adoptedAs === undefined)) return [];
     const nodes = Object.entries(status.copies)
       .filter(([, copy]) => copy.isWritable || copy.snapshot !== undefined || (copy.kept ?? []).length > 0)

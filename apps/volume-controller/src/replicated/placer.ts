@@ -58,11 +58,10 @@ export class VolumePlacer {
     const names = group.map(({ metadata }) => metadata.name);
     for (const volume of group) {
       const claim = this.cache.claimOf(volume);
-      const next = specs.get(volume.metadata.name) ?? volume.spec;
       const spec = {
-        ...next,
+        ...(specs.get(volume.metadata.name) ?? volume.spec),
         group: names,
-        isReleased: claim === undefined && next.source === undefined ? true : undefined,
+        isReleased: claim === undefined ? true : undefined,
         ...(claim && { claim: keyOf(claim) }),
       };
       // An empty source is a request too.
@@ -135,6 +134,7 @@ export class VolumePlacer {
       isPodWaiting: pods.some(({ status }) => findCondition(status, 'PodScheduled')?.reason === 'Unschedulable'),
       now: this.clock.now(),
       lineage: this.config.lineage,
+      unknownCopies: this.cache.unknownCopies(),
     };
   }
 

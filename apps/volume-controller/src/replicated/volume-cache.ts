@@ -28,6 +28,7 @@ import {
   REBUILD_AFTER_MS,
   type ReplicatedVolume,
   replicatedVolumes,
+  type UnknownCopy,
   type VolumePool,
   volumePools,
   type VolumeSpec,
@@ -96,6 +97,12 @@ export class VolumeCache {
   }
 
   readonly isReady = (node: string): boolean => isConditionTrue(this.nodes.get('', node)?.status, 'Ready');
+
+  /** The data in the pools of the nodes that has no ReplicatedVolume. */
+  unknownCopies(): UnknownCopy[] {
+    const pools = (this.pools?.lister.list() ?? []).filter(({ metadata }) => this.hasNode(metadata.name));
+    return pools.flatMap(({ status }) => status?.unknownCopies ?? []);
+  }
 
   hasNode(name: string): boolean {
     return this.nodes.get('', name) !== undefined;

@@ -78,6 +78,13 @@ export interface Switch extends Omit<Move, 'id'> {
   readonly handovers: Readonly<Record<string, Handover>>;
 }
 
+/** The writes that a primary took in a generation after a time. */
+export interface Loss {
+  readonly node: string;
+  readonly generation: number;
+  readonly after: string;
+}
+
 export interface VolumeSpec extends Generation {
   /** `namespace/name` */
   readonly claim: string;
@@ -103,8 +110,8 @@ export interface VolumeSpec extends Generation {
   readonly lineage?: string;
   /** Since that recovery, the primary has not said whether its disk agrees with this spec, which may be from the past. */
   readonly awaitsPrimary?: boolean;
-  /** Failovers that nobody has confirmed, and whose old primary has not returned to show what is missing. */
-  readonly losses?: readonly { readonly node: string; readonly generation: number; readonly after: string }[];
+  /** Failovers that nobody has confirmed, until a person has dealt with what they lost, or the old primary shows that it was nothing. */
+  readonly losses?: readonly Loss[];
   /** No claim is bound to the volume, so commands take its own name. */
   readonly isReleased?: boolean;
   /** Snapshots that a standby has, but cannot read. The primary offers a new one in their place. */

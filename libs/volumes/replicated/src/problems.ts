@@ -100,12 +100,14 @@ function findFullness({ spec, status }: ReplicatedVolume): VolumeProblem | undef
 }
 
 function findUnconfirmedLoss(volume: ReplicatedVolume): VolumeProblem | undefined {
-  const [loss] = volume.spec.losses ?? [];
+  const { copies } = volume.status;
+  // A node that has returned with its data reports a kept snapshot instead.
+  const loss = volume.spec.losses?.find(({ node, generation }) => copies[node]?.wasPrimaryIn !== generation);
   if (loss === undefined) return undefined;
   return {
     reason: 'WritesLost',
     summary: `it has failed over, and lacks any writes that ${loss.node} took after ${loss.after}`,
-    nextStep: `bring ${loss.node} back, which keeps them in a snapshot, or run nestor volume accept-loss ${volumeArgument(volume)}`,
+    nextStep: `bring ${loss.node} back with its disk, which keeps them in a snapshot, or run nestor volume accept-loss ${volumeArgument(volume)}`,
   };
 }
 

@@ -1,10 +1,18 @@
 import { formatTime, groupBy } from '#machinery';
 import { confirmationOf, isSameGeneration } from '../generations';
 import { copyAgeMs, freshestCopy, hasIntactCopy, isPrimaryLost, isPromotable, strandedSnapshots } from '../health';
-import { type Move, pendingSwitch, type ReplicatedVolume, type Switch, type VolumeSpec } from '../objects';
+import {
+  type Loss,
+  type Move,
+  pendingSwitch,
+  type ReplicatedVolume,
+  type Switch,
+  type UnknownCopy,
+  type VolumeSpec,
+} from '../objects';
 import { NO_SNAPSHOT } from '../snapshot-names';
 import { holdersOf, reservedBytes } from '../space';
-import { reconcileWithDisks, withoutStaleCopies } from './recovery';
+import { hasSuccessor, reconcileWithDisks, withoutStaleCopies } from './recovery';
 
 // The decisions about one group of volumes, without I/O. The caller writes each spec on condition that its object has not changed, and may
 // stop after any of the writes.
@@ -34,6 +42,8 @@ export interface Situation {
   readonly now: number;
   /** The ID of the cluster's last recovery. */
   readonly lineage?: string;
+  /** The data in all pools that has no ReplicatedVolume. */
+  readonly unknownCopies?: readonly UnknownCopy[];
 }
 
 type Target = Omit<Move, 'id'>;
@@ -52,10 +62,13 @@ const FAILOVER_MARGIN_MS = 20_000;
 export function decide(stored: readonly ReplicatedVolume[], situation: Situation): Map<string, VolumeSpec> {
   const group = stored.map((volume) => withoutStaleCopies(volume, situation.lineage));
   const groupSpecs = group.map(({ spec }) => spec);
+  const isContested = (volume: ReplicatedVolume): boolean => hasSuccessor(volume, situation.unknownCopies ?? []);
   const specs = new Map<string, VolumeSpec>();
   for (const volume of group) {
     const pending = pendingSwitch(volume.metadata.name, volume.spec, groupSpecs);
-    const next = pending ? switchPrimary(volume, pending, situation) : reconcileWithDisks(volume, situation.lineage);
+    const next = pending
+      ? switchPrimary(volume, pending, situation)
+      : reconcileWithDisks(volume, situation.lineage, isContested(volume));
     if (next !== undefined) specs.set(volume.metadata.name, next);
   }
   if (specs.size > 0) return specs;
@@ -66,7 +79,10 @@ export function decide(stored: readonly ReplicatedVolume[], situation: Situation
     const confirmed = confirmedSwitch(volumes, target);
     const standbys = placement.chooseStandbys(target?.to ?? meetingPoint);
     for (const volume of volumes) {
-      const next = confirmed && { ...switchPrimary(volume, confirmed, situation), awaitsPrimary: undefined };
+      const next = confirmed && {
+        ...switchPrimary(volume, confirmed, situation),
+        awaitsPrimary: (volume.spec.awaitsPrimary && isContested(volume)) || undefined,
+      };
       specs.set(
         volume.metadata.name,
         next ?? { ...tidy(volume, situation), ...standbys, move: keepId(volume, target) },
@@ -132,12 +148,17 @@ function switchPrimary(
 function tidy({ spec, status: { copies } }: ReplicatedVolume, { machines }: Situation): VolumeSpec {
   const all = Object.values(copies);
   const isReported = (name: string): boolean => all.some(({ kept, named }) => kept?.includes(name) || named?.[name]);
+  // A kept snapshot does not end a loss, because its disk may fail before a person has seen it.
+  const isDealtWith = ({ node, generation }: Loss): boolean => {
+    const hasOne = (names: readonly string[] = []): boolean => names.some((name) => name.startsWith(`g${generation}-`));
+    return hasOne(spec.discarded) || (copies[node]?.wasPrimaryIn === generation && !hasOne(copies[node].kept));
+  };
   const hasCaughtUp = (node: string): boolean => copies[node] !== undefined && isSameGeneration(copies[node], spec);
   return {
     ...spec,
     source: copies[spec.primary]?.isWritable ? undefined : spec.source,
     fenced: spec.fenced.filter((node) => machines.has(node) && !hasCaughtUp(node)),
-    losses: spec.losses?.filter(({ node, generation }) => copies[node]?.wasPrimaryIn !== generation),
+    losses: spec.losses?.filter((loss) => !isDealtWith(loss)),
     requests: spec.requests?.filter((name) => !copies[spec.primary]?.named?.[name] && !spec.discarded?.includes(name)),
     discarded: spec.discarded?.filter(isReported),
     unreadable: all.flatMap(({ isDamaged, snapshot }) => (isDamaged ? snapshot! : [])),

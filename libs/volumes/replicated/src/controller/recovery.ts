@@ -1,6 +1,6 @@
 import { descendsFrom, handoversSince, isSameGeneration } from '../generations';
 import { type Generation, type ReplicatedVolume, type UnknownCopy, type VolumeSpec } from '../objects';
-import { compareSnapshots, NO_SNAPSHOT } from '../snapshot-names';
+import { compareSnapshots, NO_SNAPSHOT, parseSnapshot } from '../snapshot-names';
 
 // After a recovery the store may be older than the disks. A spec then awaits its primary, and meanwhile follows any disk that continues its
 // history. Once the primary confirms it, or a person promotes a copy, that history is in use: every other one is kept aside.
@@ -12,16 +12,29 @@ export function withoutStaleCopies(volume: ReplicatedVolume, lineage: string | u
   return fresh.length === all.length ? volume : { ...volume, status: { copies: Object.fromEntries(fresh) } };
 }
 
-/** The next spec, or undefined if the disks give no reason to change it. @param volume without stale copies */
+/** Whether the claim's name has data from after this volume's creation, in a volume that the store has forgotten. */
+export function hasSuccessor({ metadata, spec }: ReplicatedVolume, unknownCopies: readonly UnknownCopy[]): boolean {
+  const createdAt = Date.parse(metadata.creationTimestamp ?? '');
+  const isLater = ({ claim, snapshot = NO_SNAPSHOT }: UnknownCopy): boolean =>
+    claim === spec.claim && parseSnapshot(snapshot).time > createdAt;
+  return !spec.isReleased && unknownCopies.some(isLater);
+}
+
+/**
+ * The next spec, or undefined if the disks give no reason to change it.
+ * @param volume without stale copies
+ * @param isContested it has a successor, so no pod starts until a person has chosen
+ */
 export function reconcileWithDisks(
   { spec, status: { copies } }: ReplicatedVolume,
   lineage: string | undefined,
+  isContested: boolean,
 ): VolumeSpec | undefined {
   // Requests from before the recovery may have been called off since.
   if (spec.lineage !== lineage)
     return { ...spec, lineage, awaitsPrimary: true, move: undefined, retired: [], deletedAt: undefined };
   const own = copies[spec.primary];
-  const confirmed = { ...spec, awaitsPrimary: undefined };
+  const confirmed = isContested ? undefined : { ...spec, awaitsPrimary: undefined };
   if (own?.isWritable && isSameGeneration(own, spec)) return spec.awaitsPrimary ? confirmed : undefined;
   // The primary's own disk is followed at any time, since nobody can have written to the spec's generation after it has left that.
   const [latest] = (spec.awaitsPrimary ? Object.values(copies) : [own ?? []].flat())

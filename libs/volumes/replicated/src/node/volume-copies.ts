@@ -128,9 +128,10 @@ export class VolumeCopies {
     if (spec.move?.snapshots !== undefined) return 'the volume is being rolled back';
     if (spec.move !== undefined) return `the volume is moving from ${spec.primary} to ${spec.move.to}`;
     if (spec.primary !== this.node) return `the volume is on ${spec.primary}, and moves only when no pod uses it there`;
-    if (!this.isWritable(name) || spec.source !== undefined)
+    if (!this.isWritable(name) || this.records[name]!.current === undefined || spec.source !== undefined)
       return `the data of the volume is not on ${this.node}; see nestor volume list`;
-    if (!this.isConfirmed(spec)) return 'the volume has not been compared with the disks since the recovery';
+    if (!this.isConfirmed(spec))
+      return 'since the recovery, it is not certain that this is the latest data of the claim; see nestor status';
     const timeOf = (snapshot?: string): number => (snapshot === undefined ? 0 : parseSnapshot(snapshot).time);
     const successor = this.unknownCopies().find(
       ({ claim, snapshot }) => claim === spec.claim && timeOf(snapshot) > timeOf(this.records[name]!.current),
