@@ -44,7 +44,7 @@ export {
 export { holderOf } from './src/data-directory/directory-holder';
 export { lockDirectory } from './src/data-directory/directory-lock';
 export { isMountedFrom, unmountTree } from './src/data-directory/mounts';
-export { identify, isSameProcess, type ProcessIdentity } from './src/data-directory/process-identity';
+export { identify, isSameProcess } from './src/data-directory/process-identity';
 export { purge, removeFromHost, reportLeftovers, reportRemaining } from './src/data-directory/purge';
 export { removeData, type VolumeSelection } from './src/data-directory/remove-data';
 export {
