@@ -27,6 +27,10 @@ export const component = electedComponent({
       user: users.controller('local-path-provisioner'),
       rules: [
         rule('create delete get list update', 'volumes.nestor.dev', 'replicatedvolumes'),
+        rule('list patch update', 'snapshot.storage.k8s.io', 'volumesnapshots'),
+        rule('create delete get list patch update', 'snapshot.storage.k8s.io', 'volumesnapshotcontents'),
+        rule('create list patch', 'snapshot.storage.k8s.io', 'volumesnapshotclasses'),
+        rule('update', 'snapshot.storage.k8s.io', 'volumesnapshots/status volumesnapshotcontents/status'),
         rule('get', 'coordination.k8s.io', 'leases'),
         rule('delete', 'core', 'pods'),
       ],
@@ -49,7 +53,11 @@ export const component = electedComponent({
   },
   async create(settings, dependencies) {
     const { VolumeControllerModule: module } = await import('./index.js');
-    const config = { clientAs: dependencies.clientAs, lineage: settings.STORE_LINEAGE, retentionMs: settings.DELETED_VOLUME_RETENTION };
+    const config = {
+      clientAs: dependencies.clientAs,
+      lineage: settings.STORE_LINEAGE,
+      retentionMs: settings.DELETED_VOLUME_RETENTION,
+    };
     const own = dependencies.forController('persistent-volume-binder');
     return startController({ name: 'volume-controller', module, dependencies: own, config });
   },

@@ -12,6 +12,10 @@ import { ReplicatedProvisioner } from './replicated/provisioner';
 import { ReplicatedReconciler } from './replicated/replicated.reconciler';
 import { VolumeReporter } from './replicated/reporter';
 import { VolumeRetention } from './replicated/retention';
+import { SnapshotBinder } from './replicated/snapshot-binder';
+import { SnapshotCache } from './replicated/snapshot-cache';
+import { SnapshotTaker } from './replicated/snapshot-taker';
+import { SnapshotReconciler } from './replicated/snapshot.reconciler';
 import { VolumeCache } from './replicated/volume-cache';
 import { VolumeBinder } from './volume-binder';
 import { VolumeMetrics } from './volume-metrics';
@@ -36,6 +40,10 @@ import { VolumeReconciler } from './volume.reconciler';
     VolumePlacer,
     VolumeReporter,
     ReplicatedReconciler,
+    SnapshotCache,
+    SnapshotBinder,
+    SnapshotTaker,
+    SnapshotReconciler,
   ],
 })
 export class VolumeControllerModule {}

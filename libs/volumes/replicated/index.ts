@@ -28,6 +28,16 @@ export {
 } from './src/objects';
 export { chooseYielding, disposableVolumes, findDependent } from './src/retention';
 export { isLaterSnapshot, parseSnapshot, snapshotName } from './src/snapshot-names';
+export { findMalformation, type ObjectSchema, openObject, schemaOf, wellFormed } from './src/schemas';
+export {
+  snapshotApi,
+  type VolumeSnapshot,
+  type VolumeSnapshotClass,
+  volumeSnapshotClasses,
+  type VolumeSnapshotContent,
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from './src/snapshot-api';
 export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';
 export { decide, type Machine, REBUILD_AFTER_MS, schedulableNodes, type Situation } from './src/controller/decide';
 export {

@@ -30,6 +30,14 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
     await lab.sh(`kubectl patch pvc files -p '{"spec":{"resources":{"requests":{"storage":"100Mi"}}}}'
       kubectl wait pvc/files --for jsonpath={.status.capacity.storage}=100Mi --timeout 60s`);
     await lab.inPod('files', `${fill}; rm /data/large`);
+    const volume = 'replicatedvolume/$(kubectl get pvc files -o jsonpath={.spec.volumeName})';
+    const patch = (json: string) =>
+      lab.sh(`kubectl patch ${volume} --type merge -p '${json}' --dry-run=server -o json`);
+    await expect(patch('{"spec":{"standbys":"host2"}}')).rejects.toThrow('must be of type array');
+    expect(JSON.parse(await patch('{"status":null,"spec":{"policy":{"later":1}}}'))).toMatchObject({
+      status: { copies: {} },
+      spec: { policy: { later: 1 } },
+    });
     const metrics = await lab.sh(
       'kubectl get --raw /api/v1/nodes/$(kubectl get pod files -o jsonpath={.spec.nodeName})/proxy/metrics',
     );
@@ -41,6 +49,30 @@ describeWith([...needs], 'replicated volumes on three servers', () => {
     await lab.startPod('saved');
     expect(await lab.inPod('saved', 'cat /data/note')).toBe('kept');
     await lab.sh('kubectl delete pod,pvc files saved --wait=false');
+  });
+
+  it('restores the VolumeSnapshot of a tenant after its claim is deleted', async () => {
+    const asTenant = (kind: string, spec: object): string =>
+      `echo '${JSON.stringify({ apiVersion: 'snapshot.storage.k8s.io/v1', kind, metadata: { name: 'before' }, spec })}' | kubectl --as ann create -f -`;
+    await lab.startPod('notes', 'replicated');
+    await lab.inPod('notes', 'echo first >/data/note');
+    await expect(lab.sh(asTenant('VolumeSnapshot', { source: {} }))).rejects.toThrow('forbidden');
+    await lab.sh('kubectl create rolebinding ann --clusterrole edit --user ann');
+    await expect(lab.sh(asTenant('VolumeSnapshot', { source: {} }))).rejects.toThrow('set either');
+    await lab.sh(`${asTenant('VolumeSnapshot', { source: { persistentVolumeClaimName: 'notes' } })}
+      kubectl --as ann wait volumesnapshot/before --for jsonpath={.status.readyToUse}=true --timeout 60s`);
+    await lab.inPod('notes', 'echo second >/data/note');
+    const { volume } = await lab.volume('default/notes');
+    await lab.sh(`kubectl delete pod,pvc notes; kubectl wait pv/${volume} --for delete --timeout 60s`);
+
+    const dataSource = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'before' };
+    await lab.startPod('notes', 'replicated', { dataSource });
+    expect(await lab.inPod('notes', 'cat /data/note')).toBe('first');
+    expect(await lab.sh('kubectl get vs before')).toMatch(/true +notes +32Mi +replicated/);
+    await lab.sh('kubectl --as ann delete vs before --timeout 60s; kubectl delete pod,pvc notes --wait=false');
+    await lab.until(async () =>
+      expect(await lab.sh('kubectl get vsc,replicatedvolumes -o yaml')).not.toContain('snapshot-'),
+    );
   });
 
   it('drains PostgreSQL without a lost row, and moves the stored logs', async () => {

@@ -1,11 +1,20 @@
-import { type PersistentVolume, resources } from '#api';
+import { type PersistentVolume, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { type DeepReadonly, ignoring } from '#machinery';
+import { type DeepReadonly, ignoring, type KubernetesObject, objectKey } from '#machinery';
 import { type BackupManifest } from '#snapshot';
 import { bytes, UserError } from '#terminal';
 import { localPath, volumeAnnotations } from '#volumes';
-import { replicated, type ReplicatedVolume, replicatedVolumes, freeBytesIn, volumePools } from '#volumes/replicated';
+import {
+  replicated,
+  type ReplicatedVolume,
+  replicatedVolumes,
+  findMalformation,
+  freeBytesIn,
+  type VolumePool,
+  volumePools,
+  wellFormed,
+} from '#volumes/replicated';
 import { type LocalServer } from '../machine/local-server';
 
 export type ClusterVolume = BackupManifest['volumes'][number] & {
@@ -43,12 +52,38 @@ export async function listReplicatedVolumes(
   includesDeleted = false,
 ): Promise<ReplicatedVolume[]> {
   const { items = [] } = (await ignoring(client.list(replicatedVolumes), 'NotFound')) ?? {};
-  return items.filter(({ spec }) => includesDeleted || (!spec.isDeleted && !spec.deletedAt)) as ReplicatedVolume[];
+  return wellFormed(replicatedVolumes, items).filter(
+    ({ spec }) => includesDeleted || (!spec.isDeleted && !spec.deletedAt),
+  );
+}
+
+/** Empty in a cluster without pools. */
+export async function listPools(client: ObjectClient): Promise<VolumePool[]> {
+  return wellFormed(volumePools, (await ignoring(client.list(volumePools), 'NotFound'))?.items ?? []);
+}
+
+export interface MalformedObject {
+  readonly kind: string;
+  readonly name: string;
+  readonly reason: string;
+}
+
+/** What `listReplicatedVolumes` and `listPools` leave out. */
+export async function listMalformedObjects(client: ObjectClient): Promise<MalformedObject[]> {
+  const resourcesWithSchema: Resource<KubernetesObject>[] = [replicatedVolumes, volumePools];
+  const found: MalformedObject[] = [];
+  for (const resource of resourcesWithSchema) {
+    for (const object of (await ignoring(client.list(resource), 'NotFound'))?.items ?? []) {
+      const reason = findMalformation(resource, object);
+      if (reason !== undefined) found.push({ kind: resource.kind, name: objectKey(object).name, reason });
+    }
+  }
+  return found;
 }
 
 /** What no volume has reserved in the node's pool. Undefined if the node has no working pool. */
 export async function readPoolRoom(client: ObjectClient, node: string): Promise<number | undefined> {
-  const pool = await ignoring(client.get(volumePools, { namespace: '', name: node }), 'NotFound');
+  const pool = (await listPools(client)).find(({ metadata }) => metadata?.name === node);
   if (pool === undefined || pool.status.error !== undefined) return undefined;
   return Math.max(0, freeBytesIn(pool, await listReplicatedVolumes(client)));
 }

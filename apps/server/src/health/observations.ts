@@ -21,8 +21,15 @@ import {
 } from '#machinery';
 import { wireGuard } from '#network';
 import { type MemberStatus } from '#store';
-import { type ReplicatedVolume, type VolumePool, volumePools } from '#volumes/replicated';
-import { type ClusterVolume, listClusterVolumes, listReplicatedVolumes } from '../backup/cluster-volumes';
+import { type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
+import {
+  type ClusterVolume,
+  listClusterVolumes,
+  listMalformedObjects,
+  listPools,
+  listReplicatedVolumes,
+  type MalformedObject,
+} from '../backup/cluster-volumes';
 import { askServer } from '../machine/supervisor-client';
 import { Members } from '../membership/members';
 import { restoredServerAnnotation } from '../membership/protocol';
@@ -69,6 +76,7 @@ export interface ApiObjects {
   readonly replicatedVolumes?: readonly ReplicatedVolume[];
   readonly pools?: readonly DeepReadonly<VolumePool>[];
   readonly claims?: ClaimFacts;
+  readonly malformed?: readonly MalformedObject[];
   readonly certificates?: readonly DeepReadonly<AcmeCertificate>[];
 }
 
@@ -121,18 +129,18 @@ async function readServer(directory: ServerDirectory, server: ServerAddress): Pr
 }
 
 async function readApi(directory: ServerDirectory, servers: readonly ServerAddress[]): Promise<ApiObjects> {
-  const [{ nodeList, claims }, apiList, volumes, replicatedVolumes, pools, certificates] = await asAdministrator(
-    { dataDir: directory.root },
-    (client) =>
+  const [{ nodeList, claims }, apiList, volumes, replicatedVolumes, pools, malformed, certificates] =
+    await asAdministrator({ dataDir: directory.root }, (client) =>
       Promise.all([
         readNodesAndClaims(client),
         client.list(resources.apiServices),
         listClusterVolumes({ directory }),
         listReplicatedVolumes(client),
-        ignoring(client.list(volumePools), 'NotFound'),
+        listPools(client),
+        listMalformedObjects(client),
         ignoring(client.list(acmeCertificates), 'NotFound'),
       ]),
-  );
+    );
   const { recoveries = [] } = readServerIdentity(directory);
   const nodes = nodeList.items.map(({ metadata, status }): NodeReport => {
     const ready = findCondition(status, 'Ready');
@@ -166,7 +174,8 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     unavailableApis,
     volumes,
     replicatedVolumes,
-    pools: pools?.items,
+    pools,
+    malformed,
     claims,
     certificates: certificates?.items,
   };

@@ -221,7 +221,13 @@ class ProblemFinder {
       this.add(`apis/${name}`, `the API ${name} is unavailable: ${message}`, `run nestor why apiservice/${name}`);
   }
 
-  private checkReplicatedVolumes({ nodes, replicatedVolumes = [], pools = [] }: ApiObjects): void {
+  private checkReplicatedVolumes({ nodes, replicatedVolumes = [], pools = [], malformed = [] }: ApiObjects): void {
+    for (const { kind, name, reason } of malformed)
+      this.add(
+        `volumes/${name}/malformed`,
+        `the ${kind} ${name} is malformed, and Nestor ignores it: ${reason}`,
+        `correct it with kubectl edit ${kind.toLowerCase()} ${name}`,
+      );
     const isReady = (node: string): boolean => nodes.some(({ name, ready }) => name === node && ready);
     for (const volume of replicatedVolumes) {
       for (const problem of findVolumeProblems(volume, isReady, systemClock.now()))

@@ -19,7 +19,7 @@ import {
   requestAnnotation,
   volumeAnnotations,
 } from '#volumes';
-import { type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
+import { type ReplicatedVolume, replicatedVolumes, wellFormed } from '#volumes/replicated';
 
 export type Claim = DeepReadonly<PersistentVolumeClaim>;
 
@@ -45,8 +45,11 @@ export function findClaim(client: ObjectClient, key: ObjectKey): Promise<Claim |
 }
 
 export async function findVolume(client: ObjectClient, name: string): Promise<ReplicatedVolume | undefined> {
-  return (await ignoring(client.get(replicatedVolumes, { namespace: '', name }), 'NotFound')) as
-    ReplicatedVolume | undefined;
+  const stored = await ignoring(client.get(replicatedVolumes, { namespace: '', name }), 'NotFound');
+  if (stored === undefined) return undefined;
+  const [volume] = wellFormed(replicatedVolumes, [stored]);
+  if (volume === undefined) throw new UserError(`the ReplicatedVolume ${name} is malformed; nestor status tells how`);
+  return volume;
 }
 
 export async function readReadiness(client: ObjectClient): Promise<(node: string) => boolean> {

@@ -9,11 +9,11 @@ import {
   storeUrl,
   withSelfFirst,
 } from '#cluster';
-import { errorMessage, ignoring, isConditionTrue, systemClock } from '#machinery';
+import { errorMessage, isConditionTrue, systemClock } from '#machinery';
 import { connectOperator, type MemberStatus, StoreError } from '#store';
 import { UserError } from '#terminal';
-import { type Records, type VolumePool, volumePools } from '#volumes/replicated';
-import { listReplicatedVolumes } from '../backup/cluster-volumes';
+import { type Records } from '#volumes/replicated';
+import { listPools, listReplicatedVolumes } from '../backup/cluster-volumes';
 import { type LocalServer } from '../machine/local-server';
 import { askLineage, compareRecoveries } from '../membership/lineage';
 import { Members } from '../membership/members';
@@ -72,12 +72,12 @@ export async function surveyMembers(
 export async function surveyVolumes(client: ObjectClient): Promise<VolumeFacts> {
   const [volumes, pools, { items: nodes }] = await Promise.all([
     listReplicatedVolumes(client, true),
-    ignoring(client.list(volumePools), 'NotFound'),
+    listPools(client),
     client.list(resources.nodes),
   ]);
   const ready = nodes.filter(({ status }) => isConditionTrue(status, 'Ready'));
   const readyNodes = ready.map(({ metadata }) => metadata?.name ?? '');
-  return { volumes, pools: (pools?.items ?? []) as VolumePool[], readyNodes, now: systemClock.now() };
+  return { volumes, pools, readyNodes, now: systemClock.now() };
 }
 
 /** @returns the copies in this server's pool, or why they cannot be read */

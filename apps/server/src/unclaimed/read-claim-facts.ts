@@ -1,9 +1,8 @@
 import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, formatKey, ignoring, isConditionTrue, keyOf } from '#machinery';
+import { type DeepReadonly, formatKey, isConditionTrue, keyOf } from '#machinery';
 import { claimIdentity, reportedRecords } from '#volumes';
-import { volumePools } from '#volumes/replicated';
-import { listReplicatedVolumes } from '../backup/cluster-volumes';
+import { listPools, listReplicatedVolumes } from '../backup/cluster-volumes';
 import { type ClaimFacts } from './unclaimed-data';
 
 export const adoptionAnnotation = 'volumes.nestor.dev/adoption';
@@ -28,7 +27,7 @@ export async function readClaimFacts(
   knownNodes?: readonly DeepReadonly<Node>[],
 ): Promise<ClaimFacts> {
   const nodes = knownNodes ?? (await client.list(resources.nodes)).items;
-  const { items: pools = [] } = (await ignoring(client.list(volumePools), 'NotFound')) ?? {};
+  const pools = await listPools(client);
   const [claims, volumes, replicatedVolumes] = await Promise.all([
     client.list(resources.persistentVolumeClaims),
     client.list(resources.persistentVolumes),

@@ -1,29 +1,14 @@
-import { type CustomResourceDefinition, type Resource, resources } from '#api';
+import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { ignoring, objectKey } from '#machinery';
-import { replicated, replicatedVolumes, volumePools } from '#volumes/replicated';
+import { replicated } from '#volumes/replicated';
+import { snapshotDefinitions, snapshotRoles, volumeDefinitions } from './definitions';
 
 export const failoverClass = 'replicated-failover';
 
-/** Name, type and JSON path. */
-type Column = readonly [string, string, string];
-
-const volumeColumns: Column[] = [
-  ['Claim', 'string', '.spec.claim'],
-  ['Primary', 'string', '.spec.primary'],
-  ['Standbys', 'string', '.spec.standbys'],
-  ['Current', 'boolean', '.status.copies.*.isCurrent'],
-  ['Copy age', 'date', '.status.copies.*.asOf'],
-  ['Error', 'string', '.status.copies.*.error'],
-];
-const poolColumns: Column[] = [
-  ['Allocatable bytes', 'integer', '.status.allocatableBytes'],
-  ['Error', 'string', '.status.error'],
-];
-
 /** Creates the CRDs, the StorageClasses and the CSIDriver. Classes that exist stay as they are. */
 export async function installObjects(client: ObjectClient): Promise<void> {
-  for (const crd of [definitionOf(replicatedVolumes, volumeColumns), definitionOf(volumePools, poolColumns)])
+  for (const crd of volumeDefinitions)
     await client.patch(resources.customResourceDefinitions, objectKey(crd), 'apply', crd, {
       fieldManager: 'nestor',
       force: true,
@@ -44,22 +29,9 @@ export async function installObjects(client: ObjectClient): Promise<void> {
   await ignoring(client.create(resources.csiDrivers, driver), 'AlreadyExists');
 }
 
-/** Only Nestor writes these objects. They have no schema, so that an older server prunes no field of a newer one. */
-function definitionOf(
-  { group, version, kind, plural }: Resource<unknown>,
-  columns: readonly Column[],
-): CustomResourceDefinition {
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  const additionalPrinterColumns = columns.map(([name, type, jsonPath]) => ({ name, type, jsonPath }));
-  return {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: `${plural}.${group}` },
-    spec: {
-      group,
-      names: { kind, plural },
-      scope: 'Cluster',
-      versions: [{ name: version, served: true, storage: true, schema, additionalPrinterColumns }],
-    },
-  };
+/** Creates the CRDs of the VolumeSnapshot API, and the roles for tenants. A CRD that exists stays as it is, because it may be somebody else's. */
+export async function installSnapshotApi(client: ObjectClient): Promise<void> {
+  for (const crd of snapshotDefinitions)
+    await ignoring(client.create(resources.customResourceDefinitions, crd), 'AlreadyExists');
+  for (const role of snapshotRoles) await ignoring(client.create(resources.clusterRoles, role), 'AlreadyExists');
 }

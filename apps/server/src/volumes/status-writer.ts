@@ -62,7 +62,7 @@ export class StatusWriter implements OnApplicationBootstrap {
   private async writePool(client: ObjectClient): Promise<void> {
     const { open, error = this.housekeeper.errors.makeRoom ?? this.housekeeper.errors.verify } = this.pool;
     const { blocks = 0, bsize = 0 } = open === undefined ? {} : await statfs(open.disk.root);
-    const known = new Set(this.api.list?.().map(({ metadata }) => metadata.name));
+    const known = this.api.names();
     const unknownVolumes = [...(open?.disk.inventory.keys() ?? [])].filter((name) => !known.has(name));
     const status = {
       allocatableBytes: Math.floor(blocks * (1 - SPARE_SHARE)) * bsize,

@@ -3,12 +3,12 @@ import { Inject, Injectable } from '@nestjs/common';
 import { createTransportClient, KubeconfigConnection, type ObjectClient } from '#client';
 import { readCredentials } from '#cluster';
 import { createWatchInformerFactory } from '#controller';
-import { systemClock, unlessAborted, waitAtMost } from '#machinery';
+import { ApiError, type Stored, systemClock, unlessAborted, waitAtMost } from '#machinery';
 import { type Logger } from '#telemetry';
-import { type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
+import { type ReplicatedVolume, replicatedVolumes, wellFormed } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
-import { installObjects } from './install';
+import { installObjects, installSnapshotApi } from './install';
 
 const CHECK_MS = 2_000;
 const MAX_RETRY_MS = 6_000;
@@ -19,6 +19,7 @@ const SYNC_MS = 10_000;
 export class VolumeApi {
   /** Undefined until the API has responded once. */
   list: (() => readonly ReplicatedVolume[]) | undefined;
+  private stored: () => readonly Stored<ReplicatedVolume>[] = () => [];
   /** Undefined while the API is down. */
   client: ObjectClient | undefined;
 
@@ -27,6 +28,11 @@ export class VolumeApi {
     private readonly lifetime: Lifetime,
     @Inject(LOGGER) private readonly logger: Logger,
   ) {}
+
+  /** Also of the malformed volumes, which `list` leaves out. Their data must not look ownerless. */
+  names(): Set<string> {
+    return new Set(this.stored().map(({ metadata }) => metadata.name));
+  }
 
   /** Resolves when the supervisor stops. @param onChange is called when a spec may have changed */
   async follow(onChange: () => void): Promise<void> {
@@ -45,6 +51,15 @@ export class VolumeApi {
     }
   }
 
+  private async install(client: ObjectClient): Promise<void> {
+    await installObjects(client);
+    // A policy of the cluster may refuse these objects, and volumes work without them.
+    await installSnapshotApi(client).catch((error: unknown) => {
+      if (!(error instanceof ApiError) || error.code >= 500 || error.code === 429) throw error;
+      this.logger.warn({ err: error }, 'cannot install the VolumeSnapshot API');
+    });
+  }
+
   /** Ends when the watch fails. A new one has current credentials, and starts sooner than the informer's back-off would allow. */
   private async watch(onChange: () => void): Promise<void> {
     const { signal } = this.lifetime;
@@ -54,11 +69,12 @@ export class VolumeApi {
     const client = createTransportClient(connection, effects);
     const informers = createWatchInformerFactory({ ...effects, client, connection, logger: this.logger });
     try {
-      if (this.list === undefined) await unlessAborted(signal, () => installObjects(client));
+      if (this.list === undefined) await unlessAborted(signal, () => this.install(client));
       const informer = informers.informer(replicatedVolumes);
       await unlessAborted(signal, () => waitAtMost(systemClock, SYNC_MS, informer.waitFor(0)));
       if (!informer.hasSynced()) throw new Error(informers.problems().join('; '));
-      this.list = () => informer.lister.list() as readonly ReplicatedVolume[];
+      this.stored = () => informer.lister.list();
+      this.list = () => wellFormed(replicatedVolumes, this.stored());
       this.client = client;
       informer.addHandler({
         onAdd: onChange,
@@ -67,8 +83,8 @@ export class VolumeApi {
       });
       onChange();
       while (!signal.aborted && informers.problems().length === 0) await this.lifetime.pause(CHECK_MS);
-      const last = this.list();
-      this.list = () => last;
+      const last = this.stored();
+      this.stored = () => last;
     } finally {
       this.client = undefined;
       await informers.stop();

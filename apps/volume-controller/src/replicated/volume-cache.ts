@@ -32,6 +32,7 @@ import {
   type VolumePool,
   volumePools,
   type VolumeSpec,
+  wellFormed,
 } from '#volumes/replicated';
 
 export const PROVISIONER = 'local-path-provisioner';
@@ -46,6 +47,8 @@ export function claimKeys(pod: Stored<Pod>): string[] {
 /** The cached replicated volumes, with their pools, nodes and pods. It is empty until `open`, because most clusters lack the CRDs. */
 @Injectable()
 export class VolumeCache {
+  /** Whether the caches are complete. */
+  isOpen = false;
   private volumes?: Informer<ReplicatedVolume>;
   private pools?: Informer<VolumePool>;
   /** Each group asks for these sums over all volumes. */
@@ -67,23 +70,31 @@ export class VolumeCache {
     this.volumes = watches.mapped(replicatedVolumes, () => [key]);
     this.pools = watches.mapped(volumePools, () => [key]);
     await Promise.all([this.volumes.waitFor(Number(metadata.resourceVersion)), this.pools.waitFor(0)]);
+    this.isOpen = this.volumes !== undefined;
   }
 
   close(): void {
     this.volumes = this.pools = undefined;
+    this.isOpen = false;
   }
 
   list(): ReplicatedVolume[] {
-    const all = (this.volumes?.lister.list() ?? []) as readonly ReplicatedVolume[];
+    const all = wellFormed(replicatedVolumes, this.volumes?.lister.list() ?? []);
     return all.toSorted((a, b) => a.metadata.name.localeCompare(b.metadata.name));
   }
 
-  listPools(): readonly Stored<VolumePool>[] {
-    return this.pools?.lister.list() ?? [];
+  get(name: string): ReplicatedVolume | undefined {
+    const stored = this.volumes?.lister.get('', name);
+    return stored && wellFormed(replicatedVolumes, [stored])[0];
   }
 
-  get(name: string): ReplicatedVolume | undefined {
-    return this.volumes?.lister.get('', name) as ReplicatedVolume | undefined;
+  /** Whether the volume exists, although `get` and `list` leave it out. */
+  isMalformed(name: string): boolean {
+    return this.volumes?.lister.get('', name) !== undefined && this.get(name) === undefined;
+  }
+
+  listPools(): readonly Stored<VolumePool>[] {
+    return wellFormed(volumePools, this.pools?.lister.list() ?? []) as Stored<VolumePool>[];
   }
 
   /** Creates or updates the volume, and resolves when the cache shows that, so that no space is reserved twice. */
@@ -144,7 +155,7 @@ export class VolumeCache {
     const machines = new Map<string, Machine>();
     const revision = this.volumes?.revision();
     if (this.free.revision !== revision) this.free = { revision, byPool: new Map() };
-    for (const pool of this.pools?.lister.list() ?? []) {
+    for (const pool of this.listPools()) {
       const { name } = pool.metadata;
       const node = this.nodes.get('', name);
       if (node === undefined) continue;

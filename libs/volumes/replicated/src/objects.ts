@@ -203,7 +203,7 @@ export function pendingSwitch(
 export const replicatedVolumes = customResource<ReplicatedVolume>('ReplicatedVolume');
 export const volumePools = customResource<VolumePool>('VolumePool');
 
-function customResource<T extends KubernetesObject>(kind: string): Resource<T> {
+export function customResource<T extends KubernetesObject>(kind: string): Resource<T> {
   const singular = kind.toLowerCase();
   const names = { kind, listKind: `${kind}List`, singular, plural: `${singular}s`, shortNames: [], categories: [] };
   return {
