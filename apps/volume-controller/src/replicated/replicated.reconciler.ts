@@ -66,6 +66,7 @@ export class ReplicatedReconciler implements KeyReconciler {
     await this.each(cache.list(), (volume) => provisioner.expand(volume));
     await this.each(this.persistentVolumes.list(), (volume) => provisioner.reclaim(volume));
     await this.each([() => this.retention.expire(), () => this.retention.relieve()], (step) => step());
+    await this.each(cache.list(), (volume) => this.retention.confirmDeletion(volume));
     await this.each(cache.list(), (volume) => provisioner.finalize(volume));
     await this.each(cache.list(), (volume) => this.reporter.report(volume));
     return { requeueAfterMs: replicated.intervalMs };

@@ -49,6 +49,12 @@ export class VolumeRetention {
     await this.cache.write(volume, isKept ? { deletedAt: formatTime(this.clock.now()) } : { isDeleted: true });
   }
 
+  /** Nodes delete nothing for a spec from before the last recovery, and `nestor volume discard` creates objects without a lineage. */
+  async confirmDeletion(volume: ReplicatedVolume): Promise<void> {
+    const { lineage } = this.config;
+    if (volume.spec.isDeleted && volume.spec.lineage !== lineage) await this.cache.write(volume, { lineage });
+  }
+
   async expire(): Promise<void> {
     const limit = this.clock.now() - (this.config.retentionMs ?? 0);
     for (const volume of disposableVolumes(this.cache.list()))
