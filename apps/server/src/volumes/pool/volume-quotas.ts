@@ -43,7 +43,9 @@ interface Account {
 const HEADROOM_SHARE = 0.2;
 /** The metadata of a file counts as a part of it. */
 const INODE_BYTES = 512;
-/** Small changes are measured after this time. */
+/** A change of this part of the size is measured after one interval. */
+const DRIFT_SHARE = 0.01;
+/** Smaller changes are measured after this time. */
 const REFRESH_MS = 30_000;
 /** The pause after a measurement, as a multiple of the time for one walk through the files. */
 const PAUSE_FACTOR = 8;
@@ -117,6 +119,9 @@ export class VolumeQuotas {
     const now = systemClock.monotonic();
     if (now < notBefore || bytes === 0) return false;
     if (measured === undefined || (live.changedIn !== measured.changedIn && now > measured.staleAt)) return true;
+    // Until it is measured, new waste counts as files, so the volume could look full.
+    const drift = Math.abs(live.usedBytes - account.fileBytes - account.wasteBytes);
+    if (drift > bytes * DRIFT_SHARE && now - notBefore > replicated.intervalMs) return true;
     // The closer the volume is to its quota, the smaller is the change that matters.
     const step = Math.max(bytes * HEADROOM_SHARE, (applied?.limitBytes ?? 0) - measured.charge) / 4;
     return Math.abs(this.readCharge(account, live) - measured.charge) > step;
