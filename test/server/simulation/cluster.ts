@@ -235,7 +235,10 @@ export class Cluster {
     if (!isHere || pod.isTerminating || host.container?.pod !== pod.uid) host.container = undefined;
     if (isHere && pod.isTerminating) state.pod = undefined;
     if (!isHere || pod.isTerminating || claim === undefined) return;
-    if (host.container === undefined) {
+    const hasRunOn = host.container !== undefined;
+    // A container that has run through a recovery has the history in use.
+    if (hasRunOn) this.visible.last = host.files(claim.volume)!.data;
+    else {
       const isUsable =
         claim.node === undefined
           ? host.copies.whyNotMountable(claim.volume) === undefined

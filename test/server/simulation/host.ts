@@ -150,9 +150,11 @@ export class Host implements Disk {
         errors.set(key, error.message);
       });
     await attempt('', this.copies.pass(new Map(this.view.map(({ metadata, spec }) => [metadata.name, spec])), true));
-    for (const [name, { standbys }] of this.copies.specs) {
+    for (const [name, { standbys, retired }] of this.copies.specs) {
       if (this.copies.needsData(name)) await attempt(name, this.seed(name));
       if (standbys.includes(this.name)) await attempt(name, this.follow(name));
+      const primary = retired.includes(this.name) ? this.primaryOf(name) : undefined;
+      if (primary) await attempt(name, this.copies.retireCopies(primary.name, primary.copies.offers));
     }
     if (this.power !== 'on' || api === undefined) return;
     for (const name of this.copies.specs.keys())

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';
 import { transformSync } from '@swc/core';
+import { simulate as simulateUnchanged } from './simulate';
 
 // Each case changes one expression of the source. If the source has changed, plant the same mistake in its new form.
 
@@ -38,7 +39,12 @@ const mistakes: [name: string, file: string, right: string, wrong: string][] = [
     'current !== start',
     'false',
   ],
-  ['a damaged copy is deleted', `${protocol}/node/volume-copies.ts`, 'record.isDamaged = true', 'retire(record)'],
+  [
+    'a damaged copy is deleted',
+    `${protocol}/node/volume-copies.ts`,
+    'record.isDamaged = true',
+    'Object.assign(record, { current: undefined, snapshots: [] })',
+  ],
   [
     'a move does not wait for the final snapshot',
     `${protocol}/node/volume-copies.ts`,
@@ -77,6 +83,7 @@ it.each(mistakes)(
     for (let seed = 1; seed <= SEQUENCES; seed++) {
       const { failure } = await simulate(drawSequence(seed));
       if (failure === undefined) continue;
+      expect((await simulateUnchanged(drawSequence(seed))).failure).toBeUndefined();
       const { steps } = await shrink(drawSequence(seed), failure);
       process.stdout.write(`${name}: sequence ${seed}, ${steps.length} steps, ${failure.message.slice(0, 100)}\n`);
       return expect(steps.length).toBeLessThanOrEqual(7);

@@ -43,7 +43,9 @@ export class VisibleWrites {
     if (move!.snapshots) world.count('rollbacks');
     else if (move!.isForced) world.count(confirmedAfter === undefined ? 'failovers' : 'promotions');
     else world.count('moves');
-    if (confirmedAfter !== undefined) return this.excuse(({ time }) => time > confirmedAfter);
+    // Another cluster may follow this generation later.
+    if (confirmedAfter !== undefined)
+      return world.clusters.forEach(({ visible }) => visible.excuse(({ time }) => time > confirmedAfter));
     if (!move!.isForced) return;
     if (primary?.isOutOfService) return this.excuse(() => true);
     const limit = this.last.time - 1000 * (policy.failoverMaxAgeSeconds ?? 0);

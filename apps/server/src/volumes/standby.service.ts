@@ -1,10 +1,11 @@
 import { mkdir } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage, getOrCreate, Semaphore, systemClock } from '#machinery';
+import { type Logger } from '#telemetry';
 import { type CopyStatus, type Offer, parseSnapshot, replicated, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
-import { LocalServer } from '../machine/local-server';
+import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { askServer, NoResponseError, streamFromServer } from '../machine/supervisor-client';
 import { Housekeeper } from './housekeeper';
@@ -65,6 +66,7 @@ export class StandbyService implements OnApplicationBootstrap {
     private readonly pool: PoolService,
     private readonly housekeeper: Housekeeper,
     private readonly lifetime: Lifetime,
+    @Inject(LOGGER) private readonly logger: Logger,
   ) {}
 
   onApplicationBootstrap(): void {
@@ -105,8 +107,13 @@ export class StandbyService implements OnApplicationBootstrap {
     return spec?.standbys.includes(this.local.self.name) && !spec.isDeleted ? spec.primary : undefined;
   }
 
+  /** A retired node asks the primary too, until it has given up its copy. */
   private wantedPrimaries(): Set<string> {
-    return new Set([...(this.pool.open?.copies.specs.keys() ?? [])].flatMap((volume) => this.primaryOf(volume) ?? []));
+    const { copies } = this.pool.open ?? {};
+    const primaries = [...(copies?.specs ?? [])].flatMap(([volume, { primary, retired }]) =>
+      retired.includes(this.local.self.name) ? primary : (this.primaryOf(volume) ?? []),
+    );
+    return new Set(primaries);
   }
 
   private addressOf(name: string): string {
@@ -142,6 +149,10 @@ export class StandbyService implements OnApplicationBootstrap {
         Object.assign(primary, { offers: list.offers, isFailing: false });
         pass = list.pass;
         this.fetchOffers(primary);
+        await this.pool
+          .require()
+          .copies.retireCopies(name, list.offers)
+          .catch((err: unknown) => this.logger.warn({ err }, 'cannot give up a copy that is no longer needed'));
       } catch (error) {
         // The status says that this standby is cut off.
         Object.assign(primary, { offers: [], isFailing: true });

@@ -88,6 +88,7 @@ class Node implements Disk {
 
   async receive() {
     const { from, offer } = this.offer ?? {};
+    if (from) await this.copies.retireCopies(from.name, from.copies.offers);
     if (!from || !offer || from.isPaused || !this.copies.follows(from.name, offer)) return;
     const has = Object.fromEntries(VOLUMES.map((name) => [name, this.copies.basesOf(name)]));
     const bases = await from.copies.pin(this.name, offer, has).catch(() => Promise.reject(new Fault()));

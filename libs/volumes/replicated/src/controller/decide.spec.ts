@@ -199,14 +199,9 @@ it.each<[string, Case, object]>([
     { standbys: ['b', 'c'], retired: [] },
   ],
   [
-    'then drops it, but does not let it delete its copy unseen',
+    'then retires it',
     { machines: { b: { ...dead, isGivenUp: true } }, copies: { b: copy(400), c: copy(3) } },
-    { standbys: ['c'], retired: [] },
-  ],
-  [
-    'retires it when it is back',
-    { spec: { standbys: ['c'] }, copies: { b: copy(400), c: copy(3) } },
-    { retired: ['b'] },
+    { standbys: ['c'], retired: ['b'] },
   ],
   [
     'does not retire a node that alone has a named snapshot',

@@ -246,9 +246,7 @@ class Placement {
     const isSettled = isPrimaryWell && volumes.every(({ spec }) => !spec.awaitsPrimary);
     if (!isSettled || standbys.filter(isComplete).length < count)
       return { standbys: [...new Set([...standbys, ...listed])].sort(), retired: [] };
-    // A node that is down is told when it returns, because by then its copy may be the last one.
     const isSpare = (node: string): boolean =>
-      this.isReady(node) &&
       ![primary, ...standbys].includes(node) &&
       volumes.every((volume) => !strandedSnapshots(volume).some((one) => one.node === node));
     const holders = new Set(volumes.flatMap(({ status }) => Object.keys(status.copies)));

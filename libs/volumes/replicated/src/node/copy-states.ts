@@ -5,8 +5,8 @@ import { type CopyRecord, RECENT_SNAPSHOTS } from './records';
 
 // The states of a copy, and all changes between them. Each function changes a draft of the record, which counts once it is saved.
 //
-// Invariant: only `retire` gives up `current` without a successor or a place in `kept`, and the controller asks for that only while the
-// primary works and enough standbys have caught up. So a node never deletes the last copy on its own.
+// Invariant: only `retire` gives up `current` without a successor or a place in `kept`, and only when the controller has seen enough
+// standbys catch up, and the primary itself has just offered the volume. So a node never deletes the last copy on its own.
 
 /**
  * - `Empty`: no data from which the volume could go on. There may be kept snapshots.
@@ -115,8 +115,9 @@ export function nameSnapshot(record: CopyRecord, name: string, snapshot: string)
   if (!record.snapshots.includes(snapshot)) record.snapshots = [...record.snapshots, snapshot].sort(compareSnapshots);
 }
 
-/** `Standby` or `Damaged` → `Empty`. */
-export function retire(record: CopyRecord): void {
+/** `Standby` or `Damaged` → `Empty`, while the primary offers the volume. */
+export function retire(record: CopyRecord, offered: OfferedVolume, asOf: number): void {
+  if (isUnknownToPrimary(record, offered, asOf)) keepAside(record);
   record.snapshots = [...record.kept];
   record.pins = {};
   delete record.current;

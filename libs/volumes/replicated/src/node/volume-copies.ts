@@ -258,6 +258,24 @@ export class VolumeCopies {
   }
 
   /**
+   * On a retired node: gives up its copies of the offered volumes. The spec alone is not enough, because the controller learns of a
+   * failure only seconds later.
+   * @param offers what the primary has responded just now
+   */
+  async retireCopies(primary: string, offers: readonly Offer[]): Promise<void> {
+    for (const { volumes, asOf } of offers) {
+      for (const offered of volumes) {
+        const isSpare = (): boolean => {
+          const [record, spec] = [this.records[offered.name], this.specs.get(offered.name)];
+          if (spec?.primary !== primary || !spec.retired.includes(this.node) || !this.isConfirmed(spec)) return false;
+          return record !== undefined && isSameGeneration(record, spec) && record.snapshots.length > record.kept.length;
+        };
+        if (isSpare()) await this.update((records) => isSpare() && retire(records[offered.name]!, offered, asOf));
+      }
+    }
+  }
+
+  /**
    * On a standby that has accepted the offer: copies the named snapshots that it lacks.
    * @param receive fetches the only snapshot of its offer
    */
@@ -371,7 +389,6 @@ export class VolumeCopies {
     this.noteOwner(record, spec);
     // The next pass goes on, so that the old writable subvolume is not replaced before its record is saved.
     if (this.records[name]!.hasLive && !record.hasLive) return;
-    if (spec.retired.includes(this.node) && !record.hasLive) retire(record);
     if (spec.primary !== this.node || (record.hasLive && present?.has(LIVE))) return;
     if (!record.hasLive && record.snapshots.length === 0) return;
     const start = spec.lastSwitch?.snapshots?.[name] ?? record.current;
