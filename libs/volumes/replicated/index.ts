@@ -17,9 +17,7 @@ export {
   type CopyStatus,
   type Move,
   type UnknownCopy,
-  pendingSwitch,
   replicated,
-  type Switch,
   type ReplicatedVolume,
   replicatedVolumes,
   type VolumePool,
@@ -51,4 +49,3 @@ export {
 } from './src/node/records';
 export { type Offer, type SnapshotLists, VolumeCopies } from './src/node/volume-copies';
 export { adoptedSpec, withoutStaleCopies } from './src/controller/recovery';
-export { copyState } from './src/node/copy-states';

@@ -320,6 +320,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
         { passes, open: standby, require: () => standby } as never,
         housekeeper,
         { signal: stopping.signal, track: (loop: Promise<void>) => loops.push(loop) } as never,
+        console as never,
       ).onApplicationBootstrap();
       // Each pass is a minute later, so that no back-off lasts.
       let monotonic = 0;

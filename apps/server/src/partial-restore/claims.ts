@@ -21,7 +21,7 @@ import {
   reservedBytes,
   storageBytes,
 } from '#volumes/replicated';
-import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
+import { checkPoolRoom, type ClusterVolume, listReplicatedVolumes } from '../backup/cluster-volumes';
 import { type BackupContents, type SavedVolume } from './backup-contents';
 import { type Machine, type Machines } from './machines';
 import { type ClaimName, type Part, type Step } from './plan';
@@ -105,7 +105,7 @@ export class ClaimRestorer {
       : await this.machines.find(home);
     const planned = withData({ volume, machine });
     const pods = stranded.map(
-      ({ metadata, spec }) => `; deletes the pod ${metadata?.name} on ${spec?.nodeName}, which is not ready`,
+      ({ metadata, spec }) => `; deletes the pod ${metadata?.name} on ${spec?.nodeName}, which cannot run`,
     );
     return { ...planned, note: `${planned.note}${pods.join('')}` };
   }
@@ -269,7 +269,7 @@ export class ClaimRestorer {
 /**
  * Pods that are not scheduled, or whose machine was removed, do not keep a claim from being deleted.
  * @param volume the claim's current one
- * @returns the pods that have to be deleted with a replicated claim, because their node is not ready
+ * @returns the pods that have to be deleted with a replicated claim, because their node is not ready or has lost the data
  * @throws UserError if another pod uses the claim
  */
 export async function checkUnused(
@@ -282,8 +282,13 @@ export async function checkUnused(
   const users = items
     .filter(({ spec }) => nodes.has(spec?.nodeName))
     .filter(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
+  const { spec: placement, status } =
+    (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name) ?? {};
+  const { error, isWritable } = status?.copies[placement?.primary ?? ''] ?? {};
+  const hasLostData = error !== undefined && !isWritable;
   const user = users.find(
-    ({ spec }) => !volume?.isReplicated || isConditionTrue(nodes.get(spec?.nodeName)?.status, 'Ready'),
+    ({ spec }) =>
+      !volume?.isReplicated || (!hasLostData && isConditionTrue(nodes.get(spec?.nodeName)?.status, 'Ready')),
   );
   if (user === undefined) return users;
   throw new UserError(
