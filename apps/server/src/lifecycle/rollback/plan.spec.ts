@@ -29,6 +29,12 @@ it.each<[string, GroupFacts, string, object]>([
     { move: { to: 'b', snapshots: { data: late, wal: late } } },
   ],
   [
+    'returns a group to its kept snapshots, whose times may differ',
+    groupFacts('ab', { b: { kept: [early] } }, { b: { kept: [late] } }),
+    early,
+    { move: { to: 'b', snapshots: { data: early, wal: late } } },
+  ],
+  [
     'warns about a claim that stays',
     groupFacts('a', { a: named }, { a: {} }),
     'saved',

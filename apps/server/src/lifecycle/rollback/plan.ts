@@ -41,7 +41,7 @@ export function planRollback(
   const wanted = findSnapshot(volume, nameOrAge, now);
   if (wanted.kind === 'refusal') return wanted;
   const partsOn = (node: string): (SnapshotCopy | undefined)[] =>
-    group.map((one) => snapshotCopies(one).find((copy) => copy.node === node && timeOf(copy) === timeOf(wanted)));
+    group.map((one) => findPart(one, node, volume, wanted));
   const holders = snapshotCopies(volume).flatMap(({ snapshot, node }) => (snapshot === wanted.snapshot ? node : []));
   const count = (node: string): number => partsOn(node).filter((part) => part !== undefined).length;
   const [to] = holders
@@ -82,6 +82,27 @@ export function planRollback(
       : []),
   ];
   return { kind: 'rollback', move: { to, snapshots, ...(isForced && { isForced }) }, lines };
+}
+
+/**
+ * The snapshot of a group's member that has the same moment as the wanted snapshot of `volume`. Kept snapshots of one generation belong
+ * together even if their times differ, because a former primary takes a last snapshot only of the volumes that have changed.
+ */
+function findPart(
+  member: ReplicatedVolume,
+  node: string,
+  volume: ReplicatedVolume,
+  wanted: SnapshotCopy,
+): SnapshotCopy | undefined {
+  const generationsAgo = ({ spec }: ReplicatedVolume, { snapshot }: SnapshotCopy): number =>
+    spec.generation - parseSnapshot(snapshot).generation;
+  const distance = (copy: SnapshotCopy): number => Math.abs(timeOf(copy) - timeOf(wanted));
+  const copies = snapshotCopies(member).filter((copy) => copy.node === node);
+  const [kept] = copies
+    .filter((copy) => copy.kind === 'kept' && generationsAgo(member, copy) === generationsAgo(volume, wanted))
+    .sort((a, b) => distance(a) - distance(b));
+  const isKeptHere = wanted.kind === 'kept' && wanted.node === node;
+  return (isKeptHere ? kept : undefined) ?? copies.find((copy) => distance(copy) === 0);
 }
 
 function timeOf({ snapshot }: SnapshotCopy): number {
