@@ -100,6 +100,11 @@ export class Machine {
     return ['nsenter', `--target=${pid}`, '--mount', '--net', '--pid', '--uts', 'setpriv', '--pdeathsig', 'KILL'];
   }
 
+  /** Where this process sees the machine's root directory, while the machine runs. */
+  get root(): string {
+    return `/proc/${this.pid}/root`;
+  }
+
   /** Runs a program on this machine. Resolves to its output; rejects if it fails. */
   async run(...argv: string[]): Promise<string> {
     const [program, ...rest] = [...this.prefix, ...argv] as [string, ...string[]];

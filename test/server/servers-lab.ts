@@ -4,6 +4,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { removeDirectory } from '#process/host';
+import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
 import { Machine, removeCgroups } from '../network/machine';
 import { NamespaceLab } from '../network/namespace-lab';
 import { eventually } from '../tools/eventually';
@@ -13,6 +14,14 @@ const checkout = join(__dirname, '../..');
 const SERVER_ROOT = '/var/lib/nestor';
 /** Three servers start on two busy cores. */
 export const START_MS = 200_000;
+
+/** FS_IOC_SHUTDOWN with the flag NOLOGFLUSH: the file system writes nothing more, not even its journal. xfstests simulates crashes so. */
+const SHUT_DOWN_DISK = `perl -e 'open(my $disk, "<", "/var/lib") or die $!; ioctl($disk, 0x8004587d, my $flags = pack("L", 2)) or die $!'`;
+
+export interface LabOptions {
+  /** Each /var/lib is an ext4 file system of its own, so that `cutPower` works. `path` then needs a host that runs. */
+  readonly hasDisks?: boolean;
+}
 
 /** A shell command on a host. */
 export class HostCommand {
@@ -70,13 +79,19 @@ export class ServersLab extends NamespaceLab {
   private readonly machines = new Map<string, Machine>();
   private readonly clusterNames = new Set<string>();
 
-  private constructor(readonly hosts: readonly string[]) {
+  private constructor(
+    readonly hosts: readonly string[],
+    private readonly options: LabOptions,
+  ) {
     super();
   }
 
   /** @param count up to nine */
-  static async create(count: number): Promise<ServersLab> {
-    const lab = new ServersLab(Array.from({ length: count }, (_, index) => `host${index + 1}`));
+  static async create(count: number, options: LabOptions = {}): Promise<ServersLab> {
+    const lab = new ServersLab(
+      Array.from({ length: count }, (_, index) => `host${index + 1}`),
+      options,
+    );
     try {
       await lab.build();
       return lab;
@@ -92,6 +107,7 @@ export class ServersLab extends NamespaceLab {
 
   /** Where this process sees a file in the data directory of a host's server. */
   path(host: string, ...parts: string[]): string {
+    if (this.options.hasDisks) return join(this.machine(host).root, SERVER_ROOT, ...parts);
     return join(this.directory, host, 'lib/nestor', ...parts);
   }
 
@@ -147,6 +163,14 @@ export class ServersLab extends NamespaceLab {
     this.supervise(host, 'run');
   }
 
+  /** What `nestor status` prints on the host, also if the cluster is not healthy. */
+  async status(host: string): Promise<ClusterStatus> {
+    const command = this.start(host, 'exec nestor status -o json');
+    await command.exitCode;
+    if (command.stdout === '') throw new Error(`${host}: nestor status: ${command.output}`);
+    return JSON.parse(command.stdout) as ClusterStatus;
+  }
+
   /** Resolves when `nestor status` succeeds on the host. */
   async waitUntilHealthy(host: string): Promise<void> {
     await eventually(() => this.sh(host, 'nestor status'), START_MS);
@@ -158,18 +182,31 @@ export class ServersLab extends NamespaceLab {
     await this.machine(host).crash();
   }
 
+  /** As `crash`, but the disk loses what was not synced, and other hosts hear nothing of the end. Needs `hasDisks`. */
+  async cutPower(host: string): Promise<void> {
+    // Without a disk of its own, the host's /var/lib is on a file system of this machine.
+    if (!this.options.hasDisks) throw new Error('cutPower needs a lab with the option hasDisks');
+    this.noteClusterNames();
+    await this.setCable(host, 'down');
+    await this.sh(host, `[ "$(stat -c %d /var/lib)" != "$(stat -c %d ${this.directory})" ]; ${SHUT_DOWN_DISK}`);
+    await this.machine(host).crash();
+    await this.setCable(host, 'up');
+  }
+
   /** Boots a host that has crashed, without starting its server. */
   async boot(host: string): Promise<void> {
     const directory = join(this.directory, host);
     this.machines.set(host, await Machine.boot({ name: host, network: this.namespace(host), directory, isBare: true }));
     const units = join(directory, 'units');
     await this.sh(host, `mkdir -p ${units}/system /run/systemd/system; mount --bind ${units} /etc/systemd`);
+    if (this.options.hasDisks) await this.mountDisk(host);
   }
 
   /** Replaces a host by an empty one with the same name and address. */
   async reinstall(host: string): Promise<void> {
     await this.crash(host);
-    for (const folder of [this.path(host), join(this.directory, host, 'units')]) await removeDirectory(folder);
+    for (const folder of ['lib/nestor', 'units']) await removeDirectory(join(this.directory, host, folder));
+    rmSync(this.diskOf(host), { force: true });
     // The network namespace outlives a crash.
     await this.must(
       host,
@@ -234,8 +271,24 @@ export class ServersLab extends NamespaceLab {
     rmSync(this.directory, { recursive: true, force: true });
   }
 
+  private diskOf(host: string): string {
+    return join(this.directory, host, 'disk.img');
+  }
+
+  private async mountDisk(host: string): Promise<void> {
+    const disk = this.diskOf(host);
+    if (!existsSync(disk))
+      await this.sh(
+        host,
+        `truncate -s 8G ${disk}; mkfs.ext4 -q -E nodiscard,lazy_itable_init,lazy_journal_init ${disk}`,
+      );
+    // The kernel unmounts the disk of a crashed host in the background.
+    await eventually(() => this.sh(host, `[ -z "$(losetup --associated ${disk})" ]`), START_MS);
+    await this.sh(host, `mount -o loop,noinit_itable ${disk} /var/lib`);
+  }
+
   private noteClusterNames(): void {
-    for (const file of this.hosts.map((host) => this.path(host, 'cluster.json')).filter(existsSync))
+    for (const file of [...this.machines.keys()].map((host) => this.path(host, 'cluster.json')).filter(existsSync))
       this.clusterNames.add((JSON.parse(readFileSync(file, 'utf8')) as { name: string }).name);
   }
 
