@@ -1,0 +1,42 @@
+import { execFile } from 'node:child_process';
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
+import { type ServersLab } from './servers-lab';
+
+const run = promisify(execFile);
+const checkout = join(__dirname, '../..');
+
+/** The `nestor` of all hosts of a lab, built from an earlier commit. */
+export class OldInstallation {
+  private constructor(private readonly directory: string) {}
+
+  /** Uses this checkout's dependencies, because the suite has no network. @param commit a shallow clone lacks it */
+  static async install(lab: ServersLab, commit: string): Promise<OldInstallation> {
+    const directory = join(lab.directory, 'installation');
+    mkdirSync(directory);
+    await run('git', ['archive', '--output', `${directory}.tar`, commit], { cwd: checkout });
+    await run('tar', ['-xf', `${directory}.tar`], { cwd: directory });
+    symlinkSync(join(checkout, 'node_modules'), join(directory, 'node_modules'));
+    for (const step of ['tools/generate-api/main', 'tools/generate-grpc/main', 'scripts/compile', 'scripts/bundle'])
+      await run(process.execPath, [`${step}.mjs`], { cwd: directory });
+    rmSync(join(lab.directory, 'bin/nestor'));
+    symlinkSync(join(directory, 'bin/nestor'), join(lab.directory, 'bin/nestor'));
+    return new OldInstallation(directory);
+  }
+
+  /** Replaces the files by this checkout's build, as a package manager would. Running servers keep their version. */
+  async update(): Promise<void> {
+    for (const name of ['package.json', 'bin', 'dist']) {
+      rmSync(join(this.directory, name), { recursive: true });
+      // Copies without blocking the load, which this process may generate.
+      await run('cp', ['-a', join(checkout, name), this.directory]);
+    }
+  }
+}
+
+/** The version of each server, or why it does not respond. */
+export function serverVersions({ servers }: ClusterStatus): string[] {
+  return servers.map((server) => ('version' in server ? server.version : server.error));
+}
