@@ -1,8 +1,8 @@
 import { findVolumeProblems } from '#volumes/replicated';
 import { findClaimProblems } from '../../../apps/server/src/health/claim-problems';
 import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
-import { CLAIM, type Cluster } from './cluster';
-import { type Host } from './host';
+import { type Cluster, type Host } from './cluster';
+import { CLAIM } from './state';
 import { ServerCommands } from './server-commands';
 import { type Command } from './steps';
 import { VolumeCommands } from './volume-commands';

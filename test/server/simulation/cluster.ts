@@ -1,8 +1,8 @@
 import { ignoring, parseKey } from '#machinery';
-import { type ClaimIdentity, type LocalRecords, whySuperseded, withFormerClaim } from '#volumes';
+import { whySuperseded, withFormerClaim } from '#volumes';
 import {
   type CopyStatus,
-  type Machine,
+  type Machine as PoolMachine,
   REBUILD_AFTER_MS,
   replicated,
   type ReplicatedVolume,
@@ -11,53 +11,20 @@ import {
 } from '#volumes/replicated';
 import { type ClaimFacts } from '../../../apps/server/src/unclaimed/unclaimed-data';
 import { VolumePlacer } from '../../../apps/volume-controller/src/replicated/placer';
-import { type Host } from './host';
-import { VisibleWrites } from './promises';
-import { type World } from './world';
+import { type Machine } from './machine';
+import { CLAIM, copyState, type NodeState, type State } from './state';
+import { VisibleWrites } from './visible-writes';
 import { empty } from './writes';
 
-export const CLAIM = 'default/data';
+export type Host = Machine<Cluster>;
 
-export interface NodeState {
-  readonly heartbeatAt: number;
-  readonly notReadySince?: number;
-  readonly isCordoned?: boolean;
-  readonly isOutOfService?: boolean;
-}
-
-/** The contents of the store. Values are replaced, and never changed, so that `copyState` is cheap. */
-export interface State {
-  members: readonly string[];
-  nodes: Map<string, NodeState>;
-  volumes: Map<string, ReplicatedVolume>;
-  pools: Map<string, VolumePool>;
-  /** `node` is present for the class `local-path`. */
-  claim?: ClaimIdentity & { readonly volume: string; readonly node?: string };
-  /** The other PersistentVolumes, with the claim that each is bound to. */
-  otherVolumes: Readonly<Record<string, string | undefined>>;
-  /** The claims of local volumes that were deleted, which their nodes record. */
-  releases?: readonly NonNullable<State['claim']>[];
-  /** What each node has reported last. */
-  localRecords: Readonly<Record<string, LocalRecords>>;
-  migration?: { readonly oldClaimUid: string; readonly volume: ReplicatedVolume };
-  /** The only pod of a StatefulSet. */
-  pod?: { readonly uid: number; readonly node: string; readonly isTerminating?: boolean };
-  isScaledDown?: boolean;
-}
-
-/** The files of a store member. */
-export interface Replica {
-  /** What it had when it fell behind. Absent while it is in the majority. */
-  readonly behind?: {
-    readonly state: State;
-    readonly committed: number;
-    readonly lastIndex: number;
-    readonly term: number;
-  };
-}
-
-export function copyState(state: State): State {
-  return { ...state, nodes: new Map(state.nodes), volumes: new Map(state.volumes), pools: new Map(state.pools) };
+/** What a cluster needs of the world. */
+interface Surroundings {
+  readonly hosts: readonly Host[];
+  now(): number;
+  host(name: string): Host;
+  /** The controller begins the next generation of the claim's volume. */
+  noteSwitch(cluster: Cluster, spec: VolumeSpec): void;
 }
 
 /** One Raft group with its control plane. Each recovery founds another, while the old one may go on. */
@@ -72,7 +39,7 @@ export class Cluster {
   constructor(
     readonly id: bigint,
     readonly state: State,
-    private readonly world: World,
+    private readonly world: Surroundings,
     lineage: string | undefined,
   ) {
     const clock = { now: () => world.now(), monotonic: () => world.now() };
@@ -81,7 +48,7 @@ export class Cluster {
       this.createCache() as never,
       this.createClient() as never,
       clock as never,
-      recorder as never,
+      recorder,
       { lineage },
     );
   }
@@ -235,9 +202,8 @@ export class Cluster {
     if (!isHere || pod.isTerminating || host.container?.pod !== pod.uid) host.container = undefined;
     if (isHere && pod.isTerminating) state.pod = undefined;
     if (!isHere || pod.isTerminating || claim === undefined) return;
-    const hasRunOn = host.container !== undefined;
     // A container that has run through a recovery has the history in use.
-    if (hasRunOn) this.visible.last = host.files(claim.volume)!.data;
+    if (host.container !== undefined) this.visible.last = host.files(claim.volume)!.data;
     else {
       const isUsable =
         claim.node === undefined
@@ -268,8 +234,8 @@ export class Cluster {
     return Object.fromEntries(pools.map(([node, { status }]) => [node, status.unknownCopies ?? []]));
   }
 
-  private machines(): Map<string, Machine> {
-    const machines = new Map<string, Machine>();
+  private machines(): Map<string, PoolMachine> {
+    const machines = new Map<string, PoolMachine>();
     for (const [name, { status }] of this.state.pools) {
       const node = this.state.nodes.get(name);
       if (node === undefined) continue;
@@ -308,7 +274,7 @@ export class Cluster {
           lastSwitch &&
           volume === this.volume
         )
-          this.visible.noteSwitch(volume.spec, state.nodes.get(volume.spec.primary), this.world);
+          this.world.noteSwitch(this, volume.spec);
         this.writeVolume(volume, change);
       },
     };

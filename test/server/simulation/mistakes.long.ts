@@ -67,7 +67,7 @@ function plant(file: string, right: string, wrong: string): void {
   const load = (id: string): unknown => jest.requireActual(id.startsWith('.') ? join(dirname(path), id) : id);
   jest.doMock(path, () => {
     const exports = {};
-    compileFunction(code, ['exports', 'require'])(exports, load);
+    Reflect.apply(compileFunction(code, ['exports', 'require']), undefined, [exports, load]);
     return exports;
   });
 }

@@ -15,8 +15,8 @@ import { chooseSource, planRepair } from '../../../apps/server/src/lifecycle/rep
 import { planRestore } from '../../../apps/server/src/lifecycle/restore/plan';
 import { type MemberFacts, type OwnStore, type Peer } from '../../../apps/server/src/lifecycle/store-facts';
 import { type VolumeFacts } from '../../../apps/server/src/lifecycle/volume-facts';
-import { CLAIM, type Cluster, copyState, type State } from './cluster';
-import { type Host } from './host';
+import { type Cluster, type Host } from './cluster';
+import { CLAIM, copyState, type State } from './state';
 import { type World } from './world';
 import { BrokenPromise, contains, type Write } from './writes';
 

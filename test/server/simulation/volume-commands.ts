@@ -5,8 +5,8 @@ import { planMigration } from '../../../apps/server/src/lifecycle/migrate/plan';
 import { planPromote } from '../../../apps/server/src/lifecycle/promote/plan';
 import { planRollback } from '../../../apps/server/src/lifecycle/rollback/plan';
 import { type GroupFacts, type MovePlan } from '../../../apps/server/src/lifecycle/volume-move';
-import { CLAIM, type Cluster } from './cluster';
-import { type Host } from './host';
+import { type Cluster, type Host } from './cluster';
+import { CLAIM } from './state';
 import { type World } from './world';
 
 /** `nestor volume …`: collects the facts from the model, calls the real plan, and applies it to the model. */

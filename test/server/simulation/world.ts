@@ -1,11 +1,11 @@
 import { Random } from '#testing';
-import { lineageOf, newPersistentVolume, newReplicatedVolume } from '#volumes/replicated';
+import { lineageOf, newPersistentVolume, newReplicatedVolume, type VolumeSpec } from '#volumes/replicated';
 import { compareRecoveries } from '../../../apps/server/src/membership/lineage';
-import { CLAIM, Cluster, type State } from './cluster';
-import { Host } from './host';
-import { checkDeletion } from './promises';
+import { Cluster, type Host } from './cluster';
+import { Machine } from './machine';
+import { CLAIM, type State } from './state';
 import { type Fault, type Role, type Sequence, type Setup, type Step } from './steps';
-import { empty, missingIn, type Write } from './writes';
+import { BrokenPromise, empty, missingIn, type Write } from './writes';
 
 /** Automatic failovers happen in the first minute after a fault. */
 const minute = [15, 10, 15, 5, 5, 10];
@@ -53,7 +53,7 @@ export class World {
     const count = Math.max(3, servers + 1);
     this.hosts = Array.from(
       { length: count + workers },
-      (_, index) => new Host(`host${index + 1}`, index >= count, this),
+      (_, index) => new Machine<Cluster>(`host${index + 1}`, index >= count, this),
     );
     const members = this.hosts.slice(0, servers);
     const state: State = {
@@ -67,7 +67,6 @@ export class World {
     const cluster = this.found(state, members);
     for (const host of this.hosts) if (host.isWorker) host.cluster = cluster;
     if (hasOtherVolumes) for (const host of members) host.localVolumes.set(`other-${host.name}`, { data: empty });
-    // The last machine of a cluster with workers is a worker.
     const home = workers > 1 ? this.hosts.at(-1)! : members[seed % servers]!;
     const isLocal = storageClass === 'local-path';
     cluster.bindClaim('pvc-first', isLocal ? home.name : undefined, 'first');
@@ -154,8 +153,26 @@ export class World {
     for (const write of missingIn(inUse ? [inUse.data] : [], data)) write.isReleased = true;
   }
 
+  /** Promise 2. @param deleted no longer on the disks */
   checkDeletion(deleted: readonly Write[], what: string): void {
-    checkDeletion(this, deleted, what);
+    const remaining = this.hosts.flatMap((host) => host.holdings());
+    const gone = deleted.flatMap((data) => missingIn(remaining, data)).filter(({ isReleased }) => !isReleased);
+    if (gone.length > 0) throw new BrokenPromise(2, `${what}, with the last copy of ${gone.length} writes`);
+  }
+
+  /** Records which writes the next generation may lack. @param spec before the switch */
+  noteSwitch({ visible, state }: Cluster, { move, policy, primary }: VolumeSpec): void {
+    const { id, snapshots, isForced } = move!;
+    const confirmedAfter = visible.confirmed.get(id);
+    this.quietRounds = 0;
+    if (snapshots) this.count('rollbacks');
+    else if (isForced) this.count(confirmedAfter === undefined ? 'failovers' : 'promotions');
+    else this.count('moves');
+    if (confirmedAfter !== undefined) {
+      // Another cluster may follow this generation later.
+      for (const cluster of this.clusters) cluster.visible.excuse(({ time }) => time > confirmedAfter);
+    } else if (isForced && state.nodes.get(primary)?.isOutOfService) visible.excuse(() => true);
+    else if (isForced) visible.noteFailover(policy.failoverMaxAgeSeconds);
   }
 
   async pass(seconds: Step['seconds']): Promise<void> {

@@ -11,14 +11,29 @@ import {
   type ReplicatedVolume,
   type Subvolume,
   VolumeCopies,
+  type VolumePool,
 } from '#volumes/replicated';
-import { type Cluster, type Replica } from './cluster';
-import { type World } from './world';
+import { type Replica, type State } from './state';
 import { empty, type Write } from './writes';
 
 class DiskFault extends Error {}
 
-export interface StoredSubvolume extends Subvolume {
+/** What a machine needs of its cluster. */
+interface Api {
+  readonly state: State;
+  serves(machine: Machine<this>): boolean;
+  writeStatus(volume: string, node: string, status: CopyStatus | undefined): void;
+  writePool(node: string, status: VolumePool['status']): void;
+}
+
+/** What a machine needs of the world. */
+interface Surroundings<C extends Api> {
+  now(): number;
+  host(name: string): Machine<C>;
+  checkDeletion(deleted: readonly Write[], what: string): void;
+}
+
+interface StoredSubvolume extends Subvolume {
   data: Write;
   changedIn: number;
   isDamaged?: boolean;
@@ -26,12 +41,12 @@ export interface StoredSubvolume extends Subvolume {
   isRecorded?: boolean;
 }
 
-export interface LocalVolume {
+interface LocalVolume {
   data: Write;
 }
 
 /** A machine: its disk, its supervisor with the real volume protocol, and the container of the pod. */
-export class Host implements Disk {
+export class Machine<C extends Api> implements Disk {
   readonly address: string;
   power: 'on' | 'paused' | 'off' = 'on';
   isServerRunning = true;
@@ -42,7 +57,7 @@ export class Host implements Disk {
   fuse = Infinity;
 
   /** Undefined on an empty machine. */
-  cluster?: Cluster;
+  cluster?: C;
   /** Undefined on a worker, or if the store is damaged. */
   replica?: Replica;
   recoveries: readonly Recovery[] = [];
@@ -61,7 +76,7 @@ export class Host implements Disk {
   constructor(
     readonly name: string,
     readonly isWorker: boolean,
-    private readonly world: World,
+    private readonly world: Surroundings<C>,
   ) {
     this.address = `10.0.0.1${name.at(-1)}`;
     this.startServer();
@@ -76,7 +91,7 @@ export class Host implements Disk {
     return this.power === 'on' && this.isServerRunning;
   }
 
-  reaches(other: Host): boolean {
+  reaches(other: Machine<C>): boolean {
     return other.responds && other.side === this.side;
   }
 
@@ -247,7 +262,7 @@ export class Host implements Disk {
     this.localVolumes.delete(name);
   }
 
-  private primaryOf(name: string): Host | undefined {
+  private primaryOf(name: string): Machine<C> | undefined {
     const primary = this.world.host(this.copies.specs.get(name)!.primary);
     const isListed = primary.cluster === this.cluster && this.cluster!.state.members.includes(primary.name);
     return isListed && primary.isWorking && this.reaches(primary) ? primary : undefined;
