@@ -236,9 +236,11 @@ export class StandbyService implements OnApplicationBootstrap {
       }
       await copies.accept(primary.name, offer, has);
     });
-    await copies.copyNamed(primary.name, offer, (single, bases) =>
-      this.receive(primary, { standby: copies.node, offer: single, index: 0, has: bases }),
-    );
+    await copies.copyNamed(primary.name, offer, (single, bases) => {
+      const { name } = single.volumes[0]!;
+      const usable = this.basesOf(name).length === 0 ? { [name]: [] } : bases;
+      return this.receive(primary, { standby: copies.node, offer: single, index: 0, has: usable });
+    });
   }
 
   /** Receives one snapshot. After a failure, it prepares for an attempt that has a better chance. */

@@ -294,7 +294,6 @@ export class VolumeCopies {
         if (!isWanted()) continue;
         const has = { [name]: [this.records[name]!.current!] };
         await this.using([`${name}/${snapshot}`, `${name}/${has[name]![0]}`], async () => {
-          // A kept snapshot is complete, also if it is no base for increments.
           if (!this.basesOf(name).includes(snapshot)) await receive({ ...offer, volumes: [{ name, snapshot }] }, has);
           await this.update((records) => isWanted() && nameSnapshot(records[name]!, label, snapshot));
         });

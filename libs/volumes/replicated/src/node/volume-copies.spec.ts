@@ -1,0 +1,145 @@
+import { newPersistentVolume, newReplicatedVolume } from '../new-volume';
+import { type VolumeSpec } from '../objects';
+import { snapshotName } from '../snapshot-names';
+import { type Disk, LIVE, type Records } from './records';
+import { VolumeCopies } from './volume-copies';
+
+let time: number;
+let specs: Map<string, VolumeSpec>;
+
+class Pool implements Disk {
+  /** By `volume/name`. */
+  files = new Map<string, { text: string; createdIn: number; changedIn: number }>();
+  saved: Records = {};
+  copies!: VolumeCopies;
+
+  constructor(readonly node: string) {
+    this.start();
+  }
+
+  start() {
+    this.copies = new VolumeCopies(this.node, structuredClone(this.saved), this, { now: () => ++time });
+  }
+
+  put(path: string, text: string) {
+    this.files.set(path, { text, createdIn: ++time, changedIn: time });
+  }
+
+  read = (snapshot?: string, volume = 'data') => this.files.get(`${volume}/${snapshot}`)?.text;
+  pass = () => this.copies.pass(specs, true);
+  mounted = async () => new Set<string>();
+  snapshot = async (volume: string, from: string, to: string) => this.put(`${volume}/${to}`, this.read(from, volume)!);
+  remove = async (paths: readonly string[]) => paths.forEach((path) => this.files.delete(path));
+  save = async (records: Records) => void (this.saved = structuredClone(records));
+  whilePaused = (_: unknown, work: () => Promise<void>) => work().then(() => true);
+
+  async list() {
+    const named = (volume: string) =>
+      new Map([...this.files].flatMap(([path, one]) => (path.startsWith(volume) ? [[path.split('/')[1]!, one]] : [])));
+    return new Map([...specs.keys()].map((volume) => [volume, named(volume)]));
+  }
+}
+
+let a: Pool, b: Pool;
+
+function change(volume: string, fields: Partial<VolumeSpec>): void {
+  specs.set(volume, { ...specs.get(volume)!, ...fields });
+}
+
+async function replicate(text?: string): Promise<void> {
+  if (text !== undefined) a.put(`data/${LIVE}`, text);
+  await a.pass();
+  await b.pass();
+  const offer = a.copies.offers[0]!;
+  const receive = async ({ volumes }: typeof offer) =>
+    volumes.forEach(({ name, snapshot }) => b.put(`${name}/${snapshot}`, a.read(snapshot, name)!));
+  for (const name of specs.keys()) await b.copies.register(name);
+  await receive(offer);
+  await b.copies.accept('a', offer, { data: b.copies.basesOf('data'), wal: [] });
+  await b.copies.copyNamed('a', offer, receive);
+}
+
+beforeEach(() => {
+  time = Date.UTC(2026, 2, 1);
+  specs = new Map();
+  [a, b] = [new Pool('a'), new Pool('b')];
+  for (const name of ['data', 'wal']) {
+    const { spec } = newReplicatedVolume(newPersistentVolume(name, {}, {}), { claim: `shop/${name}`, primary: 'a' });
+    specs.set(name, { ...spec, standbys: ['b'], group: ['data', 'wal'] });
+    a.put(`${name}/${LIVE}`, '');
+    a.saved[name] = { generation: 1, primary: 'a', hasLive: true, snapshots: [], kept: [], pins: {} };
+  }
+  a.start();
+});
+
+it('goes on from the records of version 0.2.0, and adds their owner', async () => {
+  const [kept, current] = [snapshotName(1, time - 9_000), snapshotName(2, time - 5_000)];
+  b.put(`data/${kept}`, 'kept');
+  b.put(`data/${current}`, 'current');
+  b.saved = {
+    data: { generation: 2, primary: 'a', hasLive: false, current, snapshots: [kept, current], kept: [kept], pins: {} },
+  };
+  change('data', { generation: 3, primary: 'b', handovers: [{ generation: 2, from: 'a', snapshot: current }] });
+  b.start();
+  await b.pass();
+  expect([b.read(LIVE), b.read(kept)]).toEqual(['current', 'kept']);
+  expect(b.saved['data']).toMatchObject({ hasLive: true, kept: [kept], owner: { claim: 'shop/data' } });
+});
+
+it('keeps a damaged copy until the primary has replaced it, also if the volume is idle', async () => {
+  await replicate('only');
+  await b.copies.recordCheck('data', true);
+  await b.pass();
+  const { snapshot, isDamaged } = b.copies.statusOf('data')!;
+  expect([b.read(snapshot), isDamaged]).toEqual(['only', true]);
+  change('data', { unreadable: [snapshot!] });
+  await replicate();
+  expect(b.copies.statusOf('data')).toMatchObject({ isDamaged: false, snapshot: expect.not.stringMatching(snapshot!) });
+});
+
+it.each([
+  ['goes on writing', 'other'],
+  ['is idle', undefined],
+])('keeps what a primary has lost whose disk went back in time, and that %s', async (_, text) => {
+  await replicate('early');
+  const disk = structuredClone({ files: a.files, saved: a.saved });
+  await replicate('late');
+  Object.assign(a, disk).start();
+  await replicate(text);
+  const { kept, snapshot } = b.copies.statusOf('data')!;
+  expect([kept!.map((one) => b.read(one)), b.read(snapshot)]).toEqual([['late'], text ?? 'early']);
+});
+
+it('keeps nothing aside after a restart of the primary', async () => {
+  await replicate('early');
+  a.start();
+  await replicate('late');
+  expect(b.copies.statusOf('data')!.kept).toEqual([]);
+});
+
+it('names a snapshot in the whole group, but a VolumeSnapshot only in its volume', async () => {
+  change('data', { requests: ['manual', 'snapshot-1'] });
+  await replicate('then');
+  change('data', { requests: [] });
+  for (const text of 'abcd') await replicate(text);
+  const { named } = b.copies.statusOf('data')!;
+  expect([b.read(named!['manual']), b.read(named!['snapshot-1'])]).toEqual(['then', 'then']);
+  expect(b.copies.statusOf('wal')!.named).toEqual({ manual: named!['manual'] });
+
+  change('data', { discarded: ['manual', 'snapshot-1'] });
+  await replicate();
+  expect([a.read(named!['manual']), b.read(named!['manual'])]).toEqual([undefined, undefined]);
+});
+
+it('gives up a retired copy only when the primary offers the volume', async () => {
+  await replicate('only');
+  change('data', { standbys: [], retired: ['b'] });
+  const { snapshot } = b.copies.statusOf('data')!;
+  await b.pass();
+  await b.copies.retireCopies('a', []);
+  await b.pass();
+  expect(b.read(snapshot)).toBe('only');
+  await b.copies.retireCopies('a', a.copies.offers);
+  await b.pass();
+  expect(b.read(snapshot)).toBeUndefined();
+});
