@@ -40,7 +40,7 @@ export class Cluster {
     readonly id: bigint,
     readonly state: State,
     private readonly world: Surroundings,
-    lineage: string | undefined,
+    private readonly lineage: string | undefined,
   ) {
     const clock = { now: () => world.now(), monotonic: () => world.now() };
     const recorder = { event: () => undefined };
@@ -180,6 +180,7 @@ export class Cluster {
     }
     for (const [name, volume] of state.volumes) {
       if (!volume.spec.isDeleted) await placer.place([volume]);
+      else if (volume.spec.lineage !== this.lineage) this.writeVolume(volume, { lineage: this.lineage });
       else if (!Object.keys(volume.status.copies).some((node) => state.nodes.has(node))) state.volumes.delete(name);
     }
     for (const volume of state.volumes.values()) await ignoring(placer.deleteDisplacedPods(volume), 'NotFound');

@@ -30,7 +30,7 @@ describeWith([...needs], 'replicated volumes with damaged and full disks', () =>
     await lab.sh('nestor server config set replicatedVolumes=1Gi volumeRebuildRate=2 deletedVolumeRetention=0');
   });
   afterEach(async () => {
-    await lab.sh('kubectl delete pod,pvc --all');
+    await lab.sh('kubectl delete pod,pvc --all --timeout 60s');
     await lab.until(async () => expect(await lab.sh('kubectl get replicatedvolumes,pv -o name')).toBe(''));
   });
   afterAll(() => lab?.servers.destroy());

@@ -14,6 +14,7 @@ import {
 } from '#machinery';
 import { bytes, UserError } from '#terminal';
 import {
+  findVolumeProblems,
   newPersistentVolume,
   newReplicatedVolume,
   replicated,
@@ -269,7 +270,7 @@ export class ClaimRestorer {
 /**
  * Pods that are not scheduled, or whose machine was removed, do not keep a claim from being deleted.
  * @param volume the claim's current one
- * @returns the pods that have to be deleted with a replicated claim, because their node is not ready or has lost the data
+ * @returns the pods that have to be deleted with a replicated claim, because their node is not ready or the primary is lost
  * @throws UserError if another pod uses the claim
  */
 export async function checkUnused(
@@ -282,14 +283,10 @@ export async function checkUnused(
   const users = items
     .filter(({ spec }) => nodes.has(spec?.nodeName))
     .filter(({ spec }) => spec?.volumes?.some((one) => one.persistentVolumeClaim?.claimName === name));
-  const { spec: placement, status } =
-    (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name) ?? {};
-  const { error, isWritable } = status?.copies[placement?.primary ?? ''] ?? {};
-  const hasLostData = error !== undefined && !isWritable;
-  const user = users.find(
-    ({ spec }) =>
-      !volume?.isReplicated || (!hasLostData && isConditionTrue(nodes.get(spec?.nodeName)?.status, 'Ready')),
-  );
+  const isReady = (node = ''): boolean => isConditionTrue(nodes.get(node)?.status, 'Ready');
+  const object = (await listReplicatedVolumes(client)).find(({ metadata }) => metadata.name === volume?.name);
+  const isLost = object && findVolumeProblems(object, isReady, systemClock.now())[0]?.reason === 'PrimaryLost';
+  const user = users.find(({ spec }) => object === undefined || (!isLost && isReady(spec?.nodeName)));
   if (user === undefined) return users;
   throw new UserError(
     `the pod ${user.metadata?.name} uses the claim ${namespace}/${name}; scale its workload to 0 or delete it, or restore a copy with --as`,
