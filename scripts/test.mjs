@@ -30,7 +30,7 @@ const ANY_RUNTIME =
 const ONLINE = /^test\/package\//;
 /** Suites that start dozens of processes. */
 const HEAVY =
-  /^test\/(server(?!\/volumes\/pool|\/simulation\/simulation)|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
+  /^test\/(server(?!\/volumes\/pool|\/sequences\/power-cut|\/simulation\/simulation)|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
 /** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
 const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures)))/;
 /** Suites that mostly wait for a timer. */
@@ -45,6 +45,7 @@ const PARTS = {
   endurance: ({ name }) => name.startsWith('test/endurance/'),
   failover: ({ name }) => name.startsWith('test/server/failover/chaos'),
   volumes: ({ name }) => name.startsWith('test/server/volumes/'),
+  sequences: ({ name }) => name.startsWith('test/server/sequences/'),
   servers: ({ name }) => name.startsWith('test/server/'),
   processes: ({ name }) => /^test\/(cluster|network)\//.test(name),
   store: ({ name }) => /^test\/(store|chaos|bus)\//.test(name),
@@ -159,7 +160,7 @@ function planJobs() {
     .filter((path) => (QUICK.test(path) ? !countsClone : options.all || options.long))
     .flatMap((path) => {
       const job = endToEndJob(path);
-      if (options.long && PARTS.compose(job)) job.limitMs = 4 * jobLimitMs;
+      if (options.long && (PARTS.compose(job) || PARTS.sequences(job))) job.limitMs = 4 * jobLimitMs;
       if (DOCKER.test(path)) return [{ ...job, usesDocker: true }];
       const onDocker = { ...job, name: `${path} on Docker`, usesDocker: true, env: { NESTOR_TEST_RUNTIME: 'docker' } };
       const prefix = canIsolate && !job.isOnline ? ISOLATE : [];

@@ -12,7 +12,22 @@ jobs:
       matrix:
         # PARTS of scripts/test.mjs
         part:
-          [unit, fuzz, compose, docker, store, processes, servers, failover, volumes, endurance, explore, install, e2e]
+          [
+            unit,
+            fuzz,
+            compose,
+            docker,
+            store,
+            processes,
+            servers,
+            failover,
+            volumes,
+            sequences,
+            endurance,
+            explore,
+            install,
+            e2e,
+          ]
     uses: ./.github/workflows/debian.yml
     with:
       part: ${{ matrix.part }}
