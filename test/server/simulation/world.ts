@@ -212,7 +212,9 @@ export class World {
     this.elect();
     for (const cluster of this.clusters) if (cluster.majority.length > 0) await cluster.control();
     for (const host of this.random.shuffled(this.hosts)) {
-      if (host.isWorking && !host.isWorker) await host.supervise();
+      // Right after a change a supervisor may be slow, so that the others act on its old status.
+      const isSlow = this.quietRounds === 1 && seconds === 5 && this.random.chance(0.25);
+      if (host.isWorking && !host.isWorker && !isSlow) await host.supervise();
       if (host.cluster?.serves(host)) host.cluster.runPod(host);
     }
     if (this.isWriting) for (const host of this.hosts) this.write(host);

@@ -8,6 +8,8 @@ import { findUnclaimedData, readClaimFacts, type UnclaimedData } from '../../../
 export interface VolumeSummary {
   readonly claim: string;
   readonly volume: string;
+  /** The claim is gone, or has another volume by now. */
+  readonly isReleased?: boolean;
   readonly bytes: number;
   readonly usedBytes?: number;
   readonly primary: string;
@@ -57,6 +59,7 @@ export function summarize(volumes: readonly ReplicatedVolume[], isReady: (node: 
     return {
       claim: spec.claim,
       volume: metadata.name,
+      isReleased: spec.isReleased,
       bytes: spec.bytes,
       usedBytes: copies[spec.primary]?.usedBytes,
       primary: spec.primary,
@@ -69,12 +72,14 @@ export function summarize(volumes: readonly ReplicatedVolume[], isReady: (node: 
       problem: problem && `${problem.summary}. Next: ${problem.nextStep}`,
     };
   });
-  return summaries.sort((a, b) => a.claim.localeCompare(b.claim));
+  return summaries.sort(
+    (a, b) => Number(a.isReleased ?? false) - Number(b.isReleased ?? false) || a.claim.localeCompare(b.claim),
+  );
 }
 
 export function describeSummaries(volumes: readonly VolumeSummary[]): string {
   const rows = volumes.map((volume) => [
-    volume.claim,
+    volume.isReleased ? `none (${volume.volume})` : volume.claim,
     bytes(volume.bytes),
     volume.usedBytes === undefined ? '-' : bytes(volume.usedBytes),
     volume.primary + (volume.movingTo === undefined ? '' : ` (moving to ${volume.movingTo})`),

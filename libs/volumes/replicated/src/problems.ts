@@ -123,8 +123,8 @@ function findKeptWrites(volume: ReplicatedVolume): VolumeProblem | undefined {
     : `look at it with nestor volume restore ${target} --as kept-${timeOf(latest).replace(/\D/g, '')}. Then `;
   return {
     reason: 'WritesKept',
-    summary: `${latest.node} has kept its state of ${timeOf(latest)} aside, with data that the volume lacks${more > 0 ? ` (and ${more} more)` : ''}`,
-    nextStep: `${look}give it up with nestor volume delete-snapshot ${target}, or return to it with nestor volume rollback ${target}`,
+    summary: `${latest.node} has kept a snapshot aside since ${timeOf(latest)}, with earlier writes that the volume lacks${more > 0 ? ` (and ${more} more)` : ''}`,
+    nextStep: `${look}give it up with nestor volume delete-snapshot ${target}, or put it in the place of the present data with nestor volume rollback ${target}`,
   };
 }
 

@@ -72,7 +72,10 @@ export function planRollback(
   );
   const claimsOf = (some: readonly ReplicatedVolume[]): string => some.map(({ spec }) => spec.claim).join(', ');
   const lines = [
-    `This returns ${claimsOf(group.filter((one) => !others.includes(one)))} to the state of ${formatTime(timeOf(wanted))}, on ${to}.`,
+    `This returns ${claimsOf(group.filter((one) => !others.includes(one)))} to the snapshot of ${formatTime(timeOf(wanted))}, on ${to}.`,
+    ...(wanted.kind === 'kept'
+      ? [`${to} took it when it returned, so it lacks all writes since the volume left that server.`]
+      : []),
     isForced
       ? `Later writes are kept in a snapshot, as far as a disk still has them.`
       : `The present state is kept as the snapshot before-rollback-${volume.spec.generation + 1}.`,
