@@ -21,7 +21,7 @@ const sequence: Sequence = {
   ],
 };
 
-const isAboutKeptSnapshot = (problem: string): boolean => problem.includes('has kept its state');
+const isAboutKeptSnapshot = (problem: string): boolean => problem.includes('has kept a snapshot aside');
 
 jest.setTimeout(5 * START_MS);
 
@@ -69,7 +69,7 @@ describeWith([...needs], 'PostgreSQL after a promotion, a power cut, and the rec
     expect(await missingOf(recoveredRows())).toEqual([]);
     expect(promotedRows()).not.toEqual([]);
     expect(await missingOf(promotedRows())).toEqual(promotedRows());
-    await expect(sh('nestor status')).rejects.toThrow('has kept its state');
+    await expect(sh('nestor status')).rejects.toThrow('has kept a snapshot aside');
   });
 
   it('names the kept snapshot when its server is to leave', async () => {

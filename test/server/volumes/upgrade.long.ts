@@ -120,7 +120,7 @@ describeWith([...needs, 'pebble'], 'three servers of 0.2.0 with replicated volum
     const before = await readRows();
     expect(before).not.toContain(KEPT_ROW);
     const printed = await lab.sh(`nestor volume rollback ${CLAIM} ${keptSnapshot} --yes`);
-    expect(printed).toMatch(/This returns .*default\/wal-postgres-0.* to the state of/);
+    expect(printed).toMatch(/This returns .*default\/wal-postgres-0.* to the snapshot of/);
     expect(await readRows()).toEqual([KEPT_ROW, ...backups.get('old')!.rows]);
     await lab.sh(`nestor volume rollback ${CLAIM} ${/before-rollback-\d+/.exec(printed)![0]} --yes`);
     expect(await readRows()).toEqual(before);

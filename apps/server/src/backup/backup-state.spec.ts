@@ -1,6 +1,6 @@
 import { parseCronSchedule } from '#machinery';
 import { type BackupSummary } from './backup-catalog';
-import { describeState, dueAt, describeUnsavedVolumes } from './backup-state';
+import { describeState, dueAt, describeUnsavedVolumes, readState } from './backup-state';
 import { gapsOf } from './read-backup';
 
 const hour = 3_600_000;
@@ -55,4 +55,17 @@ it('reports volumes that are a day old and in no backup', () => {
   expect(after()).toEqual([expect.stringContaining('2 of 3')]);
   expect(after('2026-03-03')).toEqual([expect.stringContaining('1 of 3')]);
   expect(after('2026-03-06')).toEqual([]);
+});
+
+it.each([
+  ['forgets the backup that was running when a recovered store was saved', '2026-03-01T00:00:02Z', {}],
+  ['keeps a backup that was interrupted after the recovery', '2026-03-01T00:00:00Z', { unverified: ['own.tar'] }],
+])('%s', async (_, time, expected) => {
+  const state = { attempt: { server: 'a', startedAt: Date.parse('2026-03-01T00:00:01Z') }, unverified: ['own.tar'] };
+  const store = { range: async () => ({ kvs: [{ value: Buffer.from(JSON.stringify(state)) }] }) };
+  const { attempt, ...rest } = await readState(
+    store as never,
+    { cluster: { name: 'c' }, self: { recoveries: [{ time }] } } as never,
+  );
+  expect([rest, attempt !== undefined]).toEqual([expected, 'unverified' in expected]);
 });

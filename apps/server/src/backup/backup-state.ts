@@ -31,7 +31,11 @@ const DAY_MS = 86_400_000;
 
 export async function readState(store: KeyValueStore, server: LocalServer): Promise<BackupState> {
   const [found] = (await store.range({ key: storeKeyOf(server, 'backups') })).kvs;
-  return found === undefined ? {} : (JSON.parse(Buffer.from(found.value).toString()) as BackupState);
+  const state = found === undefined ? {} : (JSON.parse(Buffer.from(found.value).toString()) as BackupState);
+  // The store in a backup has that very backup as running. After a recovery from it, it must count neither as failed nor as unverified.
+  const recoveredAt = Date.parse(server.self.recoveries?.at(-1)?.time ?? '');
+  const isFromBefore = state.attempt?.error === undefined && (state.attempt?.startedAt ?? Infinity) < recoveredAt;
+  return isFromBefore ? { last: state.last } : state;
 }
 
 export async function writeState(store: KeyValueStore, server: LocalServer, state: BackupState): Promise<void> {

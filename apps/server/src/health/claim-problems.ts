@@ -34,10 +34,13 @@ export function findClaimProblems(facts: ClaimFacts): Problem[] {
     } else if (state === 'unknown' && !(isBlocked && data === latest)) {
       // The latest data of a blocked claim is in the advice above.
       const owner = name === undefined ? 'an unknown claim' : `the claim ${name}`;
+      // The store has the volume without its claim, so somebody had deleted that claim.
+      const wasDeleted = facts.replicatedVolumes.some(({ metadata }) => metadata.name === volume);
+      const discard = `; if the claim was deleted on purpose, run nestor volume discard ${volume}`;
       const takesPlace = data === latest && (claim === undefined || isOutdated(claim, data));
       add(
         `the volume ${volume} on ${someOf(nodes)} has data of ${owner}, but no PersistentVolume`,
-        takesPlace ? `run nestor volume adopt ${volume}` : adviseAside(data),
+        (takesPlace ? `run nestor volume adopt ${volume}` : adviseAside(data)) + (wasDeleted ? discard : ''),
       );
     }
   }

@@ -107,7 +107,7 @@ class ProblemFinder {
     this.add(
       'store/majority',
       `the store has lost its majority, so the API is unavailable: ${count}`,
-      'start the servers that are down; if they are lost for good, run nestor server recover on one survivor',
+      'start the servers that are down; if they are lost for good, run nestor server recover on one survivor, with --from-backup if no store is intact',
     );
   }
 

@@ -98,10 +98,11 @@ export class PoolService implements OnApplicationBootstrap {
 export async function applyLimits({ disk, copies }: OpenPool): Promise<void> {
   const mounted = await disk.mounted();
   for (const [volume, spec] of copies.specs) {
-    const { hasLive, generation = 0 } = copies.records[volume] ?? {};
+    const { hasLive, generation = 0, owner } = copies.records[volume] ?? {};
     const isFenced = generation < spec.generation && mounted.has(volume);
     if (spec.isDeleted) continue;
-    if (hasLive) await disk.quotas.enforce(volume, isFenced ? 0 : spec.bytes, mounted.has(volume));
+    if (hasLive)
+      await disk.quotas.enforce(volume, isFenced ? 0 : Math.max(spec.bytes, owner?.bytes ?? 0), mounted.has(volume));
     for (const name of hasLive ? [] : copies.basesOf(volume)) {
       const subvolume = disk.inventory.get(volume)?.get(name);
       if (subvolume !== undefined && subvolume.limitBytes !== reservedBytes(spec))

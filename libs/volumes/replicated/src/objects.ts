@@ -135,6 +135,8 @@ export interface CopyStatus extends Generation {
   /** How the node's generation came about. Present only while that is later than the spec's. */
   readonly handovers?: readonly Handover[];
   readonly isWritable?: boolean;
+  /** The size that the node knows, if that is larger than the spec's, because the store has lost an expansion. */
+  readonly bytes?: number;
   /** On the primary: the size that it enforces, and what the files take, rounded to three digits. */
   readonly limitBytes?: number;
   readonly usedBytes?: number;

@@ -89,7 +89,7 @@ export function planRollback(
 
 /**
  * The snapshot of a group's member that has the same moment as the wanted snapshot of `volume`. Kept snapshots of one generation belong
- * together even if their times differ, because a former primary takes a last snapshot only of the volumes that have changed.
+ * together even if their times differ, because version 0.2.0 took a last snapshot only of the volumes that had changed.
  */
 function findPart(
   member: ReplicatedVolume,

@@ -192,6 +192,7 @@ it.each<[string, Case, object]>([
     { lineage: 'r', spec: { lineage: 'r' }, copies: { b: later } },
     { generation: 1 },
   ],
+  ['takes a lost expansion from a disk', { copies: { b: { ...copy(3), bytes: 1e8 } } }, { bytes: 1e8 }],
   ['waits for a standby that reboots', { machines: { b: dead } }, { standbys: ['b'] }],
   [
     'keeps a lost standby until the next has caught up',

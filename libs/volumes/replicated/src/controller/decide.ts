@@ -156,6 +156,7 @@ function tidy({ spec, status: { copies } }: ReplicatedVolume, { machines }: Situ
   const hasCaughtUp = (node: string): boolean => copies[node] !== undefined && isSameGeneration(copies[node], spec);
   return {
     ...spec,
+    bytes: Math.max(spec.bytes, ...all.map(({ bytes = 0 }) => bytes)),
     source: copies[spec.primary]?.isWritable ? undefined : spec.source,
     fenced: spec.fenced.filter((node) => machines.has(node) && !hasCaughtUp(node)),
     losses: spec.losses?.filter((loss) => !isDealtWith(loss)),

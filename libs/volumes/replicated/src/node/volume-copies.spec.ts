@@ -143,3 +143,27 @@ it('gives up a retired copy only when the primary offers the volume', async () =
   await b.pass();
   expect(b.read(snapshot)).toBeUndefined();
 });
+
+it.each(['data', 'wal'])('keeps the whole group after a failover, if only %s has later writes', async (changed) => {
+  await replicate('shared');
+  a.put(`${changed}/${LIVE}`, 'late');
+  for (const name of specs.keys())
+    change(name, {
+      generation: 2,
+      primary: 'b',
+      handovers: [{ generation: 1, from: 'a', snapshot: a.saved[name]!.current! }],
+    });
+  await a.pass();
+  const kept = [...specs.keys()].map((name) => a.read(a.saved[name]!.kept[0], name));
+  expect(kept).toEqual(changed === 'data' ? ['late', ''] : ['shared', 'late']);
+});
+
+it('reports the size of a volume whose expansion the store has lost', async () => {
+  const { bytes } = specs.get('data')!;
+  change('data', { bytes: 2 * bytes });
+  await a.pass();
+  expect(a.copies.statusOf('data')!.bytes).toBeUndefined();
+  change('data', { bytes });
+  await a.pass();
+  expect(a.copies.statusOf('data')!.bytes).toBe(2 * bytes);
+});

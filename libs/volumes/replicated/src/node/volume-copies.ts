@@ -317,6 +317,7 @@ export class VolumeCopies {
       generationId,
       primary,
       handovers: generation > spec.generation ? record.handovers : undefined,
+      bytes: (record.owner?.bytes ?? 0) > spec.bytes ? record.owner!.bytes : undefined,
       wasPrimaryIn,
       kept,
       named,
@@ -357,7 +358,7 @@ export class VolumeCopies {
 
   private noteOwner(record: CopyRecord, spec: VolumeSpec): void {
     const { claim, bytes, policy, handovers, generationId = '' } = spec;
-    record.owner = { claim, bytes, policy };
+    record.owner = { claim, bytes: Math.max(bytes, record.owner?.bytes ?? 0), policy };
     if (!isSameGeneration(record, spec)) return;
     record.generationId ??= generationId;
     if (handovers.length > 0) record.handovers = handovers;
@@ -380,7 +381,8 @@ export class VolumeCopies {
     if (spec === undefined || spec.isDeleted || spec.lineage !== this.lineage) return;
     if (!isSameGeneration(record, spec)) {
       if (pass.mounted.has(name) || !this.mayEnterGeneration(record, spec)) return;
-      if (record.hasLive && present?.has(LIVE) && hasChanged(name, pass)) await this.takeSnapshots([name], pass);
+      if (record.hasLive && present?.has(LIVE) && hasGroupChanged(name, spec, pass))
+        await this.takeSnapshots([name], pass);
       // The old primary may have confirmed this copy as current after the new one had begun to write.
       this.accepted.delete(name);
       enterGeneration(record, spec);
@@ -496,6 +498,19 @@ export class VolumeCopies {
 
 function offeredIn(offers: readonly Offer[], name: string): OfferedVolume | undefined {
   return offers.flatMap(({ volumes }) => volumes).find((one) => one.name === name);
+}
+
+/** On a former primary: whether any volume of the pod has writes after this one's last snapshot. Then all are kept, from one moment. */
+function hasGroupChanged(name: string, { group }: VolumeSpec, pass: Pass): boolean {
+  const { current, primary } = pass.records[name]!;
+  const isLater = (snapshot: string): boolean => parseSnapshot(snapshot).time > parseSnapshot(current!).time;
+  const hasWrites = (member: string): boolean => {
+    const record = pass.records[member];
+    return record?.hasLive && record.primary === primary
+      ? hasChanged(member, pass)
+      : record?.kept.some(isLater) === true;
+  };
+  return hasChanged(name, pass) || group.some(hasWrites);
 }
 
 /** Whether the writable subvolume has changed since its last snapshot. */
