@@ -44,13 +44,7 @@ export class Cluster {
   ) {
     const clock = { now: () => world.now(), monotonic: () => world.now() };
     const recorder = { event: () => undefined };
-    this.placer = new VolumePlacer(
-      this.createCache() as never,
-      this.createClient() as never,
-      clock as never,
-      recorder,
-      { lineage },
-    );
+    this.placer = new VolumePlacer(this.createCache() as never, this.createClient() as never, clock as never, recorder);
   }
 
   get volume(): ReplicatedVolume | undefined {
@@ -258,6 +252,7 @@ export class Cluster {
     const claim = { metadata: parseKey(CLAIM) };
     const otherClaim = (name?: string) => name && { metadata: parseKey(name) };
     return {
+      lineage: this.lineage,
       isReady: this.isReady,
       hasNode: (name: string) => state.nodes.has(name),
       unknownCopies: () => Object.values(this.unknownCopies()).flat(),

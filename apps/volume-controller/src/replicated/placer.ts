@@ -1,14 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
-import {
-  deepEqualSemantic,
-  type EventRecorder,
-  InjectClient,
-  InjectClock,
-  InjectConfig,
-  InjectRecorder,
-} from '#controller';
+import { deepEqualSemantic, type EventRecorder, InjectClient, InjectClock, InjectRecorder } from '#controller';
 import { appendTo, type Clock, findCondition, formatTime, ignoring, keyOf, objectKey, type Stored } from '#machinery';
 import {
   copyAgeMs,
@@ -26,11 +19,6 @@ import { PROVISIONER, VolumeCache } from './volume-cache';
 /** After an outage of the control plane all heartbeats are old, so a new leader gives the nodes time to renew them. */
 const NEW_LEADER_MS = 10_000;
 
-export interface PlacerConfig {
-  /** The ID of the cluster's last recovery. */
-  readonly lineage?: string;
-}
-
 /** Collects the facts for `decide`, and carries out its decisions. */
 @Injectable()
 export class VolumePlacer {
@@ -42,7 +30,6 @@ export class VolumePlacer {
     @InjectClient(PROVISIONER) private readonly client: ObjectClient,
     @InjectClock() private readonly clock: Clock,
     @InjectRecorder(replicated.driver) private readonly recorder: EventRecorder,
-    @InjectConfig() private readonly config: PlacerConfig,
   ) {}
 
   async place(group: readonly ReplicatedVolume[]): Promise<void> {
@@ -119,7 +106,7 @@ export class VolumePlacer {
   /** A server that was removed, or dropped by a recovery, cannot withdraw its own status. If it returns, it writes that again. */
   async forgetStaleCopies(volume: ReplicatedVolume): Promise<void> {
     // A deleted volume waits for each node that may have a copy.
-    const { status } = volume.spec.isDeleted ? volume : withoutStaleCopies(volume, this.config.lineage);
+    const { status } = volume.spec.isDeleted ? volume : withoutStaleCopies(volume, this.cache.lineage);
     const fresh = Object.entries(status.copies);
     const remaining = fresh.filter(([node]) => this.cache.hasNode(node));
     if (remaining.length < Object.keys(volume.status.copies).length)
@@ -133,7 +120,7 @@ export class VolumePlacer {
       podNodes: pods.flatMap(({ spec }) => spec?.nodeName || []).sort(),
       isPodWaiting: pods.some(({ status }) => findCondition(status, 'PodScheduled')?.reason === 'Unschedulable'),
       now: this.clock.now(),
-      lineage: this.config.lineage,
+      lineage: this.cache.lineage,
       unknownCopies: this.cache.unknownCopies(),
     };
   }

@@ -5,6 +5,7 @@ import {
   type Informer,
   InjectClient,
   InjectClock,
+  InjectConfig,
   InjectInformer,
   InjectLister,
   type Lister,
@@ -60,7 +61,13 @@ export class VolumeCache {
     @InjectLister(resources.nodes) private readonly nodes: Lister<Node>,
     @InjectInformer(resources.pods) private readonly pods: Informer<Pod>,
     @InjectInformer(resources.persistentVolumeClaims) private readonly claims: Informer<PersistentVolumeClaim>,
+    @InjectConfig() private readonly config: { readonly lineage?: string } = {},
   ) {}
+
+  /** The ID of the cluster's last recovery. */
+  get lineage(): string | undefined {
+    return this.config.lineage;
+  }
 
   /** Resolves when the caches have all earlier writes. */
   async open(watches: Watches, key: string): Promise<void> {
