@@ -41,7 +41,7 @@ export { describeMigration, planMigration } from './src/lifecycle/migrate/plan';
 export { leaveCluster } from './src/lifecycle/leave/apply';
 export { planPromote } from './src/lifecycle/promote/plan';
 export { findSnapshot, planRollback } from './src/lifecycle/rollback/plan';
-export { applyMove, collectGroup, readVolume } from './src/lifecycle/volume-move';
+export { applyMove, collectGroup, readVolume, waitForStandbys } from './src/lifecycle/volume-move';
 export { recoverCluster } from './src/lifecycle/recover/apply';
 export { removeFromCluster } from './src/lifecycle/remove/apply';
 export { repairServer } from './src/lifecycle/repair/apply';

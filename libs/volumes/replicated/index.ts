@@ -1,5 +1,5 @@
 /** The objects of replicated volumes, and what they say. docs/adr/0054-replicated-volumes.md explains the protocol. */
-export { isSameGeneration, lineageOf } from './src/generations';
+export { hasDiverged, isSameGeneration, lineageOf } from './src/generations';
 export {
   copyAgeMs,
   describeAge,
@@ -7,6 +7,7 @@ export {
   hasIntactCopy,
   isPrimaryLost,
   isPromotable,
+  missingSnapshots,
   type SnapshotCopy,
   snapshotCopies,
   whyNoSnapshot,

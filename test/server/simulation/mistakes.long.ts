@@ -26,11 +26,11 @@ const mistakes: [name: string, file: string, right: string, wrong: string][] = [
     'limitMs > 0',
   ],
   ['a failover records no loss', `${protocol}/controller/decide.ts`, 'losses: cause ?', 'losses: false ?'],
-  ['a copy from another branch is not kept', `${protocol}/node/copy-states.ts`, 'missed.length === 0 ||', ''],
+  ['a copy from another branch is not kept', `${protocol}/generations.ts`, 'missed.length === 0 ||', ''],
   [
     'the last writes of a primary are not kept',
-    `${protocol}/node/copy-states.ts`,
-    'isLaterSnapshot(current, one.snapshot)',
+    `${protocol}/generations.ts`,
+    'isLaterSnapshot(snapshot, one.snapshot)',
     'false',
   ],
   [

@@ -2,7 +2,7 @@ import { type AdministratorOptions, asAdministrator } from '#cluster';
 import { ignoring, objectKey } from '#machinery';
 import { UserError } from '#terminal';
 import { replicatedVolumes } from '#volumes/replicated';
-import { applyMove, collectGroup, planPromote, planRollback, readVolume } from '../../../server';
+import { applyMove, collectGroup, planPromote, planRollback, readVolume, waitForStandbys } from '../../../server';
 import { parseClaim } from '../options/claim-name';
 import { isConfirmed } from '../options/confirmation';
 
@@ -36,6 +36,7 @@ export function rollBackVolume(claim: string, snapshot: string, options: MoveOpt
     if (!options.yes && !(await isConfirmed('Roll back?')))
       throw new UserError('the rollback was not confirmed; type yes, or add --yes. Nothing was changed');
     await applyMove(client, facts, plan);
+    await waitForStandbys(client, facts);
     console.log(`${facts.volume.spec.claim} is rolled back.`);
   });
 }

@@ -1,9 +1,11 @@
 import {
   copyAgeMs,
   type CopyStatus,
+  hasDiverged,
   isLaterSnapshot,
   isPrimaryLost,
   isSameGeneration,
+  missingSnapshots,
   type Records,
   type ReplicatedVolume,
   type VolumePool,
@@ -51,7 +53,8 @@ export function findSoleData(
   );
   const hasSuccessor = (): boolean => {
     // A copy from another generation may have writes that the volume lacks, and has not put them aside yet.
-    if (!isSameGeneration(copy, spec)) return false;
+    if (!isSameGeneration(copy, spec))
+      return !copy.hasLive && !hasDiverged(copy, copy.current!, spec.handovers) && others.includes(spec.primary);
     if (spec.primary === node) return canMove && listCurrentStandbys(volume, cluster).length > 0;
     const hasAll = (other: string): boolean =>
       other === spec.primary || !isLaterSnapshot(copy.current!, status.copies[other]!.snapshot!);
@@ -79,7 +82,12 @@ export function listCurrentStandbys(volume: ReplicatedVolume, cluster: VolumeFac
   return listIntactCopies(volume, cluster).filter((node) => {
     const copy = volume.status.copies[node]!;
     const ageMs = copyAgeMs(copy, true, cluster.now);
-    return node !== volume.spec.primary && !copy.isCutOff && ageMs <= MAX_CURRENT_AGE_MS;
+    return (
+      node !== volume.spec.primary &&
+      !copy.isCutOff &&
+      ageMs <= MAX_CURRENT_AGE_MS &&
+      missingSnapshots(volume, node).length === 0
+    );
   });
 }
 

@@ -3,7 +3,7 @@ import { type ObjectClient } from '#client';
 import { controllerOf, ignoring, jsonEquals, type ObjectKey, objectKey, parseKey, systemClock } from '#machinery';
 import { isPodTerminal } from '#pods';
 import { UserError } from '#terminal';
-import { type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
+import { missingSnapshots, type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
 import { listReplicatedVolumes } from '../backup/cluster-volumes';
 import { findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from './cluster-volumes';
 
@@ -82,6 +82,26 @@ export async function applyMove(client: ObjectClient, { volume, group }: GroupFa
       return `${move.to} has not taken over yet; the request stays. See nestor volume list`;
     throw new UserError(
       `the request was called off, because the state of ${[...new Set([primary, move.to])].join(' or ')} has changed; see nestor volume list, and try again`,
+    );
+  });
+}
+
+/** A failover before this resolves would undo a rollback. @throws UserError if no standby has the new generation in time */
+export function waitForStandbys(client: ObjectClient, { group }: GroupFacts): Promise<void> {
+  const names = group.map(({ metadata }) => metadata.name);
+  return waitUntil(SWITCH_MS, async () => {
+    const [volumes, isReady] = await Promise.all([listReplicatedVolumes(client), readReadiness(client)]);
+    const pending = volumes.find((volume) => {
+      const { generation, primary, standbys, lastSwitch } = volume.spec;
+      const { copies } = volume.status;
+      const hasIt = (node: string): boolean =>
+        copies[node]?.snapshot?.startsWith(`g${generation}-`) === true && missingSnapshots(volume, node).length === 0;
+      const isDone = lastSwitch?.snapshots && copies[primary]?.generation === generation && copies[primary].isWritable;
+      return names.includes(volume.metadata.name) && !(isDone && (standbys.some(hasIt) || !standbys.some(isReady)));
+    });
+    return (
+      pending &&
+      `no standby has the rollback of ${pending.spec.claim} yet, so a failover can undo it; see nestor status`
     );
   });
 }

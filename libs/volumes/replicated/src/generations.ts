@@ -1,4 +1,5 @@
 import { type Generation, type Handover, type Move } from './objects';
+import { isLaterSnapshot } from './snapshot-names';
 
 export function isSameGeneration(a: Generation, b: Generation): boolean {
   // Version 0.2.0 neither keeps nor reports the ID.
@@ -10,6 +11,12 @@ export function isSameGeneration(a: Generation, b: Generation): boolean {
 export function handoversSince(generation: Generation, handovers: readonly Handover[]): readonly Handover[] {
   const index = handovers.findIndex((one) => isSameGeneration({ ...one, primary: one.from }, generation));
   return index < 0 ? [] : handovers.slice(index);
+}
+
+/** Whether the volume's present generation lacks writes of a snapshot from an earlier one. Also true if that is not known. */
+export function hasDiverged(generation: Generation, snapshot: string, handovers: readonly Handover[]): boolean {
+  const missed = handoversSince(generation, handovers);
+  return missed.length === 0 || missed.some((one) => isLaterSnapshot(snapshot, one.snapshot));
 }
 
 /** A history that does not reach back to `earlier`, because it is short or from version 0.2.0, counts as a descendant. */

@@ -83,6 +83,13 @@ export function strandedSnapshots(volume: Volume): SnapshotCopy[] {
   return snapshotCopies(volume).filter(({ kind, name }) => kind === 'named' && named[name] === undefined);
 }
 
+/** The primary's named snapshots that the node has not copied yet, by the names of their subvolumes. */
+export function missingSnapshots({ spec, status: { copies } }: Volume, node: string): string[] {
+  return Object.entries(copies[spec.primary]?.named ?? {})
+    .filter(([name]) => copies[node]?.named?.[name] === undefined && !spec.discarded?.includes(name))
+    .map(([, snapshot]) => snapshot);
+}
+
 /** Why the volume cannot get a snapshot with this name now. */
 export function whyNoSnapshot(volume: Volume, name: string): string | undefined {
   const { requests = [], discarded = [], primary } = volume.spec;

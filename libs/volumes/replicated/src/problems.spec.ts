@@ -8,6 +8,21 @@ const old = { snapshot: snapshotName(1, now - 3_600_000) };
 
 it.each<[string, string, Partial<CopyStatus>, Partial<CopyStatus>, RegExp]>([
   ['an idle volume', 'ab', {}, { ...old, isCurrent: true }, /^$/],
+  [
+    'a standby without an old named snapshot',
+    'ab',
+    { named: { x: old.snapshot } },
+    { ...old, isCurrent: true },
+    /b is still copying/,
+  ],
+  [
+    'a kept snapshot',
+    'ab',
+    {},
+    { ...old, isCurrent: true, kept: [old.snapshot] },
+    /WritesKept.*delete-snapshot x\/y g1-\S+, or .*rollback/,
+  ],
+  ['a last copy that is damaged', 'b', {}, { ...old, isDamaged: true }, /the damaged copy on b.*promote/],
   ['a standby that lags', 'ab', {}, old, /b is more than a minute behind/],
   ['a dead standby that was current', 'a', {}, { ...old, isCurrent: true }, /b is not ready/],
   ['a full volume', 'ab', { usedBytes: 16 << 20 }, old, /it is full/],

@@ -5,6 +5,7 @@ import {
   hasIntactCopy,
   isPrimaryLost,
   type IsReady,
+  missingSnapshots,
   type SnapshotCopy,
   snapshotCopies,
   strandedSnapshots,
@@ -72,7 +73,7 @@ function describeLostPrimary(volume: ReplicatedVolume, isReady: IsReady, now: nu
     const state = best.ageMs === 0 ? 'is current' : `has the writes until ${formatTime(now - best.ageMs)}`;
     const limit = policy.failoverMaxAgeSeconds;
     const note = limit
-      ? `; failover is automatic only for a silent Node, and while the copy is at most ${limit} s old`
+      ? `; failover is automatic only if the node sends no heartbeats, and while the copy is at most ${limit} s old`
       : '';
     return problem(`the ${best.isDamaged ? 'damaged ' : ''}copy on ${best.node} ${state}`, promote + note);
   }
@@ -134,8 +135,11 @@ function findLag(volume: ReplicatedVolume, isReady: IsReady, now: number): Volum
   const describe = (node: string): string | undefined => {
     if (!isReady(node)) return `${node} is not ready`;
     const ageMs = copyAgeMs(copies[node], true, now);
-    if (hasIntactCopy(volume, node) && ageMs <= MAX_HEALTHY_AGE_MS) return undefined;
+    const isCurrent = hasIntactCopy(volume, node) && ageMs <= MAX_HEALTHY_AGE_MS;
+    const isOverdue = (snapshot: string): boolean => now - parseSnapshot(snapshot).time > MAX_HEALTHY_AGE_MS;
+    if (isCurrent && !missingSnapshots(volume, node).some(isOverdue)) return undefined;
     if (copies[node]?.error !== undefined) return `${node} reports: ${copies[node].error}`;
+    if (isCurrent) return `${node} is still copying named snapshots`;
     if (copies[node]?.isDamaged) return `the copy on ${node} is damaged, and is being replaced`;
     return `${node} is ${ageMs === Infinity ? 'receiving its first copy' : 'more than a minute behind'}`;
   };

@@ -17,6 +17,7 @@ import { UserError, withInterruption } from '#terminal';
 import { askServer } from '../../machine/supervisor-client';
 import { drain } from '../../membership/drain';
 import { LEAVE_MS } from '../../membership/protocol';
+import { hasPool, removePool } from '../../volumes/pool/pool-files';
 import { waitUntil } from '../cluster-volumes';
 import { type Dialog, dryRunNote, formatList, quorumNote } from '../dialog';
 import { describeItem, unlessRefused } from '../outcome';
@@ -40,6 +41,8 @@ export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promi
   const directory = serverDirectory(options.dataDir);
   if (process.getuid?.() === 0 && !existsSync(directory.serverFile) && (await hasLeftovers(directory)))
     return cleanUp(dialog, directory, options);
+  if (process.getuid?.() === 0 && !existsSync(directory.serverFile) && hasPool(directory))
+    return removeKeptPool(dialog, directory, options);
   const facts = await collectLeave(directory, options);
   const { name } = facts.self;
   const plan = unlessRefused(planLeave(facts));
@@ -80,7 +83,9 @@ export async function leaveCluster(dialog: Dialog, options: LeaveOptions): Promi
   const isPoolSpare = async (): Promise<boolean> =>
     mayDeletePool(plan, await collectData(directory, { ...facts, isRunning: false }));
   await removeServer(dialog, directory, named, isPoolSpare);
-  const { foreign } = await inspectDirectory(directory.root);
+  const foreign = (await inspectDirectory(directory.root)).foreign.filter(
+    (entry) => entry !== 'pool' || !hasPool(directory),
+  );
   if (foreign.length > 0) say(`  kept what Nestor did not create in ${directory.root}: ${someOf(foreign)}`);
   const ifUnknown = facts.isLast
     ? 'The cluster is deleted.'
@@ -118,6 +123,21 @@ async function cleanUp(dialog: Dialog, directory: ServerDirectory, options: Leav
   const selection = plan && 'all';
   await withSetupLock(directory, () => removeIncompleteServer(dialog, directory, selection));
   dialog.say('This machine is no server.');
+}
+
+/** For the pool that an earlier command has kept. The machine cannot join a cluster while it has that. */
+async function removeKeptPool({ say }: Dialog, directory: ServerDirectory, options: LeaveOptions): Promise<void> {
+  const facts = {
+    ...(await collectLeftovers(directory, options)),
+    localVolumes: [],
+    heldVolumes: [],
+    deletedVolumes: [],
+  };
+  const { deletes } = unlessRefused(planLeave(facts));
+  say(`This deletes the pool that this machine has kept.${formatList('What is deleted', deletes.map(describeItem))}`);
+  if (options.dryRun) return say(dryRunNote);
+  await withSetupLock(directory, () => removePool(directory));
+  say('This machine is no server.');
 }
 
 /** No working cluster is known to remain, so the backups in the data directory may be the only ones. */

@@ -62,6 +62,19 @@ describe('planLeave', () => {
       { records: { stray: record({ hasLive: false, current: undefined, snapshots: [] }) } },
       'drain',
     ],
+    [
+      'ignores a standby that is a generation behind, without writes of its own',
+      {
+        ...asStandby(),
+        cluster: cluster({
+          primary: 'b',
+          generation: 2,
+          standbys: ['c'],
+          handovers: [{ generation: 1, from: 'b', snapshot: latest }],
+        }),
+      },
+      'drain',
+    ],
     ['evicts nothing with --force', { ...asStandby(), force: true }, 'resign'],
     ['cleans a removed standby whose primary works', { ...asStandby(), ...removed }, 'none'],
     ['cleans an empty machine without a cluster with --force', { records: {}, members: 'down', force: true }, 'none'],

@@ -45,7 +45,10 @@ export async function removeServer(
     await removePool(directory);
     say('deleted the pool of replicated volumes');
   }
-  if (hasPool(directory)) say(`kept ${poolPaths(directory).folder}, which may have data that no other server has`);
+  if (hasPool(directory))
+    say(
+      `kept ${poolPaths(directory).folder}, which may have data that no other server has; nestor server leave names it`,
+    );
   await purge(directory, await inspectDirectory(directory.root), volumes, say);
 }
 

@@ -1,6 +1,14 @@
 import { formatTime, groupBy } from '#machinery';
 import { confirmationOf, isSameGeneration } from '../generations';
-import { copyAgeMs, freshestCopy, hasIntactCopy, isPrimaryLost, isPromotable, strandedSnapshots } from '../health';
+import {
+  copyAgeMs,
+  freshestCopy,
+  hasIntactCopy,
+  isPrimaryLost,
+  isPromotable,
+  missingSnapshots,
+  strandedSnapshots,
+} from '../health';
 import {
   type Loss,
   type Move,
@@ -243,7 +251,7 @@ class Placement {
     const isComplete = (node: string): boolean =>
       this.isReady(node) &&
       age(node) < CAUGHT_UP_MS &&
-      volumes.every((volume) => hasIntactCopy(volume, node) && hasAllNamed(volume, node));
+      volumes.every((volume) => hasIntactCopy(volume, node) && missingSnapshots(volume, node).length === 0);
     const isSettled = isPrimaryWell && volumes.every(({ spec }) => !spec.awaitsPrimary);
     if (!isSettled || standbys.filter(isComplete).length < count)
       return { standbys: [...new Set([...standbys, ...listed])].sort(), retired: [] };
@@ -319,8 +327,4 @@ class Placement {
 function compareMerits(a: readonly boolean[], b: readonly boolean[]): number {
   const index = a.findIndex((merit, position) => merit !== b[position]);
   return index < 0 ? 0 : Number(a[index]) - Number(b[index]);
-}
-
-function hasAllNamed({ spec, status: { copies } }: ReplicatedVolume, node: string): boolean {
-  return Object.keys(copies[spec.primary]?.named ?? {}).every((name) => copies[node]?.named?.[name] !== undefined);
 }

@@ -1,6 +1,6 @@
-import { handoversSince } from '../generations';
+import { hasDiverged } from '../generations';
 import { type VolumeSpec } from '../objects';
-import { compareSnapshots, isLaterSnapshot, parseSnapshot } from '../snapshot-names';
+import { compareSnapshots, parseSnapshot } from '../snapshot-names';
 import { type CopyRecord, RECENT_SNAPSHOTS } from './records';
 
 // The states of a copy, and all changes between them. Each function changes a draft of the record, which counts once it is saved.
@@ -49,10 +49,7 @@ export function dropMissing(record: CopyRecord, isPresent: (name: string) => boo
  * so is one of which that is not known. A writable copy must have a snapshot of its last state.
  */
 export function enterGeneration(record: CopyRecord, spec: VolumeSpec): void {
-  const { current } = record;
-  const missed = handoversSince(record, spec.handovers);
-  if (current !== undefined && (missed.length === 0 || missed.some((one) => isLaterSnapshot(current, one.snapshot))))
-    keepAside(record);
+  if (record.current !== undefined && hasDiverged(record, record.current, spec.handovers)) keepAside(record);
   if (record.hasLive) record.wasPrimaryIn = record.generation;
   record.generation = spec.generation;
   record.generationId = spec.generationId ?? '';
