@@ -37,10 +37,12 @@ describeWith([...needs], 'replicated volumes with damaged and full disks', () =>
 
   it('copies nothing for an unchanged volume, hides btrfs from its pod, and keeps its pool', async () => {
     const { primary, folder, onStandby } = await create('idle');
-    const before = await onStandby(`ls ${folder}`);
+    // Older snapshots may still be deleted.
+    const latest = `ls ${folder} | tail -1`;
+    const before = await onStandby(latest);
     await lab.inPod('idle', 'cat /data/note');
     await lab.replicated('default/idle');
-    expect(await onStandby(`ls ${folder}`)).toBe(before);
+    expect(await onStandby(latest)).toBe(before);
     const mount = '/var/lib/nestor/nodes/*/pods/*/volumes/kubernetes.io~csi/*/mount';
     await expect(lab.servers.sh(primary, `cd ${mount}; btrfs subvolume create own`)).rejects.toThrow(
       /not a btrfs|ioctl/,
