@@ -16,16 +16,8 @@ import {
   type OfferedVolume,
   retire,
 } from './copy-states';
-import {
-  type CopyRecord,
-  type Disk,
-  essentialSubvolumes,
-  historyOf,
-  type Inventory,
-  LIVE,
-  newRecord,
-  type Records,
-} from './records';
+import { hasChanged, hasGroupChanged, type Pass } from './pass';
+import { type CopyRecord, type Disk, essentialSubvolumes, historyOf, LIVE, newRecord, type Records } from './records';
 
 /** The snapshots of a group of volumes, from one moment. */
 export interface Offer {
@@ -36,14 +28,6 @@ export interface Offer {
 
 /** By volume. */
 export type SnapshotLists = Readonly<Record<string, readonly string[]>>;
-
-/** What one pass works on. `records` is a copy, which counts once it is saved. */
-interface Pass {
-  readonly records: Records;
-  readonly inventory: Inventory;
-  readonly mounted: ReadonlySet<string>;
-  readonly startedAt: number;
-}
 
 /** Snapshots that are taken at the same time share a transaction. */
 const PARALLEL_SNAPSHOTS = 8;
@@ -498,23 +482,4 @@ export class VolumeCopies {
 
 function offeredIn(offers: readonly Offer[], name: string): OfferedVolume | undefined {
   return offers.flatMap(({ volumes }) => volumes).find((one) => one.name === name);
-}
-
-/** On a former primary: whether any volume of the pod has writes after this one's last snapshot. Then all are kept, from one moment. */
-function hasGroupChanged(name: string, { group }: VolumeSpec, pass: Pass): boolean {
-  const { current, primary } = pass.records[name]!;
-  const isLater = (snapshot: string): boolean => parseSnapshot(snapshot).time > parseSnapshot(current!).time;
-  const hasWrites = (member: string): boolean => {
-    const record = pass.records[member];
-    return record?.hasLive && record.primary === primary
-      ? hasChanged(member, pass)
-      : record?.kept.some(isLater) === true;
-  };
-  return hasChanged(name, pass) || group.some(hasWrites);
-}
-
-/** Whether the writable subvolume has changed since its last snapshot. */
-function hasChanged(name: string, { inventory, records }: Pass): boolean {
-  const [live, last] = [LIVE, records[name]!.current ?? ''].map((one) => inventory.get(name)?.get(one));
-  return live === undefined || last === undefined || live.changedIn > last.createdIn;
 }
