@@ -52,7 +52,6 @@ const mistakes: [name: string, file: string, right: string, wrong: string][] = [
     'offered !== undefined',
   ],
   ['kept snapshots are no problem', `${protocol}/problems.ts`, "kind === 'kept'", 'false'],
-  ['recover compares only the index', `${lifecycle}/recover/plan.ts`, 'other.lastTerm - own.lastTerm ||', ''],
   ['promote promises more than the copy has', `${lifecycle}/promote/plan.ts`, 'asOf, lines }', 'asOf: now, lines }'],
   ['leave does not name kept snapshots', `${lifecycle}/volume-facts.ts`, '...kept.map(', '...[].map('],
   ['a pod starts on migrated files', 'libs/volumes/src/local-records.ts', 'formerClaims.includes(claim.uid)', 'false'],

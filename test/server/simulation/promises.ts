@@ -9,9 +9,12 @@ export function checkGreen(world: World, cluster: Cluster): void {
     throw new BrokenPromise(4, `the status is green, but ${text}`);
   };
   if (visible.unnoticed.some(({ isReleased }) => !isReleased)) fail('a failover has lost writes');
+  // A person has deleted it, and a pending rollback to it delays that.
+  const isDiscarded = (name: string, snapshot: string) => state.volumes.get(name)?.spec.discarded?.includes(snapshot);
   const members = state.members.map((name) => world.host(name));
   for (const { name, saved, subvolumes } of members) {
-    if (Object.values(saved).some(({ kept }) => kept.length > 0)) fail(`${name} has kept a snapshot aside`);
+    if (Object.entries(saved).some(([one, { kept }]) => kept.some((snapshot) => !isDiscarded(one, snapshot))))
+      fail(`${name} has kept a snapshot aside`);
     if ([...subvolumes.keys()].some((one) => !state.volumes.has(one))) fail(`${name} has data without a claim`);
   }
   if (volume === undefined || volume.spec.source !== undefined) return;
