@@ -81,6 +81,9 @@ describeWith([...needs], 'data without its claim', () => {
     for (const host of lab.servers.hosts) await lab.servers.corruptStore(host);
     for (const host of lab.servers.hosts) await lab.servers.crash(host);
     for (const host of lab.servers.hosts) await lab.reboot(host);
+    // A server that has not found its damage yet counts as a survivor.
+    for (const host of lab.servers.hosts)
+      await lab.until(() => lab.servers.sh(host, 'test -e /var/lib/nestor/store/damage'));
     await lab.sh(`echo yes | nestor server recover --from-backup ${backup}`);
     for (const host of lab.servers.hosts.slice(1)) await lab.servers.sh(host, 'echo yes | nestor server repair');
 
