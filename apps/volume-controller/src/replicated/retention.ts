@@ -117,7 +117,7 @@ export class VolumeRetention {
   }
 
   private async discard(volume: ReplicatedVolume, cause: string, type: 'Normal' | 'Warning' = 'Normal'): Promise<void> {
-    // The volume may have been undeleted after the time to which a recovery has returned.
+    // After a recovery this spec may be outdated: somebody may have undeleted the volume since.
     if (volume.spec.lineage !== this.config.lineage) return;
     // `nestor volume undelete` creates the PersistentVolume first.
     if (this.persistentVolumes.get('', volume.metadata.name) !== undefined) return;
