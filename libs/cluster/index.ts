@@ -61,6 +61,7 @@ export {
   deletedVolumes,
   hasOnlyVolumes,
   pathsIn,
+  recordedClaim,
   storedVolumes,
   volumeFolders,
 } from './src/data-directory/stored-volumes';

@@ -9,6 +9,7 @@ export {
   type LocalRecord,
   type LocalRecords,
   reportedRecords,
+  supersededMark,
   whySuperseded,
   withFormerClaim,
 } from './src/local-records';

@@ -438,6 +438,16 @@ it.each([
   expect(idsIn([volume, claim])).toEqual(expected);
 });
 
+it.each([
+  [{ readyToUse: false, error: { message: 'the claim data does not exist' } }, ['volume-snapshot-fails']],
+  [{ readyToUse: false }, []],
+  [{ readyToUse: true }, []],
+])('reports a VolumeSnapshot only if it has an error: %j', (status, expected) => {
+  const metadata = { namespace: 'shop', name: 'monday' };
+  const snapshot = { apiVersion: 'snapshot.storage.k8s.io/v1', kind: 'VolumeSnapshot', metadata, status };
+  expect(idsIn([snapshot])).toEqual(expected);
+});
+
 describe('what a node lacks', () => {
   const nodeWith = (runtime: string) => ({
     ...node('True'),

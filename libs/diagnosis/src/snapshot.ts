@@ -77,6 +77,10 @@ interface Gateway extends KubernetesObject {
   status?: { addresses?: { value: string }[] };
 }
 
+interface VolumeSnapshot extends KubernetesObject {
+  status?: { readyToUse?: boolean; error?: { message?: string; time?: string } };
+}
+
 interface Kinds {
   APIService: api.APIService;
   ClusterRole: api.ClusterRole;
@@ -113,6 +117,7 @@ interface Kinds {
   StatefulSet: api.StatefulSet;
   StorageClass: api.StorageClass;
   ValidatingWebhookConfiguration: api.ValidatingWebhookConfiguration;
+  VolumeSnapshot: VolumeSnapshot;
 }
 
 export type Kind = keyof Kinds;
@@ -157,6 +162,7 @@ export const neededResources: readonly NeededResource[] = [
   ...group('gateway.networking.k8s.io/v1', true, { HTTPRoute: 'httproutes', Gateway: 'gateways' }),
   ...group('gateway.networking.k8s.io/v1', false, { GatewayClass: 'gatewayclasses' }),
   ...group('storage.k8s.io/v1', false, { StorageClass: 'storageclasses' }),
+  ...group('snapshot.storage.k8s.io/v1', true, { VolumeSnapshot: 'volumesnapshots' }),
   ...group('scheduling.k8s.io/v1', false, { PriorityClass: 'priorityclasses' }),
   ...group('node.k8s.io/v1', false, { RuntimeClass: 'runtimeclasses' }),
   ...group('rbac.authorization.k8s.io/v1', true, { Role: 'roles', RoleBinding: 'rolebindings' }),

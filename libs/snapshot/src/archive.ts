@@ -52,7 +52,11 @@ export interface BackupManifest {
     readonly isBound?: boolean;
     /** `node` is then its primary. The archive has its files like those of a local volume. */
     readonly isReplicated?: boolean;
+    /** Its claim is from a store that went back in time, and has had later data. */
+    readonly isSuperseded?: boolean;
   }[];
+  /** The copies in pools that have no PersistentVolume, and so are not saved. */
+  readonly unsaved?: readonly { readonly name: string; readonly claim?: string }[];
 }
 
 /** The bytes are not a snapshot that this version can restore. The message continues a sentence that begins with the file. */

@@ -23,6 +23,9 @@ export interface LocalRecord {
 /** By the name of the volume. */
 export type LocalRecords = Readonly<Record<string, LocalRecord>>;
 
+/** In the event of a pod whose claim `whySuperseded` refuses. `nestor why` looks for it. */
+export const supersededMark = 'is from a store that went back in time';
+
 const MAX_FORMER_CLAIMS = 5;
 
 export function claimIdentity(claim: DeepReadonly<PersistentVolumeClaim>): ClaimIdentity {

@@ -93,6 +93,13 @@ describeWith([...needs], 'data without its claim', () => {
       return [...commands].filter((command) => !command.endsWith(unwanted));
     });
     await lab.until(async () => expect(await lab.sh('kubectl describe pod postgres-0')).toContain('went back in time'));
+    await expect(lab.sh('nestor why')).rejects.toThrow('has had other data since then');
+    const incomplete = await lab.sh('nestor server backup 2>&1 && echo complete || true');
+    expect(incomplete).toContain('it has superseded data of default/data-postgres-0');
+    expect(incomplete).toContain(`lacks the volume ${unwanted}, which has data of default/unwanted`);
+    const [file] = /(?<=Verified )\S+\.tar/.exec(incomplete)!;
+    const restore = `nestor server backup restore ${file} --claim default/anew --as copy --dry-run 2>&1 || true`;
+    expect(await lab.sh(restore)).toContain('the backup has superseded data of it');
     await lab.sh(`nestor volume discard ${unwanted} --yes`);
     for (const command of advice) await lab.sh(`echo yes | ${command}`);
 
@@ -101,6 +108,39 @@ describeWith([...needs], 'data without its claim', () => {
     expect(await noteOf('anew')).toBe('new');
     await lab.startPod('later');
     expect(await noteOf('later')).toBe('later');
+    expect(await status()).toContain('the last backup is incomplete');
+    await lab.sh('nestor server backup');
     await lab.servers.waitUntilHealthy('host1');
+  });
+
+  it('names the claim of a local volume when its server is to leave', async () => {
+    const host = await lab.sh('kubectl get pod later -o jsonpath={.spec.nodeName}');
+    const leave = lab.servers.sh(host, 'nestor server leave --dry-run');
+    await expect(leave).rejects.toThrow(/the local volume of default\/later [^]*nestor volume migrate/);
+  });
+
+  it('deletes a pool that a former server has kept only on request, and retains the data of a worker', async () => {
+    const { servers } = lab;
+    const host = (await lab.replicated()).standbys[0]!.node;
+    lab.avoid(host);
+    await servers.crash(host);
+    await lab.until(() => lab.sh(`nestor server remove ${host}`));
+    await lab.bootWithDisk(host);
+    await servers.sh(host, 'find /var/lib/nestor -mindepth 1 -maxdepth 1 ! -name pool -exec rm -rf {} +');
+    await expect(servers.sh(host, 'nestor server leave')).rejects.toThrow('the copy of default/data-postgres-0');
+    expect(await servers.sh(host, `ls ${DISK}`)).not.toBe('');
+    await servers.sh(host, 'nestor server leave --delete-volumes');
+    expect(await servers.sh(host, `ls ${DISK}`)).toBe('');
+
+    await servers
+      .start(host, `exec ${await lab.sh('nestor token create')} --data-dir /var/lib/nestor`)
+      .printed(/has joined/);
+    await lab.sh(`kubectl cordon ${servers.hosts.filter((one) => one !== host).join(' ')}`);
+    await lab.sh('examples/postgres/image.sh | nestor image import - postgres:18 -n default');
+    await create('on-worker', 'local-path', 'kept');
+    await lab.sh('kubectl delete pod,pvc on-worker');
+    await lab.until(() => lab.sh('nestor volume undelete on-worker'));
+    await lab.startPod('on-worker');
+    expect(await noteOf('on-worker')).toBe('kept');
   });
 });

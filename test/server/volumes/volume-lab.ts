@@ -37,9 +37,13 @@ export class VolumeLab {
   }
 
   /** Starts a host with such a disk after a crash. */
-  async reboot(host: string): Promise<void> {
+  async bootWithDisk(host: string): Promise<void> {
     await this.servers.boot(host);
     await this.servers.sh(host, mountDisk);
+  }
+
+  async reboot(host: string): Promise<void> {
+    await this.bootWithDisk(host);
     this.servers.startServer(host);
   }
 

@@ -117,6 +117,14 @@ export const chinese: Catalogue = {
       summary: '卷位于节点 {node}，而该节点不在集群中。',
       nextStep: '请恢复该机器，或从备份还原申领，或删除申领以从空卷开始。',
     },
+    'claim-superseded': {
+      summary: '集群已恢复到较早的时间点，而该申领此后有过其他数据。',
+      nextStep: '请管理员运行 nestor status 给出的 nestor volume adopt 命令，为其选择数据。',
+    },
+    'volume-snapshot-fails': {
+      summary: '该 VolumeSnapshot 未就绪，无法用它还原申领。',
+      nextStep: '请修正证据中指出的问题。如果其数据已丢失，请删除它并重新创建。',
+    },
     'no-matching-volume': {
       summary: '没有与申领匹配的 PersistentVolume，也没有制备器来创建。',
       nextStep: '请创建存储类和访问模式相同、容量不小于 {size} 的卷，或使用带制备器的存储类。',

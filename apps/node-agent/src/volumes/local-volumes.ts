@@ -3,7 +3,7 @@ import path from 'node:path';
 import { Semaphore } from '#machinery';
 import { readPrivateFile, writeFileAtomically } from '#pki';
 import { exists, ignoreCodes } from '#process/host';
-import { type ClaimIdentity, type LocalRecord, whySuperseded } from '#volumes';
+import { type ClaimIdentity, type LocalRecord, supersededMark, whySuperseded } from '#volumes';
 import { volumesFolder } from '../node/volumes-directory';
 import { openToAll } from './fs-group';
 
@@ -33,7 +33,7 @@ export async function locateLocalVolume(
   const own = path.resolve(nodeDirectory, volumesFolder, volume.name);
   const superseded = whySuperseded(volume.name, claim, await readRecords(nodeDirectory));
   if (superseded !== undefined)
-    throw new Error(`the claim ${claim.name} is from a store that went back in time: ${superseded}; see nestor status`);
+    throw new Error(`the claim ${claim.name} ${supersededMark}: ${superseded}; see nestor status`);
   const record = await readRecord(nodeDirectory, volume.name);
   const recorded = record?.path === volume.path ? record.location : undefined;
   const directory = path.resolve(nodeDirectory, recorded ?? ((await exists(volume.path)) ? volume.path : own));

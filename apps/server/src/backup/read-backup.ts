@@ -68,8 +68,12 @@ export function gapsOf(backup: BackupManifest, reports: ReadonlyMap<string, Serv
   const problems = machines.flatMap((machine) =>
     (reports.get(machine)?.problems ?? ['its report is missing']).map((problem) => `${machine}: ${problem}`),
   );
+  for (const { name, claim } of backup.unsaved ?? [])
+    missingVolumes.push(`${name}, which has data of ${claim ?? 'an unknown claim'} and no PersistentVolume`);
+  for (const { name, claim } of backup.volumes.filter(({ isSuperseded }) => isSuperseded))
+    problems.push(`it has superseded data of ${claim ?? name}, because nestor volume adopt had not been run`);
   const partialVolumes = backup.volumes
-    .filter(({ name, node }) => reports.get(node)?.partial?.includes(name))
+    .filter(({ name, node, isSuperseded }) => isSuperseded || reports.get(node)?.partial?.includes(name))
     .map(({ name, node, claim }) => `${claim ?? name} on ${node}`);
   const namespaceProblems = machines.flatMap((machine) => reports.get(machine)?.namespaceProblems ?? []);
   return { missingVolumes, partialVolumes, problems, namespaceProblems };

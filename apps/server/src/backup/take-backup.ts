@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { readKnownServers, type ServerAddress, storeAddressOf, version } from '#cluster';
+import { asAdministrator, readKnownServers, type ServerAddress, storeAddressOf, version } from '#cluster';
 import { packDirectory, packFile } from '#images/tar';
 import { errorMessage, systemClock } from '#machinery';
 import {
   ArchiveError,
   ArchiveWriter,
+  type BackupManifest,
   packKeys,
   packNodeFolders,
   packVolumeRecord,
@@ -20,6 +21,8 @@ import { readSavedConfig } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';
 import { askServer, streamFromServer } from '../machine/supervisor-client';
+import { readClaimFacts } from '../unclaimed/read-claim-facts';
+import { findUnclaimedData } from '../unclaimed/unclaimed-data';
 import {
   allProblems,
   applyRetention,
@@ -195,7 +198,7 @@ async function writeArchive(
   const servers = readKnownServers(directory, self);
   // Objects first: the volumes then have at least the data that the objects report.
   const store = await readFromMembers(storeAddressOf(directory, servers));
-  const volumes = await listClusterVolumes(server);
+  const { volumes, unsaved } = await listForBackup(server);
   const workers = await listWorkers(server, volumes, servers);
   const archive = new ArchiveWriter(write);
   await archive.begin({
@@ -207,7 +210,13 @@ async function writeArchive(
     config: readSavedConfig(directory).config,
     volumes: volumes.length,
     images: 0,
-    backup: { version, servers: servers.map(({ name }) => name), workers: workers.map(({ name }) => name), volumes },
+    backup: {
+      version,
+      servers: servers.map(({ name }) => name),
+      workers: workers.map(({ name }) => name),
+      volumes,
+      unsaved,
+    },
   });
   await archive.add(packFile(storeEntry, ...store.splice(0)));
   await archive.add(packKeys(directory.authority));
@@ -225,6 +234,21 @@ async function writeArchive(
     );
   }
   await archive.end();
+}
+
+/** After the store has gone back in time, a claim's volume may not be the one that has its latest data. */
+async function listForBackup(
+  server: LocalServer,
+): Promise<Pick<BackupManifest, 'unsaved'> & { volumes: ClusterVolume[] }> {
+  const volumes = await listClusterVolumes(server);
+  const unclaimed = findUnclaimedData(await asAdministrator({ dataDir: server.directory.root }, readClaimFacts));
+  const superseded = unclaimed.filter(({ state }) => state === 'superseded').map(({ volume }) => volume);
+  return {
+    volumes: volumes.map((volume) => (superseded.includes(volume.name) ? { ...volume, isSuperseded: true } : volume)),
+    unsaved: unclaimed
+      .filter(({ kind, state }) => kind === 'replicated' && state === 'unknown')
+      .map(({ volume, claim }) => ({ name: volume, claim })),
+  };
 }
 
 async function openServer(

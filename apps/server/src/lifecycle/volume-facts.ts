@@ -44,7 +44,7 @@ export function findSoleData(
   canMove = false,
 ): DataItem[] {
   const { metadata, spec, status } = volume;
-  const item = { volume: metadata.name, claim: spec.claim };
+  const item = { volume: metadata.name, claim: spec.isReleased ? undefined : spec.claim };
   const others = listIntactCopies(volume, cluster).filter((other) => other !== node);
   const isElsewhere = (snapshot: string): boolean =>
     others.some((other) => Object.values(status.copies[other]?.named ?? {}).includes(snapshot));

@@ -25,8 +25,8 @@ export interface SavedVolume {
   readonly tree: string;
   /** The disk space that it needs. Undefined if the backup lacks its data. */
   readonly bytes: number | undefined;
-  /** Whether it lacks files, or may be inconsistent. */
-  readonly isPartial: boolean;
+  /** Why its data is not what the claim had at the time of the backup. */
+  readonly flaw?: string;
 }
 
 export interface BackupContents {
@@ -56,9 +56,13 @@ export async function readContents(read: BackupReader, scratch: string, namespac
       else if (name === reportFile) reports.set(node, (await json(content)) as ServerReport);
     }),
   );
-  const volumes = backup.volumes.map(({ name, node }) => {
+  const volumes = backup.volumes.map(({ name, node, isSuperseded }): SavedVolume => {
     const tree = `nodes/${node}/local-volumes/${name}`;
-    return { name, node, tree, bytes: sizes.get(tree), isPartial: reports.get(node)?.partial?.includes(name) === true };
+    const saved = { name, node, tree, bytes: sizes.get(tree) };
+    if (isSuperseded)
+      return { ...saved, flaw: 'the backup has superseded data of it; an earlier or later backup may be better' };
+    const isPartial = reports.get(node)?.partial?.includes(name);
+    return isPartial ? { ...saved, flaw: 'the backup has an incomplete copy of its volume' } : saved;
   });
 
   const decrypt = await createDecryptor(config, encryption);

@@ -69,7 +69,7 @@ export class ClaimRestorer {
       ...step,
       transfer,
       note: `${bytes(volume.bytes ?? 0)} to ${transfer.machine.name}`,
-      problem: volume.isPartial ? 'the backup has an incomplete copy of its volume' : undefined,
+      problem: volume.flaw,
     });
     const into = this.currentVolumes.find(({ name }) => name === boundVolume(step.existing));
     // The loss of one machine is no reason to replace a claim whose data is also, or by now, on others.

@@ -16,12 +16,23 @@ export function isVolumeFolder(path: string): boolean {
 
 /** The paths of the local volumes of deleted claims. On a disk of their own they are not moved, so those are among `storedVolumes` too. */
 export function deletedVolumes(nodes: string): string[] {
-  const isMarked = (path: string): boolean => {
-    const record = join(path, '../../volume-records', basename(path));
-    return existsSync(record) && readFileSync(record, 'utf8').includes('"deletedAt":');
-  };
+  const isMarked = (path: string): boolean => readRecord(path).deletedAt !== undefined;
   const moved = pathsIn(nodes).flatMap((node) => pathsIn(join(node, deletedFolder)));
   return [...moved, ...storedVolumes(nodes).filter(isMarked)];
+}
+
+/** The claim that has last used the local volume at this path. Version 0.2.0 has not recorded it. */
+export function recordedClaim(path: string): string | undefined {
+  return readRecord(path).claim?.name;
+}
+
+/** Empty if it is missing or damaged, so that the volume counts as live data. */
+function readRecord(path: string): { claim?: { name?: string }; deletedAt?: string } {
+  try {
+    return { ...JSON.parse(readFileSync(join(path, '../../volume-records', basename(path)), 'utf8')) };
+  } catch {
+    return {};
+  }
 }
 
 /** The paths of the local volumes below a folder that has one folder for each node. Includes what users have put beside them. */

@@ -1,6 +1,7 @@
 import { findCondition, isConditionTrue } from '#machinery';
 import { deadlineGraceAnnotation } from '#pods';
 import { refOf } from '../cause';
+import { supersededMark } from '#volumes';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
 import { type Context } from '../context';
 import { type Problem, problem, quote } from '../finding';
@@ -70,6 +71,7 @@ function setupProblem(view: ClusterView, workload: Workload, pod: Of<'Pod'>): Pr
   if (reference !== undefined) return reference === 'resolved' ? undefined : reference;
   const details = { evidence: quote('event', message), since: timeOfEvent(event), field: ['volumes'] };
   if (message.includes('hostPath type check failed')) return problem('host-path-invalid', {}, details);
+  if (message.includes(supersededMark)) return problem('claim-superseded', {}, details);
   if (message.includes('does not support user namespaces'))
     return problem('user-namespaces-unsupported', { node }, { ...details, field: ['hostUsers'] });
   if (!view.isOlderThan(scheduledAt, retrySeconds)) return undefined;

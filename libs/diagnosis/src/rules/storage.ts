@@ -26,6 +26,12 @@ export function* storageFindings({ view, workloads }: Context): Iterable<Finding
     const owners = pods.flatMap((pod) => workloads.of(refOf(pod))?.ref ?? []);
     yield { ...found, object: refOf(claim), affected: [...owners, ...pods.map(refOf)] };
   }
+  for (const snapshot of view.all('VolumeSnapshot')) {
+    const { readyToUse, error } = snapshot.status ?? {};
+    if (readyToUse || error === undefined) continue;
+    const details = { since: error.time, evidence: quote('status', error.message) };
+    yield { ...problem('volume-snapshot-fails', {}, details), object: refOf(snapshot), affected: [] };
+  }
 }
 
 function podsByClaim(view: ClusterView): Map<string, Of<'Pod'>[]> {

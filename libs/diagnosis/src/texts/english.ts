@@ -135,6 +135,14 @@ export const englishCauses = {
     summary: 'The volume is on the node {node}, which is not in the cluster.',
     nextStep: 'Bring that machine back, restore the claim from a backup, or delete the claim to start empty.',
   },
+  'claim-superseded': {
+    summary: 'The cluster was recovered to an earlier time, and the claim has had other data since then.',
+    nextStep: 'An administrator chooses its data with the command nestor volume adopt that nestor status prints.',
+  },
+  'volume-snapshot-fails': {
+    summary: 'The VolumeSnapshot is not ready, so no claim can be restored from it.',
+    nextStep: 'Correct what the evidence names. If its data is gone, delete it and take a new one.',
+  },
   'no-matching-volume': {
     summary: 'No PersistentVolume matches the claim, and nothing provisions one.',
     nextStep:

@@ -14,6 +14,10 @@ export function planDiscard(facts: ClaimFacts, volume: string): DiscardPlan | { 
   const user = facts.claims.find((claim) => claim.volume === volume);
   if (user !== undefined) return { refusal: `the claim ${user.name} has the volume ${volume}; delete the claim first` };
   const data = findUnclaimedData(facts).find((one) => one.volume === volume);
+  if (data === undefined && facts.persistentVolumes.some(({ name }) => name === volume))
+    return {
+      refusal: `no machine of the cluster reports data of ${volume}; kubectl delete persistentvolume ${volume} removes its object`,
+    };
   if (data === undefined)
     return {
       refusal: `no machine reports data of a volume ${volume}; nestor volume list prints the data that has no claim`,

@@ -4,6 +4,7 @@ import {
   readCredentials,
   readKnownServers,
   readServerIdentity,
+  recordedClaim,
   type ServerDirectory,
   storedVolumes,
   withCluster,
@@ -48,12 +49,14 @@ export async function collectData(
 
 export function listDirectories(
   directory: ServerDirectory,
-): Pick<LeaveFacts, 'localVolumes' | 'heldVolumes' | 'deletedVolumes'> {
+): Pick<LeaveFacts, 'localVolumes' | 'heldVolumes' | 'deletedVolumes' | 'claims'> {
   const deleted = deletedVolumes(directory.nodes);
+  const localVolumes = storedVolumes(directory.nodes).filter((path) => !deleted.includes(path));
   return {
-    localVolumes: storedVolumes(directory.nodes).filter((path) => !deleted.includes(path)),
+    localVolumes,
     heldVolumes: storedVolumes(heldFolder(directory)),
     deletedVolumes: deleted,
+    claims: Object.fromEntries([...localVolumes, ...deleted].map((path) => [path, recordedClaim(path)])),
   };
 }
 

@@ -19,6 +19,8 @@ export interface LeaveFacts {
   readonly heldVolumes?: readonly string[];
   /** Paths of the local volumes of deleted claims, which are retained for a time. */
   readonly deletedVolumes?: readonly string[];
+  /** By the path of a local volume: the claim that has last used it. */
+  readonly claims?: Readonly<Record<string, string | undefined>>;
   /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
   readonly records: Readonly<Records> | string;
   /** As the other servers list them, or why they do not. */
@@ -172,7 +174,7 @@ function chooseDeparture({ self, force, isLast, isRunning, members, cluster }: L
 
 /** Everything of which this server may have the last copy. @param canMove a drain will move its volumes to their standbys */
 function listData(facts: LeaveFacts, canMove: boolean): DataItem[] {
-  const { localVolumes, heldVolumes = [], deletedVolumes = [], records, cluster } = facts;
+  const { localVolumes, heldVolumes = [], deletedVolumes = [], claims = {}, records, cluster } = facts;
   const inPool = Object.keys(typeof records === 'string' ? {} : records).flatMap((name): DataItem[] => {
     const spec = findVolume(cluster, name)?.spec;
     if (spec?.isDeleted) return [];
@@ -182,10 +184,10 @@ function listData(facts: LeaveFacts, canMove: boolean): DataItem[] {
     return [{ kind: 'deleted-claim', volume: name, claim: spec.claim }, ...snapshots];
   });
   return [
-    ...localVolumes.map((volume): DataItem => ({ kind: 'local-volume', volume })),
+    ...localVolumes.map((volume): DataItem => ({ kind: 'local-volume', volume, claim: claims[volume] })),
     ...heldVolumes.map((volume): DataItem => ({ kind: 'held-volume', volume })),
     ...inPool,
-    ...deletedVolumes.map((volume): DataItem => ({ kind: 'deleted-claim', volume })),
+    ...deletedVolumes.map((volume): DataItem => ({ kind: 'deleted-claim', volume, claim: claims[volume] })),
   ];
 }
 
@@ -215,6 +217,10 @@ function refuseForData(facts: LeaveFacts, { departure }: Departure, atStake: rea
   if (typeof records === 'string')
     entries.push(`all of the pool of replicated volumes, which cannot be read: ${records}`);
   const steps: string[] = [];
+  if (has('local-volume') && !isLast)
+    steps.push(
+      'make local volumes replicated with nestor volume migrate; nestor volume list shows which have no claim',
+    );
   if (hasLocal) steps.push('copy the files of local volumes elsewhere, and delete their claims');
   if (has('kept-snapshot', 'named-snapshot') && !isLast)
     steps.push('save snapshots with nestor volume restore, and remove them with nestor volume delete-snapshot');

@@ -113,8 +113,10 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     );
   const intact = peers.find((peer) => (peer.lineage ? !peer.lineage.needsRepair : peer.store !== undefined));
   if (intact !== undefined) {
-    const command = intact.isServing ? 'repair here' : 'recover there';
-    const message = `${intact.name} has newer data than a backup; run nestor server ${command}`;
+    const step = intact.isServing
+      ? 'run nestor server repair here'
+      : 'run nestor server recover there. If it has just started, it may not have found its damage yet';
+    const message = `${intact.name} has newer data than a backup; ${step}`;
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
   const volumes = describeVolumes(facts);
