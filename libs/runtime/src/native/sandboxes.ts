@@ -1,8 +1,8 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pauseCode, staticElf, thisArchitecture } from '#images';
 import { type Clock, delay, errorMessage } from '#machinery';
-import { exists } from '#process/host';
+import { ignoreMissing } from '#process/host';
 import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
 import { HostIdRanges } from './host-id-ranges';
@@ -41,8 +41,11 @@ export async function preparePause({ pause }: Layout): Promise<void> {
   for (const name of ['proc', 'dev']) await mkdir(path.join(pause, name), { recursive: true, mode: 0o755 });
   const program = path.join(pause, 'pause');
   const architecture = thisArchitecture();
-  if (!(await exists(program)))
-    await writeFile(program, staticElf(architecture, pauseCode(architecture)), { mode: 0o755 });
+  const code = staticElf(architecture, pauseCode(architecture));
+  // A power failure may have left an empty file.
+  if ((await readFile(program).catch(ignoreMissing))?.equals(code)) return;
+  await rm(program, { force: true });
+  await writeFile(program, code, { mode: 0o755 });
 }
 
 /** Pod sandboxes. Each is a pause process that holds the pod's namespaces, a network interface, and a tmpfs for /dev/shm. */

@@ -1,5 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { writeFileAtomically } from '#pki';
 import { ignoreMissing, readOptional } from '#process/host';
 
 /** What is needed to unmount a volume after a restart of the agent. */
@@ -26,7 +27,8 @@ export async function publishedVolumes(podDirectory: string): Promise<ReadonlyMa
   const found = new Map<string, VolumeData>();
   for (const directory of await list(path.join(podDirectory, folder))) {
     const text = await readOptional(path.join(directory, file));
-    if (text !== undefined) found.set(directory, JSON.parse(text) as VolumeData);
+    // A power failure may have left an empty file. It has ended all mounts too.
+    if (text) found.set(directory, JSON.parse(text) as VolumeData);
   }
   return found;
 }
@@ -42,7 +44,7 @@ export async function volumesOfNode(podsDirectory: string, except?: string): Pro
 
 export async function writeData(directory: string, data: VolumeData): Promise<void> {
   await fs.mkdir(directory, { recursive: true, mode: 0o750 });
-  await fs.writeFile(path.join(directory, file), JSON.stringify(data));
+  await writeFileAtomically(path.join(directory, file), JSON.stringify(data));
 }
 
 export async function removeData(directory: string): Promise<void> {

@@ -190,5 +190,6 @@ function recordOf(directory: string, suffix = ''): string {
 
 async function readRecord(directory: string): Promise<Holder | undefined> {
   const text = await readOptional(recordOf(directory));
-  return text === undefined ? undefined : (JSON.parse(text) as Holder);
+  // The file may be empty after a power failure, which has ended the holder too.
+  return text ? (JSON.parse(text) as Holder) : undefined;
 }
