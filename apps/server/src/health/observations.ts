@@ -56,6 +56,8 @@ export interface NodeReport extends ServerAddress {
   readonly version?: string;
   /** A recovery has dropped this server, and it has not rejoined. */
   readonly isFormerServer?: boolean;
+  /** It was a server before a restore, and no machine has joined under its name. */
+  readonly isAwaited?: boolean;
 }
 
 /** What the servers, the store and the API say about a cluster. */
@@ -149,16 +151,16 @@ async function readApi(directory: ServerDirectory, servers: readonly ServerAddre
     const isAwaited =
       metadata?.annotations?.[restoredServerAnnotation] !== undefined &&
       !servers.some((server) => server.name === name);
-    const advice = `it was a server before the restore; join a machine with --node-name ${name}, or delete the node with kubectl`;
     const wasDropped = recoveries.some(
       ({ time, dropped }) => (metadata?.creationTimestamp ?? '') < time && dropped.some((one) => one.name === name),
     );
     return {
       name,
+      isAwaited,
       isFormerServer: wasDropped && !servers.some((server) => server.name === name),
       address: status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '',
       ready: ready?.status === 'True',
-      message: isAwaited ? advice : (ready?.message ?? 'it has not reported its status'),
+      message: isAwaited ? 'it was a server before the restore' : (ready?.message ?? 'it has not reported its status'),
       ...(tunnels?.status === 'False' && { tunnelProblem: tunnels.message }),
       pressure: (status?.conditions ?? [])
         .filter((condition) => condition.type.endsWith('Pressure') && condition.status === 'True')

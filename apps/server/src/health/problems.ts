@@ -191,7 +191,7 @@ class ProblemFinder {
   }
 
   private checkObjects({ nodes, unavailableApis, volumes }: ApiObjects): void {
-    for (const { name, ready, message, pressure, version, isFormerServer, tunnelProblem } of nodes) {
+    for (const { name, ready, message, pressure, version, isFormerServer, isAwaited, tunnelProblem } of nodes) {
       const why = `run nestor why node/${name}`;
       if (isFormerServer) {
         const step = `run nestor server repair there; if it is lost for good, run kubectl delete node ${name}`;
@@ -199,7 +199,8 @@ class ProblemFinder {
         this.add(`nodes/${name}/dropped`, `${name} has not rejoined since the recovery`, step);
       } else if (!ready) {
         this.unchecked.push(`nodes/${name}/`);
-        this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, why);
+        const rejoin = `join a machine with --node-name ${name}; if none is to take its place, run kubectl delete node ${name}`;
+        this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, isAwaited ? rejoin : why);
       } else if (tunnelProblem !== undefined) {
         this.add(`nodes/${name}/WireGuard`, `WireGuard on ${name}: ${tunnelProblem}`, 'run wg show there');
       }
