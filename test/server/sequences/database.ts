@@ -121,7 +121,8 @@ export class Database {
    * @param subvolume a pattern for the shell. Absent: all subvolumes, and local volumes
    */
   async onDisk(host: string, subvolume?: string): Promise<Set<string>> {
-    const folders = `${POOL}/data/volumes/*/${subvolume ?? '* /var/lib/nestor/volumes'}`;
+    const local = '/var/lib/nestor/nodes/*/*-volumes /var/lib/nestor/server/restored-volumes';
+    const folders = `${POOL}/data/volumes/*/${subvolume ?? `* ${local}`}`;
     const { output } = await this.machines.attempt(host, `LC_ALL=C grep -rashoP 'row-\\d{16}' ${folders} | sort -u`);
     return new Set(output.split('\n'));
   }

@@ -27,6 +27,8 @@ export interface Outcome {
 export const localCommands: readonly Command[] = ['recover', 'recoverFromBackup', 'repair', 'leave'];
 /** These have a plan that can refuse. */
 export const refusable: readonly Command[] = [...localCommands, 'remove', 'promote', 'rollback'];
+/** The model takes these in several rounds, so that the next fault can hit them. */
+export const slowCommands: readonly Step['action'][] = [...localCommands, 'migrate', 'drain', 'advice'];
 
 const MAX_PAUSE = 90;
 const longer: Partial<Record<Step['seconds'], Step['seconds']>> = { 0: 5, 5: 15, 15: 50, 50: 90, 90: 400 };
@@ -53,6 +55,8 @@ export async function predict(sequence: Sequence): Promise<Outcome> {
     ...[0, 60, 120].map((offset) => ({ ...sequence, seed: sequence.seed + offset })),
     changeSteps(sequence, slower),
     ...sequence.steps.map((one) => changeSteps(sequence, (step) => (step === one ? slower(step) : {}))),
+    // A real command may be done before the next step, while the model's is still running.
+    changeSteps(sequence, ({ action }) => (slowCommands.includes(action) ? { seconds: MAX_PAUSE } : {})),
     changeSteps(sequence, ({ action }) => (action === 'powerOffSoon' ? { action: 'powerOff' } : {})),
     changeSteps(sequence, ({ action }) => (action === 'advice' ? { action: 'wait' } : {})),
     ...[0, 1, 2, 3, 4, 5].map((choice) =>
@@ -123,9 +127,11 @@ function canRun(world: World, command: Command, { on }: Step): boolean {
   return usable.some((host) => localCommands.includes(command) || host.cluster!.serves(host));
 }
 
-function isServing(world: World): boolean {
+/** Undefined on a full disk, where PostgreSQL responds until it needs space. */
+function isServing(world: World): boolean | undefined {
   const { latest } = world;
   const { pod } = latest.state;
   const host = pod && world.host(pod.node);
-  return host !== undefined && latest.serves(host) && !host.isFull && host.container?.pod === pod!.uid;
+  if (host?.isFull) return undefined;
+  return host !== undefined && latest.serves(host) && host.container?.pod === pod!.uid;
 }

@@ -56,7 +56,7 @@ export class RealAdministrator {
     const phrases: [RegExp, (words: string) => Promise<unknown>][] = [
       [/start the servers that are down/g, () => this.bringBack(cluster.hosts)],
       [/systemctl start nestor-server there/g, () => this.bringBack([subject])],
-      [/(?<=bring )host\d(?= back)/g, (name) => this.addServer(host, name)],
+      [/(?<=bring )host\d(?= back)|(?<=--node-name )host\d/g, (name) => this.addServer(host, name)],
       [/join another server/g, () => this.addServer(host)],
       [/enlarges pools/g, () => cluster.machines.inject('free', [subject])],
       [/nestor server recover( --from-backup)?/g, (line) => this.type(host, line.replace(/backup$/, '$& <backup>'))],
@@ -95,6 +95,11 @@ export class RealAdministrator {
     this.log(`${host}: ${line}: ${result.isSuccess ? 'done' : `failed: ${output.trim()}`}`);
     // A command that is killed, or that gives up waiting, may still take effect.
     ledger.release(named);
+    // A pod writes to the named copy until the command stops it.
+    if (line.includes('--delete-volumes'))
+      ledger.release(
+        cluster.database.acknowledged().flatMap((row) => (row.host === host && row.time > startedAt ? row.id : [])),
+      );
     const [, after] = /Writes after (\S+) may be missing/.exec(output) ?? [];
     if (after !== undefined) ledger.acceptLoss(Date.parse(after), endedAt);
     if (output.includes('Roll back?')) ledger.acceptLoss(0, endedAt);

@@ -4,7 +4,7 @@ import { START_MS } from '../servers-lab';
 import { type Command, isCommand, type Sequence, type Step } from '../simulation/steps';
 import { BrokenPromise } from '../simulation/writes';
 import { type Row } from './database';
-import { type Outcome, rankModelHosts, type StepOutcome, type Verdict } from './prediction';
+import { type Outcome, rankModelHosts, slowCommands, type StepOutcome, type Verdict } from './prediction';
 import { pick, RealAdministrator } from './real-administrator';
 import { type RealCluster } from './real-cluster';
 import { checkDisks, checkStatus, checkVisible, hasKeptSnapshot } from './real-promises';
@@ -14,18 +14,8 @@ const POLL_MS = 3_000;
 const PATIENCE_MS = 120_000;
 /** Before the administrator tries the next alternative for a problem that stays. */
 const REMEDY_MS = 60_000;
-const FINISH_MS = 10 * 60_000;
+const FINISH_MS = 7 * 60_000;
 
-/** The model takes these in several rounds, so that the next fault can hit them. */
-const slowCommands: readonly Command[] = [
-  'recover',
-  'recoverFromBackup',
-  'repair',
-  'leave',
-  'migrate',
-  'drain',
-  'advice',
-];
 const needBackup: readonly Step['action'][] = [
   'damageStore',
   'losePool',
@@ -120,7 +110,7 @@ export class RealRun {
       const remedy = Math.max(0, count - 1) % offer.remedies.length;
       this.log(`${host} advises: ${offer.problem}; alternative ${remedy}`);
       await offer.remedies[remedy]!();
-      tried.set(offer.key, { count: count + 1, nextAt: Date.now() + REMEDY_MS });
+      tried.set(offer.key, { count: count + 1, nextAt: Date.now() + (count === 0 ? REMEDY_MS / 3 : REMEDY_MS) });
     }
     throw new BrokenPromise(4, `following the status does not make it green: ${problems.join('; ') || 'no pod runs'}`);
   }
@@ -154,13 +144,16 @@ export class RealRun {
       return await work();
     } catch (cause) {
       this.log(String(cause));
-      throw new Error(`${String(cause)}\n${this.journal.join('\n')}\n${this.cluster.lab.logs(5)}`, { cause });
+      throw new Error(
+        `seed ${this.sequence.seed}: ${String(cause)}\n${this.journal.join('\n')}\n${this.cluster.lab.logs(5)}`,
+        { cause },
+      );
     }
   }
 
   private log(line: string): void {
     this.journal.push(`${new Date().toISOString().slice(11, 19)} ${line}`);
-    if (process.env['NESTOR_SEQUENCE_LOG']) process.stdout.write(`${this.journal.at(-1)}\n`);
+    if (process.env['NESTOR_SEQUENCE_LOG']) process.stdout.write(`${this.sequence.seed} ${this.journal.at(-1)}\n`);
   }
 
   /** A standby that has only an early copy would make a promotion return to a database without its table. */

@@ -172,6 +172,9 @@ export class Cluster {
       else if (node && now - node.heartbeatAt > 10_000)
         this.updateNode(host.name, { notReadySince: node.notReadySince ?? now });
     }
+    // The taint evicts the pod. On a node that is not ready, the pod garbage collector then removes it.
+    if (state.pod && state.nodes.get(state.pod.node)?.isOutOfService)
+      state.pod = this.isReady(state.pod.node) ? { ...state.pod, isTerminating: true } : undefined;
     for (const [name, volume] of state.volumes) {
       if (!volume.spec.isDeleted) await placer.place([volume]);
       else if (volume.spec.lineage !== this.lineage) this.writeVolume(volume, { lineage: this.lineage });
