@@ -18,6 +18,17 @@ const EVENTS = [
   'rollbacks',
 ];
 
+it('restores a claim whose server has left in the middle of its migration', async () => {
+  const setup = { servers: 3, workers: 0, storageClass: 'local-path', standbys: 1, hasOtherVolumes: false } as const;
+  const steps = [
+    { action: 'migrate', on: 'others', choice: 10, seconds: 0 },
+    { action: 'leave', on: 'primary', choice: 9, seconds: 0 },
+  ] as const;
+  const { failure, counts } = await simulate({ seed: 881_376, setup, steps });
+  expect(failure).toBeUndefined();
+  expect(counts.get('departures')).toBe(1);
+});
+
 it(
   `keeps the four promises in ${SEQUENCES} sequences`,
   async () => {

@@ -98,7 +98,7 @@ describeWith([...needs], 'data without its claim', () => {
     expect(incomplete).toContain('it has superseded data of default/data-postgres-0');
     expect(incomplete).toContain(`lacks the volume ${unwanted}, which has data of default/unwanted`);
     const [file] = /(?<=Verified )\S+\.tar/.exec(incomplete)!;
-    const restore = `nestor server backup restore ${file} --claim default/anew --as copy --dry-run 2>&1 || true`;
+    const restore = `nestor server backup restore ${file} --claim default/data-postgres-0 --as copy --dry-run 2>&1 || true`;
     expect(await lab.sh(restore)).toContain('the backup has superseded data of it');
     await lab.sh(`nestor volume discard ${unwanted} --yes`);
     for (const command of advice) await lab.sh(`echo yes | ${command}`);

@@ -47,17 +47,26 @@ export function volumeArgument({ metadata, spec }: ReplicatedVolume): string {
 function findOutage(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem | undefined {
   const { primary, source } = volume.spec;
   const { error, isWritable } = volume.status.copies[primary] ?? {};
-  if (error !== undefined && (isWritable || source !== undefined) && isReady(primary))
+  if (error !== undefined && (isWritable || source !== undefined) && isReady(primary)) {
+    const check = `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}`;
+    const giveUp = source?.localVolume === undefined ? 'delete the claim' : adviseGivingUp(volume);
     return {
       reason: 'PrimaryFails',
       summary: `${primary} reports: ${error}`,
-      nextStep: `expand the claim if its quota is exceeded; otherwise check the pool's free space, and dmesg, on ${primary}${source ? '; if the source of the volume is gone, delete the claim' : ''}`,
+      nextStep: source === undefined ? check : `${check}; if the source of the volume is gone, ${giveUp}`,
     };
+  }
   return isPrimaryLost(volume, isReady) ? describeLostPrimary(volume, isReady, now) : undefined;
 }
 
+function adviseGivingUp({ metadata, spec }: ReplicatedVolume): string {
+  return spec.isReleased
+    ? `run nestor volume discard ${metadata.name}`
+    : `run nestor server backup restore <backup> --claim ${spec.claim} --overwrite`;
+}
+
 function describeLostPrimary(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem {
-  const { claim, primary, standbys, policy, isReleased } = volume.spec;
+  const { primary, standbys, policy } = volume.spec;
   const { copies } = volume.status;
   const error = isReady(primary) ? copies[primary]?.error : undefined;
   const cause = error === undefined ? `its machine ${primary} does not respond` : `${primary} reports: ${error}`;
@@ -77,9 +86,7 @@ function describeLostPrimary(volume: ReplicatedVolume, isReady: IsReady, now: nu
       : '';
     return problem(`the ${best.isDamaged ? 'damaged ' : ''}copy on ${best.node} ${state}`, promote + note);
   }
-  const giveUp = isReleased
-    ? `if all copies are lost, run nestor volume discard ${volume.metadata.name}`
-    : `if all copies are lost, run nestor server backup restore <backup> --claim ${claim} --overwrite`;
+  const giveUp = `if all copies are lost, ${adviseGivingUp(volume)}`;
   // After a recovery, a standby that has not rejoined has no status.
   const down =
     freshestCopy([volume], () => true, now)?.node ?? standbys.find((node) => !isReady(node) && !copies[node]);
