@@ -74,6 +74,8 @@ export class RealCluster {
     const members = this.nodes.map(({ metadata }) => metadata!.name!);
     const real = [...new Set([this.primary!, ...(this.volume?.spec.standbys ?? []), ...members, ...this.lab.hosts])];
     this.hosts = ranked.toSorted().map((name) => real[ranked.indexOf(name)]!);
+    this.serving = this.hosts.filter((host) => this.serving.includes(host));
+    this.online = this.serving;
   }
 
   /** As `World.select`. A machine that is off counts as used, because its files cannot be read. */
