@@ -34,7 +34,9 @@ export class RealAdministrator {
   async prepare(command: Exclude<Command, 'advice'>, target: string | undefined, choice: number): Promise<Prepared> {
     const { cluster } = this;
     if (command === 'restore') return { verdict: 'done', run: () => this.restore(target ?? cluster.hosts[0]!) };
-    const host = pick(localCommands.includes(command) ? cluster.usable : cluster.online, target, choice);
+    // The last survey may be older than a power cut.
+    const online = cluster.online.filter(cluster.machines.isOn);
+    const host = pick(localCommands.includes(command) ? cluster.usable : online, target, choice);
     if (host === undefined || (command === 'remove' && target === undefined)) return { verdict: 'skipped' };
     if (!refusable.includes(command))
       return { verdict: 'done', host, run: () => this.runUnplanned(command, host, target) };
