@@ -198,7 +198,7 @@ async function writeArchive(
   const servers = readKnownServers(directory, self);
   // Objects first: the volumes then have at least the data that the objects report.
   const store = await readFromMembers(storeAddressOf(directory, servers));
-  const { volumes, unsaved } = await listForBackup(server);
+  const { volumes, unsaved } = await listForBackup(server, skipsVolumes);
   const workers = await listWorkers(server, volumes, servers);
   const archive = new ArchiveWriter(write);
   await archive.begin({
@@ -239,8 +239,10 @@ async function writeArchive(
 /** After the store has gone back in time, a claim's volume may not be the one that has its latest data. */
 async function listForBackup(
   server: LocalServer,
+  skipsVolumes = false,
 ): Promise<Pick<BackupManifest, 'unsaved'> & { volumes: ClusterVolume[] }> {
   const volumes = await listClusterVolumes(server);
+  if (skipsVolumes) return { volumes };
   const unclaimed = findUnclaimedData(await asAdministrator({ dataDir: server.directory.root }, readClaimFacts));
   const superseded = unclaimed.filter(({ state }) => state === 'superseded').map(({ volume }) => volume);
   return {

@@ -1,7 +1,7 @@
 import { findCondition, isConditionTrue } from '#machinery';
 import { deadlineGraceAnnotation } from '#pods';
-import { refOf } from '../cause';
 import { supersededMark } from '#volumes';
+import { refOf } from '../cause';
 import { type ClusterView, timeOfEvent } from '../cluster-view';
 import { type Context } from '../context';
 import { type Problem, problem, quote } from '../finding';
