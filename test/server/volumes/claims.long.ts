@@ -126,6 +126,8 @@ describeWith([...needs], 'data without its claim', () => {
     await servers.crash(host);
     await lab.until(() => lab.sh(`nestor server remove ${host}`));
     await lab.bootWithDisk(host);
+    // As after a leave that has kept the pool.
+    await servers.sh(host, 'rm -f /etc/systemd/system/nestor-server.service');
     await servers.sh(host, 'find /var/lib/nestor -mindepth 1 -maxdepth 1 ! -name pool -exec rm -rf {} +');
     await expect(servers.sh(host, 'nestor server leave')).rejects.toThrow('the copy of default/data-postgres-0');
     expect(await servers.sh(host, `ls ${DISK}`)).not.toBe('');

@@ -29,7 +29,8 @@ export function recordedClaim(path: string): string | undefined {
 /** Empty if it is missing or damaged, so that the volume counts as live data. */
 function readRecord(path: string): { claim?: { name?: string }; deletedAt?: string } {
   try {
-    return { ...JSON.parse(readFileSync(join(path, '../../volume-records', basename(path)), 'utf8')) };
+    const text = readFileSync(join(path, '../../volume-records', basename(path)), 'utf8');
+    return { ...(JSON.parse(text) as object) };
   } catch {
     return {};
   }
