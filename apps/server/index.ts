@@ -6,7 +6,7 @@ export {
   listBackups,
 } from './src/backup/backup-catalog';
 export { type BackupState, dueAt, scheduleOf } from './src/backup/backup-state';
-export { listReplicatedVolumes } from './src/backup/cluster-volumes';
+export { listReplicatedVolumes } from './src/volume-objects/list-objects';
 export { decrypt } from './src/backup/encryption';
 export { exportVolumes } from './src/backup/export-volumes';
 export {

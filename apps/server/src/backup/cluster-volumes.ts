@@ -1,21 +1,13 @@
-import { type PersistentVolume, type Resource, resources } from '#api';
+import { type PersistentVolume, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { type DeepReadonly, ignoring, type KubernetesObject, objectKey } from '#machinery';
+import { type DeepReadonly } from '#machinery';
 import { type BackupManifest } from '#snapshot';
 import { bytes, UserError } from '#terminal';
 import { localPath, volumeAnnotations } from '#volumes';
-import {
-  replicated,
-  type ReplicatedVolume,
-  replicatedVolumes,
-  findMalformation,
-  freeBytesIn,
-  type VolumePool,
-  volumePools,
-  wellFormed,
-} from '#volumes/replicated';
+import { freeBytesIn, replicated } from '#volumes/replicated';
 import { type LocalServer } from '../machine/local-server';
+import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 
 export type ClusterVolume = BackupManifest['volumes'][number] & {
   readonly path: string;
@@ -44,41 +36,6 @@ export function localVolumeOf(volume: DeepReadonly<PersistentVolume>): ClusterVo
   if (volume.metadata?.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return undefined;
   const [term] = volume.spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   return describeVolume(volume, term?.matchExpressions?.[0]?.values?.[0] ?? 'an unknown node');
-}
-
-/** Empty in a cluster without pools. @param includesDeleted also those of deleted claims, retained or not */
-export async function listReplicatedVolumes(
-  client: ObjectClient,
-  includesDeleted = false,
-): Promise<ReplicatedVolume[]> {
-  const { items = [] } = (await ignoring(client.list(replicatedVolumes), 'NotFound')) ?? {};
-  return wellFormed(replicatedVolumes, items).filter(
-    ({ spec }) => includesDeleted || (!spec.isDeleted && !spec.deletedAt),
-  );
-}
-
-/** Empty in a cluster without pools. */
-export async function listPools(client: ObjectClient): Promise<VolumePool[]> {
-  return wellFormed(volumePools, (await ignoring(client.list(volumePools), 'NotFound'))?.items ?? []);
-}
-
-export interface MalformedObject {
-  readonly kind: string;
-  readonly name: string;
-  readonly reason: string;
-}
-
-/** What `listReplicatedVolumes` and `listPools` leave out. */
-export async function listMalformedObjects(client: ObjectClient): Promise<MalformedObject[]> {
-  const resourcesWithSchema: Resource<KubernetesObject>[] = [replicatedVolumes, volumePools];
-  const found: MalformedObject[] = [];
-  for (const resource of resourcesWithSchema) {
-    for (const object of (await ignoring(client.list(resource), 'NotFound'))?.items ?? []) {
-      const reason = findMalformation(resource, object);
-      if (reason !== undefined) found.push({ kind: resource.kind, name: objectKey(object).name, reason });
-    }
-  }
-  return found;
 }
 
 /** What no volume has reserved in the node's pool. Undefined if the node has no working pool. */

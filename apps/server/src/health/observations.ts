@@ -22,14 +22,13 @@ import {
 import { wireGuard } from '#network';
 import { type MemberStatus } from '#store';
 import { type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
+import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volumes';
 import {
-  type ClusterVolume,
-  listClusterVolumes,
   listMalformedObjects,
   listPools,
   listReplicatedVolumes,
   type MalformedObject,
-} from '../backup/cluster-volumes';
+} from '../volume-objects/list-objects';
 import { askServer } from '../machine/supervisor-client';
 import { Members } from '../membership/members';
 import { restoredServerAnnotation } from '../membership/protocol';

@@ -13,7 +13,7 @@ import { errorMessage, isConditionTrue, systemClock } from '#machinery';
 import { connectOperator, type MemberStatus, StoreError } from '#store';
 import { UserError } from '#terminal';
 import { type Records } from '#volumes/replicated';
-import { listPools, listReplicatedVolumes } from '../backup/cluster-volumes';
+import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type LocalServer } from '../machine/local-server';
 import { askLineage, compareRecoveries } from '../membership/lineage';
 import { Members } from '../membership/members';

@@ -4,7 +4,7 @@ import { controllerOf, ignoring, jsonEquals, type ObjectKey, objectKey, parseKey
 import { isPodTerminal } from '#pods';
 import { UserError } from '#terminal';
 import { missingSnapshots, type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
-import { listReplicatedVolumes } from '../backup/cluster-volumes';
+import { listReplicatedVolumes } from '../volume-objects/list-objects';
 import { findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from './cluster-volumes';
 
 // Promotions and rollbacks collect the same facts, and both are applied as a request to the volume controller.

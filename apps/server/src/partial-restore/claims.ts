@@ -22,7 +22,8 @@ import {
   reservedBytes,
   storageBytes,
 } from '#volumes/replicated';
-import { checkPoolRoom, type ClusterVolume, listReplicatedVolumes } from '../backup/cluster-volumes';
+import { checkPoolRoom, type ClusterVolume } from '../backup/cluster-volumes';
+import { listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type BackupContents, type SavedVolume } from './backup-contents';
 import { type Machine, type Machines } from './machines';
 import { type ClaimName, type Part, type Step } from './plan';

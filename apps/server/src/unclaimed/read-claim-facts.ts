@@ -2,7 +2,7 @@ import { type Node, type PersistentVolumeClaim, type Pod, resources } from '#api
 import { type ObjectClient } from '#client';
 import { type DeepReadonly, formatKey, isConditionTrue, keyOf } from '#machinery';
 import { claimIdentity, reportedRecords } from '#volumes';
-import { listPools, listReplicatedVolumes } from '../backup/cluster-volumes';
+import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type ClaimFacts } from './unclaimed-data';
 
 export const adoptionAnnotation = 'volumes.nestor.dev/adoption';

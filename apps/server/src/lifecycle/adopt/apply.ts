@@ -7,7 +7,7 @@ import { isPodTerminal } from '#pods';
 import { UserError } from '#terminal';
 import { localPath, volumeAnnotations } from '#volumes';
 import { newPersistentVolume, parsePolicy, replicated, replicatedVolumes } from '#volumes/replicated';
-import { listReplicatedVolumes } from '../../backup/cluster-volumes';
+import { listReplicatedVolumes } from '../../volume-objects/list-objects';
 import { adoptionAnnotation, type AdoptionRecord, parseAdoption } from '../../unclaimed/read-claim-facts';
 import {
   askNode,
