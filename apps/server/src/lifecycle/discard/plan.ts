@@ -16,7 +16,7 @@ export function planDiscard(facts: ClaimFacts, volume: string): DiscardPlan | { 
   const data = findUnclaimedData(facts).find((one) => one.volume === volume);
   if (data === undefined && facts.persistentVolumes.some(({ name }) => name === volume))
     return {
-      refusal: `no machine of the cluster reports data of ${volume}; kubectl delete persistentvolume ${volume} removes its object`,
+      refusal: `no machine of the cluster reports data of ${volume}; kubectl delete persistentvolume ${volume} removes its object, and its driver deletes any data if the reclaim policy is Delete`,
     };
   if (data === undefined)
     return {
