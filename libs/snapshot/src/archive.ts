@@ -52,10 +52,10 @@ export interface BackupManifest {
     readonly isBound?: boolean;
     /** `node` is then its primary. The archive has its files like those of a local volume. */
     readonly isReplicated?: boolean;
-    /** Its claim is from a store that went back in time, and has had later data. */
+    /** The volume is outdated: a recovery from a backup has bound it to a claim that was later migrated, replaced or deleted. */
     readonly isSuperseded?: boolean;
   }[];
-  /** The copies in pools that have no PersistentVolume, and so are not saved. */
+  /** Replicated volumes that the backup omits, because their data is on a disk but they have no PersistentVolume. */
   readonly unsaved?: readonly { readonly name: string; readonly claim?: string }[];
 }
 

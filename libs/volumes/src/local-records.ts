@@ -23,7 +23,7 @@ export interface LocalRecord {
 /** By the name of the volume. */
 export type LocalRecords = Readonly<Record<string, LocalRecord>>;
 
-/** In the event of a pod whose claim `whySuperseded` refuses. `nestor why` looks for it. */
+/** Part of the FailedMount event of a pod whose claim is superseded. `nestor why` recognises the event by this text. */
 export const supersededMark = 'is from a store that went back in time';
 
 const MAX_FORMER_CLAIMS = 5;

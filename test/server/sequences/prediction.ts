@@ -127,7 +127,7 @@ function canRun(world: World, command: Command, { on }: Step): boolean {
   return usable.some((host) => localCommands.includes(command) || host.cluster!.serves(host));
 }
 
-/** Undefined on a full disk, where PostgreSQL responds until it needs space. */
+/** Returns undefined if the pod's disk is full: a real PostgreSQL may or may not still answer queries. */
 function isServing(world: World): boolean | undefined {
   const { latest } = world;
   const { pod } = latest.state;

@@ -34,7 +34,7 @@ export class RealAdministrator {
   async prepare(command: Exclude<Command, 'advice'>, target: string | undefined, choice: number): Promise<Prepared> {
     const { cluster } = this;
     if (command === 'restore') return { verdict: 'done', run: () => this.restore(target ?? cluster.hosts[0]!) };
-    // The last survey may be older than a power cut.
+    // `online` may still list a machine that the previous step has powered off.
     const online = cluster.online.filter(cluster.machines.isOn);
     const host = pick(localCommands.includes(command) ? cluster.usable : online, target, choice);
     if (host === undefined || (command === 'remove' && target === undefined)) return { verdict: 'skipped' };
@@ -97,7 +97,7 @@ export class RealAdministrator {
     this.log(`${host}: ${line}: ${result.isSuccess ? 'done' : `failed: ${output.trim()}`}`);
     // A command that is killed, or that gives up waiting, may still take effect.
     ledger.release(named);
-    // A pod writes to the named copy until the command stops it.
+    // The pod keeps writing while `leave` runs, and `--delete-volumes` covers those rows too.
     if (line.includes('--delete-volumes'))
       ledger.release(
         cluster.database.acknowledged().flatMap((row) => (row.host === host && row.time > startedAt ? row.id : [])),

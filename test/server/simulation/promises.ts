@@ -9,7 +9,7 @@ export function checkGreen(world: World, cluster: Cluster): void {
     throw new BrokenPromise(4, `the status is green, but ${text}`);
   };
   if (visible.unnoticed.some(({ isReleased }) => !isReleased)) fail('a failover has lost writes');
-  // A person has deleted it, and a pending rollback to it delays that.
+  // A snapshot that a person has deleted stays on disk until a pending rollback to it has finished.
   const isDiscarded = (name: string, snapshot: string) => state.volumes.get(name)?.spec.discarded?.includes(snapshot);
   const members = state.members.map((name) => world.host(name));
   for (const { name, saved, subvolumes } of members) {

@@ -81,7 +81,7 @@ describeWith([...needs], 'data without its claim', () => {
     for (const host of lab.servers.hosts) await lab.servers.corruptStore(host);
     for (const host of lab.servers.hosts) await lab.servers.crash(host);
     for (const host of lab.servers.hosts) await lab.reboot(host);
-    // A server that has not found its damage yet counts as a survivor.
+    // `recover --from-backup` refuses while any server has not yet detected that its store is corrupt.
     for (const host of lab.servers.hosts)
       await lab.until(() => lab.servers.sh(host, 'test -e /var/lib/nestor/store/damage'));
     await lab.sh(`echo yes | nestor server recover --from-backup ${backup}`);
@@ -126,7 +126,7 @@ describeWith([...needs], 'data without its claim', () => {
     await servers.crash(host);
     await lab.until(() => lab.sh(`nestor server remove ${host}`));
     await lab.bootWithDisk(host);
-    // As after a leave that has kept the pool.
+    // Leaves only the pool, as `nestor server leave` does when the pool may have the last copy of a volume.
     await servers.sh(host, 'rm -f /etc/systemd/system/nestor-server.service');
     await servers.sh(host, 'find /var/lib/nestor -mindepth 1 -maxdepth 1 ! -name pool -exec rm -rf {} +');
     await expect(servers.sh(host, 'nestor server leave')).rejects.toThrow('the copy of default/data-postgres-0');

@@ -55,7 +55,7 @@ export interface NodeReport extends ServerAddress {
   readonly version?: string;
   /** A recovery has dropped this server, and it has not rejoined. */
   readonly isFormerServer?: boolean;
-  /** It was a server before a restore, and no machine has joined under its name. */
+  /** The node was a server before a restore, and no machine has joined under its name. */
   readonly isAwaited?: boolean;
 }
 

@@ -25,7 +25,7 @@ export interface SavedVolume {
   readonly tree: string;
   /** The disk space that it needs. Undefined if the backup lacks its data. */
   readonly bytes: number | undefined;
-  /** Why its data is not what the claim had at the time of the backup. */
+  /** A warning for the user if the saved data is incomplete or outdated. */
   readonly flaw?: string;
 }
 

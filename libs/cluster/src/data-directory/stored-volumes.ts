@@ -26,7 +26,7 @@ export function recordedClaim(path: string): string | undefined {
   return readRecord(path).claim?.name;
 }
 
-/** Empty if it is missing or damaged, so that the volume counts as live data. */
+/** Returns `{}` for a missing or unreadable record, so that callers never mistake the volume for that of a deleted claim. */
 function readRecord(path: string): { claim?: { name?: string }; deletedAt?: string } {
   try {
     const text = readFileSync(join(path, '../../volume-records', basename(path)), 'utf8');

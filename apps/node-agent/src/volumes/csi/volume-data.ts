@@ -27,7 +27,7 @@ export async function publishedVolumes(podDirectory: string): Promise<ReadonlyMa
   const found = new Map<string, VolumeData>();
   for (const directory of await list(path.join(podDirectory, folder))) {
     const text = await readOptional(path.join(directory, file));
-    // A power failure may have left an empty file. It has ended all mounts too.
+    // A power failure can leave the file empty. After the reboot there is nothing to unmount.
     if (text) found.set(directory, JSON.parse(text) as VolumeData);
   }
   return found;

@@ -19,7 +19,7 @@ export interface LeaveFacts {
   readonly heldVolumes?: readonly string[];
   /** Paths of the local volumes of deleted claims, which are retained for a time. */
   readonly deletedVolumes?: readonly string[];
-  /** By the path of a local volume: the claim that has last used it. */
+  /** Maps the path of each local volume to the `namespace/name` of the claim that used it last. */
   readonly claims?: Readonly<Record<string, string | undefined>>;
   /** The copies of replicated volumes in this server's pool, or why they cannot be read. */
   readonly records: Readonly<Records> | string;

@@ -119,7 +119,7 @@ export class VolumeQuotas {
     const now = systemClock.monotonic();
     if (now < notBefore || bytes === 0) return false;
     if (measured === undefined || (live.changedIn !== measured.changedIn && now > measured.staleAt)) return true;
-    // Until the next measurement, overwritten parts of extents count as files, so the volume could look full.
+    // btrfs keeps charging for overwritten blocks. They count as file data until the next measurement, so the volume could look full.
     const drift = Math.abs(live.usedBytes - account.fileBytes - account.wasteBytes);
     if (drift > bytes * DRIFT_SHARE && now - notBefore > replicated.intervalMs) return true;
     // The closer the volume is to its quota, the smaller is the change that matters.

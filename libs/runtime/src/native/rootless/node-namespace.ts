@@ -190,6 +190,6 @@ function recordOf(directory: string, suffix = ''): string {
 
 async function readRecord(directory: string): Promise<Holder | undefined> {
   const text = await readOptional(recordOf(directory));
-  // The file may be empty after a power failure, which has ended the holder too.
+  // A power failure can leave the file empty. The process that held the namespace is then gone too.
   return text ? (JSON.parse(text) as Holder) : undefined;
 }
