@@ -30,18 +30,23 @@ export interface OfferedVolume {
   /** The ID of a planned move, if no write can follow this snapshot. */
   readonly finalFor?: string;
   readonly named?: Readonly<Record<string, string>>;
+  readonly discarded?: CopyRecord['discarded'];
   readonly gaps?: CopyRecord['gaps'];
 }
 
 const MAX_GAPS = 8;
+const MAX_DISCARDED = 8;
 
 /** Forgets the snapshots that are not on the disk, and the names that a person has deleted. */
 export function dropMissing(record: CopyRecord, isPresent: (name: string) => boolean, spec?: VolumeSpec): void {
   record.snapshots = record.snapshots.filter(isPresent);
   record.kept = record.kept.filter(isPresent);
   if (!isPresent(record.current ?? '')) delete record.current;
-  for (const [name, snapshot] of Object.entries(record.named ?? {}))
-    if (!isPresent(snapshot) || spec?.discarded?.includes(name)) delete record.named![name];
+  for (const [name, snapshot] of Object.entries(record.named ?? {})) {
+    const isDiscarded = spec?.discarded?.includes(name);
+    if (isDiscarded) record.discarded = [...(record.discarded ?? []), [name, snapshot] as const].slice(-MAX_DISCARDED);
+    if (isDiscarded || !isPresent(snapshot)) delete record.named![name];
+  }
 }
 
 /**
@@ -108,6 +113,7 @@ export function acceptSnapshot(record: CopyRecord, offered: OfferedVolume, asOf:
 /** A kept snapshot that gets a name has been dealt with. */
 export function nameSnapshot(record: CopyRecord, name: string, snapshot: string): void {
   record.named = { ...record.named, [name]: snapshot };
+  record.discarded &&= record.discarded.filter(([other]) => other !== name);
   record.kept = record.kept.filter((one) => one !== snapshot);
   if (!record.snapshots.includes(snapshot)) record.snapshots = [...record.snapshots, snapshot].sort(compareSnapshots);
 }

@@ -27,6 +27,8 @@ export interface CopyRecord {
   kept: string[];
   /** Those of `snapshots` that somebody has asked for, by name. */
   named?: Record<string, string>;
+  /** The latest entries of `named` that a person has deleted. A standby that was still copying one learns of its deletion from these. */
+  discarded?: readonly (readonly [name: string, snapshot: string])[];
   /** Whose data this is, as the spec last said. With it, a volume can be adopted after the store has lost its object. */
   owner?: Pick<VolumeSpec, 'claim' | 'bytes' | 'policy'>;
   /** On the primary, by standby: the snapshots that its next increment may be based on. */

@@ -131,6 +131,21 @@ it('names a snapshot in the whole group, but a VolumeSnapshot only in its volume
   expect([a.read(named!['manual']), b.read(named!['manual'])]).toEqual([undefined, undefined]);
 });
 
+it('drops a named snapshot that was deleted before the standby reported it, and copies a new one of that name', async () => {
+  change('data', { requests: ['snapshot-1'] });
+  await replicate('first');
+  change('data', { requests: [], discarded: ['snapshot-1'] });
+  await a.pass();
+  change('data', { discarded: [] });
+  await replicate();
+  expect(b.copies.statusOf('data')!.named).toEqual({});
+
+  change('data', { requests: ['snapshot-1'] });
+  await replicate();
+  expect(a.copies.offers[0]!.volumes[0]!.discarded).toEqual([]);
+  expect(b.read(b.copies.statusOf('data')!.named!['snapshot-1'])).toBe('first');
+});
+
 it('gives up a retired copy only when the primary offers the volume', async () => {
   await replicate('only');
   change('data', { standbys: [], retired: ['b'] });

@@ -260,7 +260,7 @@ export class VolumeCopies {
   }
 
   /**
-   * On a standby that has accepted the offer: copies the named snapshots that it lacks.
+   * On a standby that has accepted the offer: copies the named snapshots that it lacks, and drops the deleted ones.
    * @param receive fetches the only snapshot of its offer
    */
   async copyNamed(
@@ -268,7 +268,11 @@ export class VolumeCopies {
     offer: Offer,
     receive: (single: Offer, has: SnapshotLists) => Promise<void>,
   ): Promise<void> {
-    for (const { name, named = {} } of offer.volumes) {
+    for (const { name, named = {}, discarded = [] } of offer.volumes) {
+      // The controller removes a name from `spec.discarded` when no node reports it, which can be before this node has copied it.
+      for (const [label, snapshot] of discarded)
+        if (this.records[name]?.named?.[label] === snapshot && this.follows(primary, offer))
+          await this.update((records) => delete records[name]?.named?.[label]);
       for (const [label, snapshot] of Object.entries(named)) {
         const isWanted = (): boolean =>
           this.follows(primary, offer) &&
@@ -436,6 +440,7 @@ export class VolumeCopies {
         snapshot,
         finalFor: isFinal ? moveOf(name)!.id : undefined,
         named: record.named,
+        discarded: record.discarded,
         gaps: record.gaps,
       };
     });
