@@ -52,6 +52,29 @@ it('reports a lost majority first, without its symptoms', () => {
   expect(unchecked).toEqual(expect.arrayContaining(['nodes/', 'backup/']));
 });
 
+const damaged = (name: string) =>
+  server(name, {
+    processes: [exited],
+    sections: { membership: { lines: [], problems: ['damaged'], nextStep: 'repair', isStoreDamaged: true } },
+  });
+
+it.each([
+  ['no store is intact', [damaged('a'), damaged('b'), damaged('c')], /^run nestor server recover --from-backup/],
+  ['one store is intact', [damaged('a'), server('b'), damaged('c')], /^run nestor server recover on b$/],
+  ['a majority may be intact', [damaged('a'), server('b'), down('c')], /^start the servers .* recover on b$/],
+  ['the last intact store may be down', [damaged('a'), damaged('b'), down('c')], /^start the servers .*--from-backup/],
+])('advises no repair without a majority, if %s', (_, servers, step) => {
+  const responding = servers.filter((one) => 'processes' in one && one.processes.length === 0);
+  const members = new Map(responding.map(({ name }) => [name, { ...member, leader: 0n }]));
+  const { problems } = find({ servers, members, api: { error: 'timed out' } });
+  const steps = problems.filter(({ id }) => !id.startsWith('unreachable/')).map(({ nextStep }) => nextStep);
+  expect([...new Set(steps)]).toEqual([expect.stringMatching(step)]);
+});
+
+it('advises the repair of a damaged store once, while the others have a leader', () => {
+  expect(find({ servers: [server('a'), damaged('b')] }).problems).toMatchObject([{ nextStep: 'repair' }]);
+});
+
 it('reports a failed backup once for all servers, with an ID that outlasts the next attempt', () => {
   const failing = (text: string) =>
     find({ servers: ['a', 'b'].map((name) => server(name, { sections: { backup: { lines: [], problems: [text] } } })) })

@@ -59,6 +59,8 @@ class ProblemFinder {
   private readonly unchecked: string[] = [];
   private readonly reports: readonly ServerStatus[];
   private readonly hasLeader: boolean;
+  /** The names of the servers whose store is damaged. */
+  private readonly damaged: readonly string[];
 
   constructor(
     private readonly seen: Observations,
@@ -66,6 +68,9 @@ class ProblemFinder {
   ) {
     this.reports = seen.servers.filter((server): server is ServerStatus => !('error' in server));
     this.hasLeader = [...seen.members.values()].some(({ leader }) => leader !== 0n);
+    this.damaged = this.reports
+      .filter(({ sections }) => Object.values(sections).some(({ isStoreDamaged }) => isStoreDamaged))
+      .map(({ name }) => name);
   }
 
   find(): Findings {
@@ -104,11 +109,22 @@ class ProblemFinder {
     const count = `${members.size} of ${servers.length} members respond`;
     if (servers.length === 1 || 2 * members.size > servers.length)
       return this.add('store/majority', `the store has no leader: ${count}`, this.readLog('store'));
-    this.add(
-      'store/majority',
-      `the store has lost its majority, so the API is unavailable: ${count}`,
-      'start the servers that are down; if they are lost for good, run nestor server recover on one survivor, with --from-backup if no store is intact',
-    );
+    const summary = `the store has lost its majority, so the API is unavailable: ${count}`;
+    this.add('store/majority', summary, this.adviseMajority());
+  }
+
+  /** How a store of several members gets its majority back. `nestor server repair` works only afterwards. */
+  private adviseMajority(): string {
+    const { servers, members } = this.seen;
+    const intact = servers.map(({ name }) => name).filter((name) => !this.damaged.includes(name));
+    const responding = intact.filter((name) => this.reports.some((report) => report.name === name));
+    const survivor = intact.find((name) => members.has(name)) ?? responding[0];
+    const fromBackup = 'run nestor server recover --from-backup on one server, with the newest backup';
+    if (intact.length === 0) return fromBackup;
+    const recover = survivor === undefined ? fromBackup : `run nestor server recover on ${survivor}`;
+    const canRegainMajority = 2 * intact.length > servers.length;
+    if (!canRegainMajority && intact.every((name) => members.has(name))) return recover;
+    return `start the servers that are down; if they are lost for good, ${recover}`;
   }
 
   private addUnreachable(name: string, error: string): void {
@@ -123,7 +139,7 @@ class ProblemFinder {
 
   private checkServer({ name: server, processes, certificate, time }: ServerStatus): void {
     for (const { name, problem, pid, restarts } of processes) {
-      if (problem === undefined) continue;
+      if (problem === undefined || (name === 'store' && this.damaged.includes(server))) continue;
       const [id, summary] = [`servers/${server}/${name}`, `${server}: ${name} is not ready: ${problem}`];
       const readLog = `${this.readLog(name)} there`;
       if (name === 'store' && !this.seen.members.has(server))
@@ -137,11 +153,13 @@ class ProblemFinder {
 
   private checkSections(): void {
     const found = this.reports.flatMap(({ name: server, sections }) =>
-      Object.entries(sections).flatMap(([section, { problems, isUnread, nextStep }]) => {
+      Object.entries(sections).flatMap(([section, { problems, isUnread, isStoreDamaged, nextStep }]) => {
         const prefix = sharedSections.has(section) ? `${section}/` : `servers/${server}/${section}/`;
         if (isUnread) this.unchecked.push(prefix);
         if (isUnread && !this.hasLeader) return [];
-        const step = nextStep ?? (isUnread ? undefined : sectionSteps[section]) ?? `run ${supervisorLog} there`;
+        const usualStep = nextStep ?? (isUnread ? undefined : sectionSteps[section]) ?? `run ${supervisorLog} there`;
+        const needsMajority = isStoreDamaged && !this.hasLeader && this.seen.servers.length > 1;
+        const step = needsMajority ? this.adviseMajority() : usualStep;
         return problems.map((text) => ({ id: prefix + stablePart(text), server, text, step }));
       }),
     );

@@ -27,6 +27,8 @@ export interface StatusSection {
   readonly problems: readonly string[];
   /** What to do about the problems, if the usual advice for the section does not apply. */
   readonly nextStep?: string;
+  /** Set by the section about membership: the files of this server's store member are damaged or missing. */
+  readonly isStoreDamaged?: boolean;
   /** For `--output json`. */
   readonly details?: unknown;
 }

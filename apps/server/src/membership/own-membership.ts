@@ -42,7 +42,8 @@ export class OwnMembership implements OnApplicationBootstrap {
   status(): StatusSection {
     const { lines, problems } = this.fencing.status();
     const damage = this.describeDamage();
-    return { lines, problems: [damage?.summary ?? this.problem ?? [], problems].flat(), nextStep: damage?.nextStep };
+    if (damage === undefined) return { lines, problems: [this.problem ?? [], problems].flat() };
+    return { lines, problems: [damage.summary, ...problems], nextStep: damage.nextStep, isStoreDamaged: true };
   }
 
   /** Makes this server's member a voter. Stops the processes if the others have removed it. Rejects when the supervisor stops. */
