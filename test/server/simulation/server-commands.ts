@@ -43,7 +43,10 @@ export class ServerCommands {
   *recover(host: Host, isFromBackup: boolean): Generator<void> {
     const { world } = this;
     const others = this.knownServers(host);
-    const peers = others.map((other) => this.ask(host, other));
+    const peers = others.map((other) => {
+      const peer = this.ask(host, other);
+      return { ...peer, records: peer.lineage && other.saved };
+    });
     const self = this.identify(host);
     const plan = planRecover({ self, isFromBackup, store: this.readStore(host), peers, records: host.saved });
     if (plan.kind === 'refusal') return world.log(plan.message);

@@ -102,7 +102,7 @@ export function restoreSnapshot(
       await client.delete(resources.persistentVolumeClaims, key, { preconditions: { uid } });
       throw new UserError(`${terminalText(failure.message ?? '')}. Nothing was changed`);
     });
-    console.log(`The claim ${key.namespace}/${key.name} has the data of ${timeOf(snapshot)}.`);
+    console.log(`The claim ${key.namespace}/${key.name} has the data of the snapshot ${snapshot.name}.`);
   });
 }
 

@@ -1,4 +1,5 @@
 import { type ServerAddress } from '#cluster';
+import { type Records } from '#volumes/replicated';
 import { type Lineage } from '../membership/lineage';
 import { type Refusal, refuse } from './outcome';
 
@@ -27,6 +28,8 @@ export interface Peer extends ServerAddress {
   readonly lineage?: Pick<Lineage, 'recoveries' | 'needsRepair'>;
   /** Absent if neither its store member nor its supervisor reports it. */
   readonly store?: LogPosition;
+  /** The copies of replicated volumes in its pool. Absent if its supervisor was not asked, or does not report them. */
+  readonly records?: Readonly<Records>;
   /** Its store member has a leader, and so a majority. */
   readonly isServing: boolean;
   /** For messages. */

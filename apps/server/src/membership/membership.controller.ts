@@ -2,10 +2,12 @@ import { Body, Controller } from '@nestjs/common';
 import { gatewayTls, version } from '#cluster';
 import { systemClock } from '#machinery';
 import { publicKeyPin } from '#pki';
+import { type Records } from '#volumes/replicated';
 import { Operation } from '../api/operation';
 import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { ServerStore } from '../machine/server-store';
+import { readRecords } from '../volumes/pool/pool-files';
 import { Admissions } from './admission';
 import { Fencing } from './fencing';
 import { formatJoinToken, issueCredential } from './join-token';
@@ -67,6 +69,12 @@ export class MembershipController {
   @Operation('log-end')
   logEnd(): Promise<LogEnd> {
     return readLogEnd(this.local);
+  }
+
+  /** The records of this server's replicated volumes, for the plan of a recovery. */
+  @Operation('copies')
+  copies(): Promise<Records> {
+    return readRecords(this.local.directory);
   }
 
   @Operation('leave')

@@ -6,6 +6,7 @@ import { pathsIn, type ServerDirectory } from '#cluster';
 import { errorMessage, formatTime } from '#machinery';
 import { readArchive, storeEntry } from '#snapshot';
 import { UserError } from '#terminal';
+import { type Records } from '#volumes/replicated';
 import { backupAt, locationOptionsOf, readKey, withLocation } from '../../backup/open-location';
 import { readBackup } from '../../backup/read-backup';
 import { type LocalServer } from '../../machine/local-server';
@@ -37,21 +38,21 @@ export async function collectRecover(local: LocalServer, options: RecoverOptions
     isFromBackup: options.fromBackup !== undefined,
     store,
     writtenAt: typeof store === 'string' ? undefined : formatTime(statSync(segments.sort().at(-1)!).mtimeMs),
-    peers: needsLogs ? await Promise.all(peers.map((peer) => addLogEnd(directory, peer))) : peers,
+    peers: needsLogs ? await Promise.all(peers.map((peer) => addDiskFacts(directory, peer))) : peers,
     records: await readPool(directory, options.dryRun),
   };
 }
 
-async function addLogEnd(directory: ServerDirectory, peer: Peer): Promise<Peer> {
+async function addDiskFacts(directory: ServerDirectory, peer: Peer): Promise<Peer> {
   if (peer.lineage === undefined) return peer;
-  try {
-    const end = await askServer<LogEnd>(directory, peer.address, 'membership/log-end', {}, { timeoutMs: LOG_READ_MS });
-    return { ...peer, store: { ...end, clusterId: BigInt(end.clusterId) } };
-  } catch (error) {
-    // Its store is damaged, or its version is older. The plan names a server that it cannot compare.
-    if (error instanceof UserError) return peer;
-    throw error;
-  }
+  const ask = <T>(operation: string): Promise<T | undefined> =>
+    askServer<T>(directory, peer.address, operation, {}, { timeoutMs: LOG_READ_MS }).catch((error: unknown) => {
+      // Its files are damaged, or its version is older. The plan names what it cannot compare.
+      if (error instanceof UserError) return undefined;
+      throw error;
+    });
+  const [end, records] = await Promise.all([ask<LogEnd>('membership/log-end'), ask<Records>('membership/copies')]);
+  return { ...peer, records, store: end ? { ...end, clusterId: BigInt(end.clusterId) } : peer.store };
 }
 
 /**

@@ -69,6 +69,28 @@ describe('planRecover', () => {
     expect(plan({ ...alone, self: recovered }).kind).toBe('already-recovered');
   });
 
+  describe('beside a damaged server on which a volume has continued', () => {
+    const moved = (from: string, primary: string) =>
+      record({ generation: 2, primary, handovers: [{ generation: 1, from, snapshot: 'any' }] });
+    const beside = (records: Peer['records']) => [peer('b', { lineage: { ...lineage, needsRepair: true }, records })];
+    const change = { records: { one: record() }, peers: beside({ one: moved('a', 'b') }) };
+
+    it('refuses a backup, and names that server', () => {
+      const message = expect.stringContaining('outdated data of one; run nestor server recover --from-backup on b');
+      expect(plan({ ...fromBackup, ...change })).toMatchObject({ reason: 'newer-elsewhere', message });
+    });
+
+    it('names the volume if only this server has an intact store', () => {
+      expect((plan(change) as RecoverPlan).loses.join()).toContain('the writes to one since it moved to b');
+    });
+
+    it('takes a backup if that server has an outdated volume too', () => {
+      const records = { one: record(), two: moved('b', 'a') };
+      const peers = beside({ one: moved('a', 'b'), two: record({ primary: 'b' }) });
+      expect(plan({ ...fromBackup, records, peers }).kind).toBe('recover');
+    });
+  });
+
   it('says what happens to replicated volumes', () => {
     const records = { one: record(), two: record({ primary: 'b', hasLive: false }) };
     const { keeps, loses } = plan({ records }) as RecoverPlan;

@@ -1,5 +1,5 @@
 import { type ServerAddress, type ServerIdentity } from '#cluster';
-import { type Records } from '#volumes/replicated';
+import { descendsFrom, type Records } from '#volumes/replicated';
 import { compareRecoveries } from '../../membership/lineage';
 import { type Refusal } from '../outcome';
 import { type LogPosition, type OwnStore, type Peer, refuseWithPeers } from '../store-facts';
@@ -119,6 +119,16 @@ function planFromBackup(facts: RecoverFacts): RecoverPlan | RecoverRefusal {
     const message = `${intact.name} has newer data than a backup; ${step}`;
     return refuseWithPeers('newer-elsewhere', message, peers);
   }
+  const outdated = findOutdatedPrimaries(self.name, facts);
+  const [better] = peers
+    .filter(({ records }) => records !== undefined)
+    .map(({ name }) => ({ name, count: findOutdatedPrimaries(name, facts).length }))
+    .sort((a, b) => a.count - b.count);
+  if (better !== undefined && better.count < outdated.length) {
+    const claims = outdated.map(({ claim }) => claim).join(', ');
+    const message = `pods would start here on outdated data of ${claims}; run nestor server recover --from-backup on ${better.name}`;
+    return refuseWithPeers('newer-elsewhere', message, peers);
+  }
   const volumes = describeVolumes(facts);
   return {
     kind: 'recover',
@@ -162,10 +172,28 @@ function describeDoubt({ name, lineage, store, state }: Peer, own: LogPosition):
   return [`whether the survivor ${name} has acknowledged changes that this server lacks: ${cause}`];
 }
 
-function describeVolumes({ self, records, peers }: RecoverFacts): Pick<RecoverPlan, 'keeps' | 'loses' | 'unknown'> {
+/** The volumes of which `server` still counts itself as the primary, although `successor` has a later generation. */
+function findOutdatedPrimaries(
+  server: string,
+  { self, records, peers }: RecoverFacts,
+): { claim: string; successor: string }[] {
+  const pools = [{ name: self.name, records: typeof records === 'string' ? {} : records }, ...peers];
+  const copies = pools.find(({ name }) => name === server)?.records ?? {};
+  return Object.entries(copies).flatMap(([volume, copy]) => {
+    const later = pools.flatMap((pool) => pool.records?.[volume] ?? []).find((other) => descendsFrom(other, copy));
+    return copy.hasLive && later ? { claim: copy.owner?.claim ?? volume, successor: later.primary } : [];
+  });
+}
+
+function describeVolumes(facts: RecoverFacts): Pick<RecoverPlan, 'keeps' | 'loses' | 'unknown'> {
+  const { self, records, peers } = facts;
   const { primary, standby } = listRoles(records, self.name);
   const keeps: string[] = [];
-  const loses: string[] = [];
+  const loses = findOutdatedPrimaries(self.name, facts).map(
+    ({ claim, successor }) =>
+      `the writes to ${claim} since it moved to ${successor}. Its pod starts here on the older data; ` +
+      `after ${successor} has rejoined, nestor volume rollback returns to the newer data`,
+  );
   const unknown = describeUnreadPool(records);
   if (primary.length > 0)
     keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
