@@ -53,6 +53,7 @@ function next(given: Case) {
 }
 
 const begun = { id: 'm', to: 'b', isForced: true, cause: 'silence' } as const;
+const loss = { node: 'c', generation: 1, after: '2026-02-28T23:59:10Z' };
 const later = {
   generation: 2,
   primary: 'b',
@@ -151,6 +152,16 @@ it.each<[string, Case, object]>([
       copies: { b: { ...copy(50, true), readyFor: 'm' } },
     },
     { generation: 2, generationId: 'm', losses: [{ node: 'a', generation: 1, after: '2026-02-28T23:59:10Z' }] },
+  ],
+  [
+    'keeps a loss when an earlier snapshot with the same generation number is deleted',
+    { spec: { losses: [loss], discarded: ['g1-20260228T230000.000Z'] } },
+    { losses: [loss] },
+  ],
+  [
+    'ends a loss when the snapshot with its writes is deleted',
+    { spec: { losses: [loss], discarded: ['g1-20260228T235915.000Z'] } },
+    { losses: [] },
   ],
   [
     'calls off a promotion if the copy is older than the person was told',

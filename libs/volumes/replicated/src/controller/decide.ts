@@ -18,7 +18,7 @@ import {
   type UnknownCopy,
   type VolumeSpec,
 } from '../objects';
-import { NO_SNAPSHOT } from '../snapshot-names';
+import { NO_SNAPSHOT, snapshotName } from '../snapshot-names';
 import { holdersOf, reservedBytes } from '../space';
 import { hasSuccessor, reconcileWithDisks, withoutStaleCopies } from './recovery';
 
@@ -157,8 +157,10 @@ function tidy({ spec, status: { copies } }: ReplicatedVolume, { machines }: Situ
   const all = Object.values(copies);
   const isReported = (name: string): boolean => all.some(({ kept, named }) => kept?.includes(name) || named?.[name]);
   // A kept snapshot does not end a loss, because its disk may fail before a person has seen it.
-  const isDealtWith = ({ node, generation }: Loss): boolean => {
-    const hasOne = (names: readonly string[] = []): boolean => names.some((name) => name.startsWith(`g${generation}-`));
+  const isDealtWith = ({ node, generation, after }: Loss): boolean => {
+    // An earlier snapshot with this generation's number is from a history that a recovery has abandoned.
+    const hasOne = (names: readonly string[] = []): boolean =>
+      names.some((name) => name.startsWith(`g${generation}-`) && name >= snapshotName(generation, Date.parse(after)));
     return hasOne(spec.discarded) || (copies[node]?.wasPrimaryIn === generation && !hasOne(copies[node].kept));
   };
   const hasCaughtUp = (node: string): boolean => copies[node] !== undefined && isSameGeneration(copies[node], spec);

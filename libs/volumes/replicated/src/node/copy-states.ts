@@ -68,6 +68,8 @@ export function becomeWritable(record: CopyRecord, spec: VolumeSpec, start: stri
   const { current } = record;
   if (current !== undefined && current !== start) nameSnapshot(record, `before-rollback-${spec.generation}`, current);
   if (record.kept.includes(start)) nameSnapshot(record, start, start);
+  // After a recovery, the numbers of generations repeat. One from an abandoned history must not stand for this generation.
+  if ((record.wasPrimaryIn ?? 0) >= spec.generation) delete record.wasPrimaryIn;
   record.hasLive = true;
   record.pins = Object.fromEntries(spec.standbys.map((node) => [node, record.snapshots.slice(-RECENT_SNAPSHOTS)]));
   delete record.isDamaged;

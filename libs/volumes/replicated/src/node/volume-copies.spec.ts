@@ -86,6 +86,16 @@ it('goes on from the records of version 0.2.0, and adds their owner', async () =
   expect(b.saved['data']).toMatchObject({ hasLive: true, kept: [kept], owner: { claim: 'shop/data' } });
 });
 
+it('forgets that it was the primary in an abandoned history, when that generation number returns', async () => {
+  await replicate('shared');
+  b.saved['data']!.wasPrimaryIn = 2;
+  const handovers = [{ generation: 1, from: 'a', snapshot: b.saved['data']!.current! }];
+  change('data', { generation: 2, primary: 'b', handovers });
+  b.start();
+  await b.pass();
+  expect([b.read(LIVE), b.copies.statusOf('data')!.wasPrimaryIn]).toEqual(['shared', undefined]);
+});
+
 it('keeps a damaged copy until the primary has replaced it, also if the volume is idle', async () => {
   await replicate('only');
   await b.copies.recordCheck('data', true);
