@@ -22,6 +22,8 @@ export interface DataItem {
   readonly volume: string;
   /** `namespace/name`, if known. */
   readonly claim?: string;
+  /** For a local volume: it is not bound, so a claim of that name has other data. */
+  readonly isUnbound?: boolean;
   /** For the kinds of snapshots: the name in the pool. */
   readonly snapshot?: string;
   /** The name that somebody gave a named snapshot. */
@@ -38,7 +40,9 @@ export function unlessRefused<Outcome extends { readonly kind: string }>(outcome
   return outcome as Exclude<Outcome, Refusal>;
 }
 
-export function describeItem({ kind, volume, claim, snapshot, name: given }: DataItem): string {
+export function describeItem({ kind, volume, claim, snapshot, name: given, isUnbound }: DataItem): string {
+  if (isUnbound)
+    return `the local volume ${volume}, which has no claim${claim ? `; it has former files of ${claim}` : ''}`;
   const name = claim ?? volume;
   const descriptions: Record<DataItem['kind'], string> = {
     'local-volume': claim === undefined ? `the local volume ${volume}` : `the local volume of ${claim} (${volume})`,

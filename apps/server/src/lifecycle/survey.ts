@@ -70,14 +70,17 @@ export async function surveyMembers(
 }
 
 export async function surveyVolumes(client: ObjectClient): Promise<VolumeFacts> {
-  const [volumes, pools, { items: nodes }] = await Promise.all([
+  const [volumes, pools, { items: nodes }, { items: persistent }] = await Promise.all([
     listReplicatedVolumes(client, true),
     listPools(client),
     client.list(resources.nodes),
+    client.list(resources.persistentVolumes),
   ]);
   const ready = nodes.filter(({ status }) => isConditionTrue(status, 'Ready'));
   const readyNodes = ready.map(({ metadata }) => metadata?.name ?? '');
-  return { volumes, pools, readyNodes, now: systemClock.now() };
+  const bound = persistent.filter(({ status }) => status?.phase === 'Bound');
+  const boundVolumes = bound.map(({ metadata }) => metadata?.name ?? '');
+  return { volumes, pools, readyNodes, boundVolumes, now: systemClock.now() };
 }
 
 /** @returns the copies in this server's pool, or why they cannot be read */

@@ -18,6 +18,8 @@ export interface VolumeFacts {
   readonly volumes: readonly ReplicatedVolume[];
   readonly pools: readonly VolumePool[];
   readonly readyNodes: readonly string[];
+  /** The names of the PersistentVolumes that have a claim. Absent if they were not read. */
+  readonly boundVolumes?: readonly string[];
   /** Milliseconds since the epoch. */
   readonly now: number;
 }

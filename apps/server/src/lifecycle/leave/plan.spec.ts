@@ -133,6 +133,13 @@ describe('planLeave', () => {
     expect(plan({ ...change, deleteVolumes: true })).toMatchObject({ kind: 'leave', deletes: atStake });
   });
 
+  it('does not advise deleting a claim that has moved from a local volume to another', () => {
+    const local = { localVolumes: ['/local/old'], claims: { '/local/old': 'shop/db' } };
+    const { message } = plan({ ...local, cluster: { ...cluster(), boundVolumes: ['pv'] } }) as LeaveRefusal;
+    expect(message).toMatch(/former files of shop\/db[^]*nestor volume discard old/);
+    expect(message).not.toMatch(/migrate|delete the claims/);
+  });
+
   it('names the data of deleted claims, and leaves', () => {
     expect(plan({ deletedVolumes: ['/deleted/3'], cluster: cluster({ deletedAt, standbys: [] }) })).toMatchObject({
       departure: 'drain',

@@ -183,8 +183,13 @@ function listData(facts: LeaveFacts, canMove: boolean): DataItem[] {
     const snapshots = listPoolData(facts, name, false).filter((item) => item.name?.startsWith('snapshot-'));
     return [{ kind: 'deleted-claim', volume: name, claim: spec.claim }, ...snapshots];
   });
+  const bound = typeof cluster === 'string' ? undefined : cluster.boundVolumes;
+  const local = localVolumes.map((volume): DataItem => {
+    const isUnbound = bound && !bound.includes(basename(volume));
+    return { kind: 'local-volume', volume, claim: claims[volume], isUnbound };
+  });
   return [
-    ...localVolumes.map((volume): DataItem => ({ kind: 'local-volume', volume, claim: claims[volume] })),
+    ...local,
     ...heldVolumes.map((volume): DataItem => ({ kind: 'held-volume', volume })),
     ...inPool,
     ...deletedVolumes.map((volume): DataItem => ({ kind: 'deleted-claim', volume, claim: claims[volume] })),
@@ -217,11 +222,14 @@ function refuseForData(facts: LeaveFacts, { departure }: Departure, atStake: rea
   if (typeof records === 'string')
     entries.push(`all of the pool of replicated volumes, which cannot be read: ${records}`);
   const steps: string[] = [];
-  if (has('local-volume') && !isLast)
+  const hasClaims = atStake.some(({ kind, isUnbound }) => kind === 'local-volume' && !isUnbound);
+  if (hasClaims && !isLast) steps.push('make local volumes with a claim replicated, with nestor volume migrate');
+  if (hasClaims || has('held-volume'))
     steps.push(
-      'make local volumes replicated with nestor volume migrate; nestor volume list shows which have no claim',
+      'copy the files of local volumes elsewhere, and delete the claims that kubectl get pv shows as bound to them',
     );
-  if (hasLocal) steps.push('copy the files of local volumes elsewhere, and delete their claims');
+  for (const { volume } of atStake.filter(({ isUnbound }) => isUnbound))
+    steps.push(`copy ${volume} elsewhere if you need it, and run nestor volume discard ${basename(volume)}`);
   if (has('kept-snapshot', 'named-snapshot') && !isLast)
     steps.push('save snapshots with nestor volume restore, and remove them with nestor volume delete-snapshot');
   if (has('only-copy', 'unknown-copy')) {
