@@ -164,7 +164,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'postgres', 'seaweedfs'], 'backups an
     );
     const output = await lab.sh('host1', 'nestor upgrade').finally(() => lab.sh('host3', 'touch /run/done'));
     await creating.exitCode;
-    expect(output.match(/is healthy/g)).toHaveLength(3);
+    expect(output.match(/\w+(?= is healthy)/g)!.sort()).toEqual([...servers, 'host5']);
     expect(output).toContain("Moving the store's leadership");
     const rows = (await written()).slice(start);
     expect(rows.filter((row) => !/^\d+$/.test(row))).toEqual([]);
