@@ -6,7 +6,7 @@ import { HookBudget } from './hook-budget';
 import { execHook } from './hooks';
 import { type WriteChunk } from './location';
 import { NamespaceMessages } from './namespace-messages';
-import { packReport, type ServerReport } from './read-backup';
+import { describeRelease, packReport, type ServerReport } from './read-backup';
 import { betweenHooks, groupVolumes, type HookRunner } from './volume-groups';
 import { type VolumeSource, writeAll } from './volume-source';
 
@@ -34,12 +34,13 @@ export async function exportVolumes(
     budget.spend(pod.metadata?.namespace ?? '', phase, hook, (limited) => execHook(access, pod, limited));
   const fieldSelector = `spec.nodeName=${source.node},status.phase=Running`;
   const { items: running } = await withCluster(access, (client) => client.list(resources.pods, { fieldSelector }));
-  const all = source.volumes;
+  const listed = new Map(claims.map((volume) => [volume.name, volume]));
+  // A record without data and without a PersistentVolume is left from a machine that this one has replaced.
+  const all = source.volumes.filter(({ name, exists }) => exists || listed.has(name));
   await writeAll(write, [...packNodeFolders(source.node), ...all.flatMap(packVolumeRecord)]);
-  for (const { directory, exists } of all) if (!exists) report.problems.push(`the directory ${directory} is missing`);
-  const present = all
-    .filter(({ exists }) => exists)
-    .map(({ name }) => ({ name, claim: claims.find((claim) => claim.name === name)?.claim }));
+  for (const { name, directory } of all.filter(({ exists }) => !exists))
+    report.problems.push(`the directory ${directory} is missing${describeRelease(listed.get(name)!)}`);
+  const present = all.filter(({ exists }) => exists).map(({ name }) => ({ name, claim: listed.get(name)?.claim }));
   for (const { pods, volumes } of groupVolumes(present, running)) {
     const mayPause = pods.every(({ metadata }) => metadata?.annotations?.[pauseAnnotation] !== 'false');
     let [isCopied, hasWritten] = [false, false];

@@ -56,13 +56,21 @@ export function machinesOf({ servers, workers = [] }: BackupManifest): string[] 
   return [...servers, ...workers];
 }
 
+/** The end of a message about a volume whose data is missing. Empty if a claim is bound to it. */
+export function describeRelease({
+  name,
+  isBound,
+}: Pick<BackupManifest['volumes'][number], 'name' | 'isBound'>): string {
+  if (isBound !== false) return '';
+  return `; its claim no longer uses the PersistentVolume ${name}, which kubectl delete persistentvolume ${name} removes`;
+}
+
 /** @param reports by machine */
 export function gapsOf(backup: BackupManifest, reports: ReadonlyMap<string, ServerReport>): BackupGaps {
   const machines = machinesOf(backup);
   const missingVolumes = backup.volumes.flatMap(({ name, node, claim, isBound }) => {
     const volume = `${claim ?? name} on ${node}`;
-    const released = isBound === false ? `; its claim no longer uses the PersistentVolume ${name}` : '';
-    if (!machines.includes(node)) return `${volume}, which is not in the cluster${released}`;
+    if (!machines.includes(node)) return `${volume}, which is not in the cluster${describeRelease({ name, isBound })}`;
     return reports.get(node)?.skipped.includes(name) === false ? [] : volume;
   });
   const problems = machines.flatMap((machine) =>
