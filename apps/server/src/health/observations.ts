@@ -21,7 +21,7 @@ import {
 } from '#machinery';
 import { wireGuard } from '#network';
 import { type MemberStatus } from '#store';
-import { type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
+import { lineageOf, type ReplicatedVolume, type VolumePool } from '#volumes/replicated';
 import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volumes';
 import {
   listMalformedObjects,
@@ -68,6 +68,8 @@ export interface Observations {
   /** The addresses of members that do not vote yet. */
   readonly learners: readonly string[] | Failure;
   readonly api: ApiObjects | Failure;
+  /** The ID of the last recovery that this server knows. */
+  readonly lineage?: string;
 }
 
 export interface ApiObjects {
@@ -88,7 +90,8 @@ const MAX_CLOCK_DIFFERENCE_MS = 5_000;
 
 /** Asks every server, store member and worker, and the API. It resolves within 15 s, whatever is down. */
 export async function observeCluster(directory: ServerDirectory): Promise<Observations> {
-  const known = readKnownServers(directory, readServerIdentity(directory));
+  const self = readServerIdentity(directory);
+  const known = readKnownServers(directory, self);
   const readMember = async (server: ServerAddress): Promise<[string, MemberStatus][]> => {
     const status = await attempt(() => operateEach(storeAddressOf(directory, [server]), ([one]) => one!.status()));
     return 'error' in status ? [] : [[server.name, status]];
@@ -101,6 +104,7 @@ export async function observeCluster(directory: ServerDirectory): Promise<Observ
   ]);
   return {
     servers: servers.sort((a, b) => a.name.localeCompare(b.name)),
+    lineage: lineageOf(self.recoveries?.at(-1)),
     members: new Map(members.flat()),
     learners: 'error' in list ? list : list.filter(({ isLearner }) => isLearner).map(({ address }) => address),
     api: 'error' in api ? api : { ...api, nodes: await addWorkerVersions(directory, api.nodes, known) },

@@ -249,7 +249,7 @@ class ProblemFinder {
       );
     const isReady = (node: string): boolean => nodes.some(({ name, ready }) => name === node && ready);
     for (const volume of replicatedVolumes) {
-      for (const problem of findVolumeProblems(volume, isReady, systemClock.now()))
+      for (const problem of findVolumeProblems(volume, isReady, systemClock.now(), this.seen.lineage))
         this.add(
           `volumes/${volume.metadata.name}/${problem.reason}`,
           `the volume of ${volume.spec.claim}: ${problem.summary}`,

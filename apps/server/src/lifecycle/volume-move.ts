@@ -91,12 +91,19 @@ export function waitForStandbys(client: ObjectClient, { group }: GroupFacts): Pr
   const names = group.map(({ metadata }) => metadata.name);
   return waitUntil(SWITCH_MS, async () => {
     const [volumes, isReady] = await Promise.all([listReplicatedVolumes(client), readReadiness(client)]);
+    const overtaken = volumes.find(
+      ({ metadata, spec }) => names.includes(metadata.name) && !spec.lastSwitch?.snapshots,
+    );
+    if (overtaken !== undefined)
+      throw new UserError(
+        `${overtaken.spec.claim} has moved meanwhile, which may have undone the rollback; see nestor status`,
+      );
     const pending = volumes.find((volume) => {
-      const { generation, primary, standbys, lastSwitch } = volume.spec;
+      const { generation, primary, standbys } = volume.spec;
       const { copies } = volume.status;
       const hasIt = (node: string): boolean =>
         copies[node]?.snapshot?.startsWith(`g${generation}-`) === true && missingSnapshots(volume, node).length === 0;
-      const isDone = lastSwitch?.snapshots && copies[primary]?.generation === generation && copies[primary].isWritable;
+      const isDone = copies[primary]?.generation === generation && copies[primary].isWritable;
       return names.includes(volume.metadata.name) && !(isDone && (standbys.some(hasIt) || !standbys.some(isReady)));
     });
     return (

@@ -46,3 +46,15 @@ it.each<[string, string, Partial<CopyStatus>, Partial<CopyStatus>, RegExp]>([
   );
   expect(Object.values(problem ?? {}).join(' ')).toMatch(expected);
 });
+
+it.each([
+  ['the controller has not seen the recovery', undefined, 1],
+  ['a disk has a later generation', 'r', 2],
+])('advises no command while %s', (_, lineage, generation) => {
+  const { spec } = newReplicatedVolume(newPersistentVolume('v', {}, {}), { claim: 'x/y', primary: 'a' });
+  const status = { copies: { b: { generation, primary: 'b', lineage } } };
+  const volume = { metadata: { name: 'v' }, spec: { ...spec, lineage, awaitsPrimary: true }, status };
+  expect(findVolumeProblems(volume, (node) => node === 'b', now, 'r')).toMatchObject([
+    { nextStep: expect.stringMatching(/^wait/) },
+  ]);
+});

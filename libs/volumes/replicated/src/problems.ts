@@ -1,4 +1,5 @@
 import { formatTime } from '#machinery';
+import { descendsFrom } from './generations';
 import {
   copyAgeMs,
   freshestCopy,
@@ -10,7 +11,7 @@ import {
   snapshotCopies,
   strandedSnapshots,
 } from './health';
-import { type ReplicatedVolume } from './objects';
+import { type CopyStatus, type ReplicatedVolume } from './objects';
 import { parseSnapshot } from './snapshot-names';
 
 interface VolumeProblem {
@@ -24,10 +25,22 @@ interface VolumeProblem {
 const MAX_HEALTHY_AGE_MS = 60_000;
 const FULL_SHARE = 0.95;
 
-/** The problems of a volume, the most serious first. The volume of a deleted claim has none. */
-export function findVolumeProblems(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem[] {
+/**
+ * The problems of a volume, the most serious first. The volume of a deleted claim has none.
+ * @param lineage the ID of the cluster's last recovery, if the caller knows it
+ */
+export function findVolumeProblems(
+  volume: ReplicatedVolume,
+  isReady: IsReady,
+  now: number,
+  lineage = volume.spec.lineage,
+): VolumeProblem[] {
   if (volume.spec.deletedAt !== undefined) return [];
   const outage = findOutage(volume, isReady, now);
+  if (outage !== undefined && isBehindDisks(volume, lineage)) {
+    const summary = 'its object is from before the recovery, and is being compared with the disks';
+    return [{ reason: outage.reason, summary, nextStep: 'wait a few seconds, and run nestor status again' }];
+  }
   if (outage !== undefined) return [outage, findUnconfirmedLoss(volume) ?? [], findKeptWrites(volume) ?? []].flat();
   if (volume.spec.source !== undefined) return [];
   const others = [
@@ -42,6 +55,12 @@ export function findVolumeProblems(volume: ReplicatedVolume, isReady: IsReady, n
 /** How commands name the volume. */
 export function volumeArgument({ metadata, spec }: ReplicatedVolume): string {
   return spec.isReleased ? metadata.name : spec.claim;
+}
+
+/** Whether the controller is about to change the spec. Until then, advice would rest on an outdated primary, and could lose data. */
+function isBehindDisks({ spec, status }: ReplicatedVolume, lineage: string | undefined): boolean {
+  const isLater = (copy: CopyStatus): boolean => copy.lineage === lineage && descendsFrom(copy, spec);
+  return spec.lineage !== lineage || (spec.awaitsPrimary === true && Object.values(status.copies).some(isLater));
 }
 
 function findOutage(volume: ReplicatedVolume, isReady: IsReady, now: number): VolumeProblem | undefined {
@@ -110,11 +129,12 @@ function findFullness({ spec, status }: ReplicatedVolume): VolumeProblem | undef
 function findUnconfirmedLoss(volume: ReplicatedVolume): VolumeProblem | undefined {
   const { copies } = volume.status;
   // A node that has returned with its data reports a kept snapshot instead.
-  const loss = volume.spec.losses?.find(({ node, generation }) => copies[node]?.wasPrimaryIn !== generation);
+  const losses = volume.spec.losses?.filter(({ node, generation }) => copies[node]?.wasPrimaryIn !== generation);
+  const loss = losses?.[0];
   if (loss === undefined) return undefined;
   return {
     reason: 'WritesLost',
-    summary: `it has failed over, and lacks any writes that ${loss.node} took after ${loss.after}`,
+    summary: `it has failed over, and lacks any writes that ${losses!.map(({ node, after }) => `${node} took after ${after}`).join(', or that ')}`,
     nextStep: `bring ${loss.node} back with its disk, which keeps them in a snapshot, or run nestor volume accept-loss ${volumeArgument(volume)}`,
   };
 }

@@ -1,4 +1,4 @@
-import { hasDiverged } from '../generations';
+import { handoversSince, hasDiverged } from '../generations';
 import { type VolumeSpec } from '../objects';
 import { compareSnapshots, parseSnapshot } from '../snapshot-names';
 import { type CopyRecord, RECENT_SNAPSHOTS } from './records';
@@ -53,9 +53,11 @@ export function dropMissing(record: CopyRecord, isPresent: (name: string) => boo
  * Any state → `Standby`, `Damaged` or `Empty`, in the spec's generation. A copy with writes that this generation lacks is kept aside, and
  * so is one of which that is not known. A writable copy must have a snapshot of its last state.
  */
-export function enterGeneration(record: CopyRecord, spec: VolumeSpec): void {
+export function enterGeneration(record: CopyRecord, spec: VolumeSpec, node: string): void {
   if (record.current !== undefined && hasDiverged(record, record.current, spec.handovers)) keepAside(record);
-  if (record.hasLive) record.wasPrimaryIn = record.generation;
+  // A node that failed before it began as the primary has no writes of that generation, which ends the loss that names it.
+  const missed = handoversSince(record, spec.handovers).findLast(({ from }) => from === node);
+  if (missed !== undefined || record.hasLive) record.wasPrimaryIn = missed?.generation ?? record.generation;
   record.generation = spec.generation;
   record.generationId = spec.generationId ?? '';
   record.primary = spec.primary;

@@ -96,6 +96,15 @@ it('forgets that it was the primary in an abandoned history, when that generatio
   expect([b.read(LIVE), b.copies.statusOf('data')!.wasPrimaryIn]).toEqual(['shared', undefined]);
 });
 
+it('reports a generation in which it was the primary but did not run', async () => {
+  await replicate('shared');
+  const snapshot = b.saved['data']!.current!;
+  const handovers = [1, 2].map((generation) => ({ generation, from: 'a', snapshot }));
+  for (const name of specs.keys()) change(name, { generation: 3, primary: 'b', standbys: ['a'], handovers });
+  await a.pass();
+  expect(a.copies.statusOf('data')).toMatchObject({ generation: 3, wasPrimaryIn: 2 });
+});
+
 it('keeps a damaged copy until the primary has replaced it, also if the volume is idle', async () => {
   await replicate('only');
   await b.copies.recordCheck('data', true);

@@ -373,7 +373,7 @@ export class VolumeCopies {
         await this.takeSnapshots([name], pass);
       // The old primary may have confirmed this copy as current after the new one had begun to write.
       this.accepted.delete(name);
-      enterGeneration(record, spec);
+      enterGeneration(record, spec, this.node);
     }
     this.noteOwner(record, spec);
     // The next pass goes on, so that the old writable subvolume is not replaced before its record is saved.
