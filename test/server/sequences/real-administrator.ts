@@ -57,7 +57,7 @@ export class RealAdministrator {
     const [subject = host] = /host\d(?= at \S+ was recovered separately)/.exec(problem) ?? /host\d/.exec(problem) ?? [];
     const phrases: [RegExp, (words: string) => Promise<unknown>][] = [
       [/start the servers that are down/g, () => this.bringBack(cluster.hosts)],
-      [/systemctl start nestor-server there/g, () => this.bringBack([subject])],
+      [/systemctl start nestor-server there|start its machine/g, () => this.bringBack([subject])],
       [/(?<=bring )host\d(?= back)|(?<=--node-name )host\d/g, (name) => this.addServer(host, name)],
       [/join another server/g, () => this.addServer(host)],
       [/enlarges pools/g, () => cluster.machines.inject('free', [subject])],

@@ -29,6 +29,10 @@ it.each<[string, Partial<Observations>]>([
     'kubectl delete node a',
     { api: { nodes: [{ ...node, pressure: [], isFormerServer: true }], unavailableApis: [], volumes: [] } },
   ],
+  [
+    'kubectl delete node b',
+    { api: { nodes: [{ ...node, name: 'b', ready: false, pressure: [] }], unavailableApis: [], volumes: [] } },
+  ],
   ['STORE_QUOTA_BYTES=200', { members: new Map([['a', { ...member, size: 80 }]]) }],
   ['alarm disarm', { members: new Map([['a', { ...member, errors: ['memberID:1 alarm:NOSPACE '] }]]) }],
   ['nestor server repair', { servers: [server('a'), server('b', { processes: [exited] })] }],

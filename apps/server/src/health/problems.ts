@@ -217,8 +217,12 @@ class ProblemFinder {
         this.add(`nodes/${name}/dropped`, `${name} has not rejoined since the recovery`, step);
       } else if (!ready) {
         this.unchecked.push(`nodes/${name}/`);
+        // A Node that is no server belongs to a worker, or to a server that left after the backup which the store is from.
+        const step = this.seen.servers.some((server) => server.name === name)
+          ? why
+          : `start its machine, or ${why}; if it has left or is lost for good, run kubectl delete node ${name}`;
         const rejoin = `join a machine with --node-name ${name}; if none is to take its place, run kubectl delete node ${name}`;
-        this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, isAwaited ? rejoin : why);
+        this.add(`nodes/${name}/Ready`, `the node ${name} is not ready: ${message}`, isAwaited ? rejoin : step);
       } else if (tunnelProblem !== undefined) {
         this.add(`nodes/${name}/WireGuard`, `WireGuard on ${name}: ${tunnelProblem}`, 'run wg show there');
       }
