@@ -63,6 +63,8 @@ export function enterGeneration(record: CopyRecord, spec: VolumeSpec, node: stri
   record.primary = spec.primary;
   record.hasLive = false;
   delete record.gaps;
+  // A deleted name may have been used again since, and the former primary may have the only copy of that snapshot.
+  delete record.discarded;
 }
 
 /** `Standby`, `Damaged`, or `Empty` with a rollback → `Writable`, after `live` was made from the snapshot `start`. */

@@ -165,6 +165,19 @@ it('drops a named snapshot that was deleted before the standby reported it, and 
   expect(b.read(b.copies.statusOf('data')!.named!['snapshot-1'])).toBe('first');
 });
 
+it('offers no deletion from an earlier generation, since the name may have been used again', async () => {
+  change('data', { requests: ['manual'] });
+  await replicate('only');
+  change('data', { requests: [], discarded: ['manual'] });
+  await b.pass();
+  for (const name of specs.keys()) {
+    const handovers = [{ generation: 1, from: 'a', snapshot: b.saved[name]!.current! }];
+    change(name, { generation: 2, primary: 'b', standbys: ['a'], handovers, discarded: [] });
+  }
+  await b.pass();
+  expect(b.copies.offers[0]!.volumes.map(({ discarded }) => discarded)).toEqual([undefined, undefined]);
+});
+
 it('gives up a retired copy only when the primary offers the volume', async () => {
   await replicate('only');
   change('data', { standbys: [], retired: ['b'] });
