@@ -60,7 +60,7 @@ describeWith([...needs], 'the commands that Nestor advises', () => {
 
     const incomplete = await lab.sh('nestor server backup 2>&1 || true');
     await lab.sh(/kubectl delete persistentvolume [\w-]+/.exec(incomplete)![0]);
-    await lab.sh('nestor server backup');
+    expect(await lab.sh('nestor server backup 2>&1')).toContain('skipped the volume pvc-');
     await servers.waitUntilHealthy(lab.client);
     await servers.sh(host, 'examples/postgres/image.sh | nestor image import - postgres:18');
     await lab.startPod('notes');

@@ -8,7 +8,7 @@ import { type WriteChunk } from './location';
 import { NamespaceMessages } from './namespace-messages';
 import { describeRelease, packReport, type ServerReport } from './read-backup';
 import { betweenHooks, groupVolumes, type HookRunner } from './volume-groups';
-import { type VolumeSource, writeAll } from './volume-source';
+import { type SourceVolume, type VolumeSource, writeAll } from './volume-source';
 
 /** A pod with the value `false` keeps running while its volumes are copied. */
 const pauseAnnotation = 'backup.nestor.dev/pause';
@@ -35,8 +35,11 @@ export async function exportVolumes(
   const fieldSelector = `spec.nodeName=${source.node},status.phase=Running`;
   const { items: running } = await withCluster(access, (client) => client.list(resources.pods, { fieldSelector }));
   const listed = new Map(claims.map((volume) => [volume.name, volume]));
-  // A record without data and without a PersistentVolume is left from a machine that this one has replaced.
-  const all = source.volumes.filter(({ name, exists }) => exists || listed.has(name));
+  // A node can keep the record of a volume whose directory and PersistentVolume are both gone. That must not fail every backup.
+  const isLeftover = ({ name, exists }: SourceVolume): boolean => !exists && !listed.has(name);
+  for (const { name, directory } of source.volumes.filter(isLeftover))
+    report.notes.push(`skipped the volume ${name}, which has no PersistentVolume and no directory ${directory}`);
+  const all = source.volumes.filter((volume) => !isLeftover(volume));
   await writeAll(write, [...packNodeFolders(source.node), ...all.flatMap(packVolumeRecord)]);
   for (const { name, directory } of all.filter(({ exists }) => !exists))
     report.problems.push(`the directory ${directory} is missing${describeRelease(listed.get(name)!)}`);

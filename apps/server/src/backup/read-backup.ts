@@ -62,7 +62,7 @@ export function describeRelease({
   isBound,
 }: Pick<BackupManifest['volumes'][number], 'name' | 'isBound'>): string {
   if (isBound !== false) return '';
-  return `; its claim no longer uses the PersistentVolume ${name}, which kubectl delete persistentvolume ${name} removes`;
+  return `; its claim no longer uses the PersistentVolume ${name}; if you do not need its data, run kubectl delete persistentvolume ${name}`;
 }
 
 /** @param reports by machine */

@@ -84,6 +84,11 @@ describe('planRecover', () => {
       expect((plan(change) as RecoverPlan).loses.join()).toContain('the writes to one since it moved to b');
     });
 
+    it('names a server that does not report its copies', () => {
+      const { unknown } = plan({ ...fromBackup, ...change, peers: beside(undefined) }) as RecoverPlan;
+      expect(unknown).toContainEqual(expect.stringContaining('whether b has newer data of one'));
+    });
+
     it('takes a backup if that server has an outdated volume too', () => {
       const records = { one: record(), two: moved('b', 'a') };
       const peers = beside({ one: moved('a', 'b'), two: record({ primary: 'b' }) });

@@ -195,6 +195,9 @@ function describeVolumes(facts: RecoverFacts): Pick<RecoverPlan, 'keeps' | 'lose
       `after ${successor} has rejoined, nestor volume rollback returns to the newer data`,
   );
   const unknown = describeUnreadPool(records);
+  for (const peer of peers)
+    if (primary.length > 0 && peer.lineage !== undefined && peer.records === undefined)
+      unknown.push(`whether ${peer.name} has newer data of ${primary.join(', ')}: it does not report its volumes`);
   if (primary.length > 0)
     keeps.push(`the replicated volumes ${primary.join(', ')}, of which this server is the primary`);
   if (standby.length > 0)
