@@ -56,7 +56,7 @@ export function machinesOf({ servers, workers = [] }: BackupManifest): string[] 
   return [...servers, ...workers];
 }
 
-/** The end of a message about a volume whose data is missing. Empty if a claim is bound to it. */
+/** Advice to append to a message about a missing volume, if its PersistentVolume is released. Empty if it is bound. */
 export function describeRelease({
   name,
   isBound,

@@ -68,7 +68,7 @@ export interface Observations {
   /** The addresses of members that do not vote yet. */
   readonly learners: readonly string[] | Failure;
   readonly api: ApiObjects | Failure;
-  /** The ID of the last recovery that this server knows. */
+  /** The ID of the latest `nestor server recover` in this server's files. Undefined if the cluster was never recovered. */
   readonly lineage?: string;
 }
 

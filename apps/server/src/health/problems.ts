@@ -113,7 +113,7 @@ class ProblemFinder {
     this.add('store/majority', summary, this.adviseMajority());
   }
 
-  /** How a store of several members gets its majority back. `nestor server repair` works only afterwards. */
+  /** The next step when the store has lost its quorum. It is never `nestor server repair`, which needs a quorum. */
   private adviseMajority(): string {
     const { servers, members } = this.seen;
     const intact = servers.map(({ name }) => name).filter((name) => !this.damaged.includes(name));
@@ -217,7 +217,8 @@ class ProblemFinder {
         this.add(`nodes/${name}/dropped`, `${name} has not rejoined since the recovery`, step);
       } else if (!ready) {
         this.unchecked.push(`nodes/${name}/`);
-        // A Node that is no server belongs to a worker, or to a server that left after the backup which the store is from.
+        // Deleting the Node is only right for a machine outside the store's membership: a worker, or a former server whose
+        // Node came back with a restored backup.
         const step = this.seen.servers.some((server) => server.name === name)
           ? why
           : `start its machine, or ${why}; if it has left or is lost for good, run kubectl delete node ${name}`;

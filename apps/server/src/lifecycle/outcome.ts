@@ -22,7 +22,7 @@ export interface DataItem {
   readonly volume: string;
   /** `namespace/name`, if known. */
   readonly claim?: string;
-  /** For a local volume: it is not bound, so a claim of that name has other data. */
+  /** True for a local volume that no PersistentVolumeClaim is bound to. `claim` is then its former claim, which may use another volume now. */
   readonly isUnbound?: boolean;
   /** For the kinds of snapshots: the name in the pool. */
   readonly snapshot?: string;

@@ -28,7 +28,7 @@ export interface Peer extends ServerAddress {
   readonly lineage?: Pick<Lineage, 'recoveries' | 'needsRepair'>;
   /** Absent if neither its store member nor its supervisor reports it. */
   readonly store?: LogPosition;
-  /** The copies of replicated volumes in its pool. Absent if its supervisor was not asked, or does not report them. */
+  /** The on-disk state of the peer's replicated volumes. Only `recover` requests it; undefined also if that request fails. */
   readonly records?: Readonly<Records>;
   /** Its store member has a leader, and so a majority. */
   readonly isServing: boolean;

@@ -18,7 +18,7 @@ export interface VolumeFacts {
   readonly volumes: readonly ReplicatedVolume[];
   readonly pools: readonly VolumePool[];
   readonly readyNodes: readonly string[];
-  /** The names of the PersistentVolumes that have a claim. Absent if they were not read. */
+  /** The names of the PersistentVolumes in the phase `Bound`. If this is undefined, every local volume counts as bound. */
   readonly boundVolumes?: readonly string[];
   /** Milliseconds since the epoch. */
   readonly now: number;

@@ -71,7 +71,7 @@ export class MembershipController {
     return readLogEnd(this.local);
   }
 
-  /** The records of this server's replicated volumes, for the plan of a recovery. */
+  /** The on-disk state of this server's replicated volumes. `nestor server recover` compares it to find missed failovers. */
   @Operation('copies')
   copies(): Promise<Records> {
     return readRecords(this.local.directory);

@@ -57,7 +57,7 @@ export function volumeArgument({ metadata, spec }: ReplicatedVolume): string {
   return spec.isReleased ? metadata.name : spec.claim;
 }
 
-/** Whether the controller is about to change the spec. Until then, advice would rest on an outdated primary, and could lose data. */
+/** Whether the spec is still from before a recovery, and may name the wrong primary. Advice based on it could destroy newer data. */
 function isBehindDisks({ spec, status }: ReplicatedVolume, lineage: string | undefined): boolean {
   const isLater = (copy: CopyStatus): boolean => copy.lineage === lineage && descendsFrom(copy, spec);
   return spec.lineage !== lineage || (spec.awaitsPrimary === true && Object.values(status.copies).some(isLater));

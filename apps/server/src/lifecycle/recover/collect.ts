@@ -47,7 +47,7 @@ async function addDiskFacts(directory: ServerDirectory, peer: Peer): Promise<Pee
   if (peer.lineage === undefined) return peer;
   const ask = <T>(operation: string): Promise<T | undefined> =>
     askServer<T>(directory, peer.address, operation, {}, { timeoutMs: LOG_READ_MS }).catch((error: unknown) => {
-      // Its files are damaged, or its version is older. The plan names what it cannot compare.
+      // The peer cannot read these files, or its version lacks the request. The plan lists such a peer under `unknown`.
       if (error instanceof UserError) return undefined;
       throw error;
     });

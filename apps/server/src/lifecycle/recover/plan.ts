@@ -172,7 +172,7 @@ function describeDoubt({ name, lineage, store, state }: Peer, own: LogPosition):
   return [`whether the survivor ${name} has acknowledged changes that this server lacks: ${cause}`];
 }
 
-/** The volumes of which `server` still counts itself as the primary, although `successor` has a later generation. */
+/** The volumes for which `server` has missed a failover: its disk says that it is the primary, but `successor` has taken over. */
 function findOutdatedPrimaries(
   server: string,
   { self, records, peers }: RecoverFacts,

@@ -158,7 +158,7 @@ function tidy({ spec, status: { copies } }: ReplicatedVolume, { machines }: Situ
   const isReported = (name: string): boolean => all.some(({ kept, named }) => kept?.includes(name) || named?.[name]);
   // A kept snapshot does not end a loss, because its disk may fail before a person has seen it.
   const isDealtWith = ({ node, generation, after }: Loss): boolean => {
-    // An earlier snapshot with this generation's number is from a history that a recovery has abandoned.
+    // Generation numbers can repeat after a recovery, so only a snapshot taken after `after` can contain the lost writes.
     const hasOne = (names: readonly string[] = []): boolean =>
       names.some((name) => name.startsWith(`g${generation}-`) && name >= snapshotName(generation, Date.parse(after)));
     return hasOne(spec.discarded) || (copies[node]?.wasPrimaryIn === generation && !hasOne(copies[node].kept));

@@ -55,7 +55,8 @@ export function dropMissing(record: CopyRecord, isPresent: (name: string) => boo
  */
 export function enterGeneration(record: CopyRecord, spec: VolumeSpec, node: string): void {
   if (record.current !== undefined && hasDiverged(record, record.current, spec.handovers)) keepAside(record);
-  // A node that failed before it began as the primary has no writes of that generation, which ends the loss that names it.
+  // This node may have been made the primary, and have failed before it wrote anything. It still reports that generation, so that
+  // the controller can remove its entry from `spec.losses`.
   const missed = handoversSince(record, spec.handovers).findLast(({ from }) => from === node);
   if (missed !== undefined || record.hasLive) record.wasPrimaryIn = missed?.generation ?? record.generation;
   record.generation = spec.generation;
@@ -72,7 +73,7 @@ export function becomeWritable(record: CopyRecord, spec: VolumeSpec, start: stri
   const { current } = record;
   if (current !== undefined && current !== start) nameSnapshot(record, `before-rollback-${spec.generation}`, current);
   if (record.kept.includes(start)) nameSnapshot(record, start, start);
-  // After a recovery, the numbers of generations repeat. One from an abandoned history must not stand for this generation.
+  // Generation numbers can repeat after a recovery. A stale `wasPrimaryIn` would hide the lost writes of this generation's failover.
   if ((record.wasPrimaryIn ?? 0) >= spec.generation) delete record.wasPrimaryIn;
   record.hasLive = true;
   record.pins = Object.fromEntries(spec.standbys.map((node) => [node, record.snapshots.slice(-RECENT_SNAPSHOTS)]));
