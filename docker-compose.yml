@@ -1,4 +1,4 @@
-# A cluster on one machine with a service for each component. See docs/production.md for settings and removal.
+# A cluster on one machine with a service for each component. See docs/internals/separate-services.md for settings and removal.
 #
 #   docker compose up --build --detach
 #   export KUBECONFIG=$PWD/.nestor-compose/admin/kubeconfig
@@ -319,7 +319,7 @@ services:
       HTTP_PORT: ${NESTOR_HTTP_PORT:-80}
       HTTPS_PORT: ${NESTOR_HTTPS_PORT:-443}
 
-  # Places workloads on other clusters. Runs only on request, see docs/federation.md.
+  # Places workloads on other clusters. Runs only on request, see docs/internals/federation.md.
   federation:
     <<: *controller
     profiles: [federation]

@@ -1,5 +1,5 @@
 // Joins all programs in `dist`, with their dependencies, in `dist/bundle`, and stores V8's compiled code beside it. Otherwise
-// `nestor up` would find and compile about 1,700 files, which takes longer than starting a cluster (docs/adr/0030-bundle.md).
+// `nestor up` would find and compile about 1,700 files, which takes longer than starting a cluster (docs/internals/adr/0030-bundle.md).
 // The bundle consists of parts, and a process reads only those that it uses. libs/process/bundle describes the format.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,4 +1,4 @@
-// Installs the locked versions of the dependencies, unless they are up to date (docs/adr/0004-npm-install.md).
+// Installs the locked versions of the dependencies, unless they are up to date (docs/internals/adr/0004-npm-install.md).
 //
 //   node scripts/install.mjs           all packages
 //   node scripts/install.mjs --light   only what building and running need; never removes the others once they are installed

@@ -1,5 +1,5 @@
 // Builds what other projects import: the packages in `dist/packages`, each ready for `npm pack`, and the type declarations of
-// `nestor/testing` (docs/adr/0044-operator-package.md). Runs after scripts/bundle.mjs.
+// `nestor/testing` (docs/internals/adr/0044-operator-package.md). Runs after scripts/bundle.mjs.
 import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { transformFile } from '@swc/core';
@@ -15,7 +15,7 @@ import { describeThirdParty, readInputs } from './third-party.mjs';
 const packages = {
   operator: {
     entry: 'libs/operator/index.ts',
-    manual: 'docs/operators.md',
+    manual: 'docs/develop/operators.md',
     manifest: {
       description: 'Kubernetes operators in TypeScript, with NestJS.',
       peerDependencies: {
@@ -30,7 +30,7 @@ const packages = {
   },
   testing: {
     entry: 'apps/test-kit/index.ts',
-    manual: 'docs/testing.md',
+    manual: 'docs/develop/testing.md',
     manifest: { description: 'A Kubernetes cluster inside a test.', preferUnplugged: true },
     addFiles: addCluster,
   },

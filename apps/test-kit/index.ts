@@ -1,5 +1,5 @@
 /**
- * `nestor/testing`: a cluster for tests. See docs/testing.md.
+ * `nestor/testing`: a cluster for tests. See docs/develop/testing.md.
  *
  * ```ts
  * await using cluster = await Cluster.start({ nodes: 2 });

@@ -1,4 +1,4 @@
-/** The package `@nestor/operator`, also `nestor/operator`: operators for any Kubernetes. See README.md and docs/operators.md. */
+/** The package `@nestor/operator`, also `nestor/operator`: operators for any Kubernetes. See README.md and docs/develop/operators.md. */
 export { type Resource, resources } from '#api';
 export type * from '#api/types';
 export { type Connection, type RawCall, type Reply, TransportError, type WatchEvent } from '#client';

@@ -1,5 +1,5 @@
 // Measures the API server with 10,000 pods and ConfigMaps, as a client with a ServiceAccount token. Prints the tables of
-// docs/performance.md, which describes the method.
+// docs/reference/performance.md, which describes the method.
 //
 //   KUBE_APISERVER         path of a kube-apiserver to compare with; needs etcd in the PATH
 //   BENCH_REFERENCE        the bin/nestor of another version to compare with instead

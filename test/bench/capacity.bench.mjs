@@ -1,4 +1,4 @@
-// Measures what routine work costs each process of a cluster of separate services. docs/performance.md derives limits from it.
+// Measures what routine work costs each process of a cluster of separate services. docs/reference/performance.md derives limits from it.
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Api } from './distributed/api.mjs';

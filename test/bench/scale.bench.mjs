@@ -1,5 +1,5 @@
 // Starts 1,000 simulated nodes and fills them with 50,000 pods, in ten steps. The cost of a pod should be the same in each step.
-// Then it restarts the cluster. BENCH_NODES and BENCH_PODS set other sizes. docs/performance.md has the figures.
+// Then it restarts the cluster. BENCH_NODES and BENCH_PODS set other sizes. docs/reference/performance.md has the figures.
 import { deepStrictEqual } from 'node:assert';
 import { applyAndWait, Cluster, deployment, report } from './cluster.mjs';
 

@@ -182,7 +182,7 @@ export class ComposeProject {
     ];
   }
 
-  /** Removes the project and its pods, as described in docs/production.md. */
+  /** Removes the project and its pods, as described in docs/internals/separate-services.md. */
   async remove(): Promise<void> {
     await this.compose('stop');
     await this.compose('run', '--rm', 'purge');

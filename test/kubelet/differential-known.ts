@@ -1,6 +1,6 @@
 // Each pattern matches lines of the form `<subject> <kubelet or nestor>: <fact that only this node has>`.
 
-/** By the first cell of the row in docs/limits.md. */
+/** By the first cell of the row in docs/reference/limits.md. */
 export const documented: Readonly<Record<string, RegExp>> = {
   'cgroup of a container': /: cgroup \S+:\/PODS\/(besteffort\/|burstable\/)?podUID\/ID$/,
   '`VOLUME` of an image': /^image kubelet: (mount|file) \/v\b/,

@@ -108,7 +108,7 @@ describeWith(['kubelet', 'cni', 'busybox', 'nats', 'root', 'nft', 'ip'], 'a node
   );
 
   it('has a row in the limits for each known difference', () => {
-    const limits = readFileSync(join(__dirname, '../../docs/limits.md'), 'utf8');
+    const limits = readFileSync(join(__dirname, '../../docs/reference/limits.md'), 'utf8');
     expect(Object.keys(documented).filter((row) => !limits.includes(`| ${row} `))).toEqual([]);
   });
 });

@@ -25,10 +25,10 @@ export function documentedExamples(): Record<'Site' | 'Backup' | 'BackupV1alpha1
   Record<'SiteOperator' | 'SmallOperator' | 'BackupVersions' | 'Permitted', Type<unknown>> {
   const source = [
     // The tutorial names this class of its project without showing it.
-    codeUnder('docs/operators.md', 'Read it').replace(/^(?=@Operator)/m, () =>
+    codeUnder('docs/develop/operators.md', 'Read it').replace(/^(?=@Operator)/m, () =>
       read('examples/operator/src/site-webhooks.ts'),
     ),
-    ...['Versions', 'Caches', 'Permissions'].map((heading) => codeUnder('docs/operator-api.md', heading)),
+    ...['Versions', 'Caches', 'Permissions'].map((heading) => codeUnder('docs/reference/operator-api.md', heading)),
     'class Permitted {}',
   ];
   const { code } = transformSync(source.join('').replace(/^(import .*|export )/gm, ''), {

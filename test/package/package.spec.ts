@@ -21,7 +21,7 @@ const VITEST = 'vitest@4.1.12';
 const PATIENCE_MS = 300_000;
 
 let workspace: string;
-/** The project of docs/operators.md, with Nestor's package installed. All tests share it, because installing takes long. */
+/** The project of docs/develop/operators.md, with Nestor's package installed. All tests share it, because installing takes long. */
 let project: string;
 /** What the tutorial's first commands printed. */
 let created: string;
@@ -52,7 +52,7 @@ function clean(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 
 /** Runs the shell commands of a section of the tutorial. */
 async function follow(heading: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
-  const sections = (await readFile(join(root, 'docs/operators.md'), 'utf8')).split(/^#+ /m);
+  const sections = (await readFile(join(root, 'docs/develop/operators.md'), 'utf8')).split(/^#+ /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
   const commands = [...section.matchAll(/^```sh\n(.*?)^```/gms)].map(([, code]) => code).join('');
   const PATH = [join(workspace, 'bin'), user?.environment['PATH'] ?? process.env['PATH']].join(delimiter);

@@ -5,10 +5,10 @@ import { eventually } from '../tools/eventually';
 import { documentedSteps } from './documented-steps';
 import { type ServersLab } from './servers-lab';
 
-const page = readFileSync(join(__dirname, '../../docs/kubelet.md'), 'utf8');
+const page = readFileSync(join(__dirname, '../../docs/reference/kubelet.md'), 'utf8');
 const WAIT_MS = 90_000;
 
-/** Follows docs/kubelet.md on host3 of a lab whose host1 is a server with the native runtime. The namespace `mixed` has a pod on each. */
+/** Follows docs/reference/kubelet.md on host3 of a lab whose host1 is a server with the native runtime. The namespace `mixed` has a pod on each. */
 export class KubeletWorker {
   private readonly kubelet: Kubelet;
   private joining: Promise<void> | undefined;

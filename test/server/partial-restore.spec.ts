@@ -14,7 +14,7 @@ describeWith(['nats', 'root', 'nft', 'ip', 'kubelet', 'cni', 'busybox'], 'nestor
   const sh = (script: string): Promise<string> => lab.sh('host1', script);
   const restore = (flags: string, file = backup): Promise<string> =>
     sh(`nestor server backup restore ${file} ${flags}`);
-  const page = readFileSync(join(__dirname, '../../docs/runbooks.md'), 'utf8');
+  const page = readFileSync(join(__dirname, '../../docs/operate/runbooks.md'), 'utf8');
   const runbook = (heading: string): string =>
     /^sudo .*/m.exec(page.split(`## ${heading}`)[1]!)![0].replace('<backup>', backup);
   const get = (what: string, path: string): Promise<string> => sh(`kubectl get ${what} -o jsonpath='{${path}}'`);

@@ -85,7 +85,7 @@ class Writer {
   }
 }
 
-/** Runs the procedures of docs/store.md. */
+/** Runs the procedures of docs/internals/store.md. */
 describeWith(['etcd'], 'operation of a store with several members', () => {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'nestor-operations-'));
   const file = (name: string): string => path.join(directory, name);

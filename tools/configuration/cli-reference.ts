@@ -9,7 +9,7 @@ const introduction = `# Command line
 <!-- Generated from apps/nestor/src/cli by: UPDATE_DOCS=true npx jest tools/configuration --selectProjects unit -->
 `;
 
-/** docs/cli.md: a list of the commands, and the help of each. */
+/** docs/reference/cli.md: a list of the commands, and the help of each. */
 export function cliReference(root: Command): string {
   const commands = commandsOf(root).filter((one) => one.parent?.createHelp().visibleCommands(one.parent).includes(one));
   const contents = commands.map((command) => {

@@ -5,12 +5,12 @@ import { clusterSchema } from '../../apps/composition/src/config/json-schema';
 import { settingsSections } from './settings-tables';
 
 const root = join(__dirname, '../..');
-const page = join(root, 'docs/configuration.md');
+const page = join(root, 'docs/reference/configuration.md');
 
 /** The text before the sections is written by hand. */
 const firstSection = '## Keys of cluster.yaml\n';
 
-describe('docs/configuration.md', () => {
+describe('docs/reference/configuration.md', () => {
   it('covers every component that has a process of its own', () => {
     const mains = readdirSync(join(root, 'apps')).filter(
       (app) => app !== 'nestor' && existsSync(join(root, 'apps', app, 'main.ts')),

@@ -23,7 +23,7 @@ const shared: Readonly<Record<string, SettingsTable>> = {
   'OpenID Connect': oidcSettings,
 };
 
-/** The sections of docs/configuration.md that list settings, as Markdown: shared ones first, then a section per component. */
+/** The sections of docs/reference/configuration.md that list settings, as Markdown: shared ones first, then a section per component. */
 export function settingsSections(): string {
   return [
     section(

@@ -1,4 +1,4 @@
-/** The objects of replicated volumes, and what they say. docs/adr/0054-replicated-volumes.md explains the protocol. */
+/** The objects of replicated volumes, and what they say. docs/internals/adr/0054-replicated-volumes.md explains the protocol. */
 export { descendsFrom, hasDiverged, isSameGeneration, lineageOf } from './src/generations';
 export {
   copyAgeMs,

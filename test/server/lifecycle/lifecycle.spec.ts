@@ -114,7 +114,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a random sequence of lifecycle comm
   }
 
   it(
-    'leaves the marked data where docs/deleting.md says, and a machine on which the next command works',
+    'leaves the marked data where docs/reference/deleting.md says, and a machine on which the next command works',
     async () => {
       const runs = new Map(steps.map((step) => [step, 0]));
       for (let count = 0; Math.min(...runs.values()) < ROUNDS; count++) {

@@ -1,4 +1,4 @@
-// What docs/deleting.md says, as a state machine. A mark is the name of a ConfigMap in the store, or of a local volume.
+// What docs/reference/deleting.md says, as a state machine. A mark is the name of a ConfigMap in the store, or of a local volume.
 
 type Marks = readonly string[];
 export type Host = 'host1' | 'host2';

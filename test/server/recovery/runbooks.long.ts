@@ -5,7 +5,7 @@ import { describeWith } from '../../tools/requirements';
 import { Database } from '../database';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
 
-const page = readFileSync(join(__dirname, '../../../docs/runbooks.md'), 'utf8');
+const page = readFileSync(join(__dirname, '../../../docs/operate/runbooks.md'), 'utf8');
 const VIRTUAL_ADDRESS = '10.0.0.100';
 const servers = ['host1', 'host2', 'host3'];
 let lab: ServersLab;

@@ -3,7 +3,7 @@ import { BrokenPromise } from '../simulation/writes';
 import { type Row } from './database';
 import { type RealCluster } from './real-cluster';
 
-// The four promises of docs/deleting.md, checked against the rows in PostgreSQL and on the disks.
+// The four promises of docs/reference/deleting.md, checked against the rows in PostgreSQL and on the disks.
 
 /** The status tolerates a standby that is a minute behind. */
 const STANDBY_AGE_MS = 70_000;

@@ -58,7 +58,7 @@ export function addClusterCommands(root: Command): void {
     .addOption(outputOption())
     .addHelpText(
       'after',
-      '\nExamples:\n  nestor up                      a cluster of one node, or the same cluster as last time\n  nestor up --detach             … in the background\n  nestor up --name dev           another cluster beside it\n  nestor up --runtime fake --nodes 100   a hundred simulated nodes\n\nOptions and environment variables are saved in cluster.yaml in the data directory, and hold for later starts.\nnestor config lists all settings; docs/configuration.md describes them.',
+      '\nExamples:\n  nestor up                      a cluster of one node, or the same cluster as last time\n  nestor up --detach             … in the background\n  nestor up --name dev           another cluster beside it\n  nestor up --runtime fake --nodes 100   a hundred simulated nodes\n\nOptions and environment variables are saved in cluster.yaml in the data directory, and hold for later starts.\nnestor config lists all settings; docs/reference/configuration.md describes them.',
     )
     .action(lazyCommand(async () => (await import('./up.js')).up));
   addClusterOptions(
@@ -80,7 +80,7 @@ export function addClusterCommands(root: Command): void {
     .option('--pki <directory>', 'the directory of nestor pki init, with a folder for each component')
     .addHelpText(
       'after',
-      '\nSettings are environment variables (docs/configuration.md). DNS__LISTEN_ADDRESS is LISTEN_ADDRESS for dns alone.',
+      '\nSettings are environment variables (docs/reference/configuration.md). DNS__LISTEN_ADDRESS is LISTEN_ADDRESS for dns alone.',
     )
     .action(lazyCommand(async () => (await import('./run.js')).runComponents));
   root

@@ -47,7 +47,9 @@ function checkPrefixes(env: NodeJS.ProcessEnv): void {
     if (meantName !== undefined && meant !== variable)
       throw new UserError(`the variable ${variable} is no setting; did you mean ${meant}?`);
     if (meantName === undefined && meantPrefix === prefix)
-      console.error(`nestor: the variable ${variable} has no effect; docs/configuration.md lists the settings`);
+      console.error(
+        `nestor: the variable ${variable} has no effect; docs/reference/configuration.md lists the settings`,
+      );
   }
 }
 

@@ -15,7 +15,7 @@ const path = '/nestor/v1/dashboard';
 const USUAL_PORT = 8443;
 const RESPONSE_MS = 30_000;
 const advice: Readonly<Record<number, string>> = {
-  403: `An administrator can allow get and post on the non-resource URL ${path}; see docs/dashboard.md`,
+  403: `An administrator can allow get and post on the non-resource URL ${path}; see docs/develop/dashboard.md`,
   404: 'Only current versions of nestor server offer it; name the dashboard of another cluster with --server',
 };
 

@@ -279,7 +279,7 @@ async function agentSettings({
   for (const text of set) {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];
     if (!Object.hasOwn(nodeAgent.settings, name))
-      throw new UserError(`--set ${text} is no setting of the node agent; docs/configuration.md lists them`);
+      throw new UserError(`--set ${text} is no setting of the node agent; docs/reference/configuration.md lists them`);
     variables[name] = value;
   }
   try {

@@ -23,7 +23,7 @@ const message = 'Auto approving kubelet serving certificate for the name and add
 
 /**
  * Approves serving certificates of node agents for the node's own name and the addresses in its Node object. Upstream requires manual
- * approval; see docs/adr/0011-node-identity.md.
+ * approval; see docs/internals/adr/0011-node-identity.md.
  */
 @Reconciler({ for: resources.certificateSigningRequests, name: 'kubelet_serving_approver' })
 export class KubeletServingApproverReconciler implements Reconciler<CertificateSigningRequest> {

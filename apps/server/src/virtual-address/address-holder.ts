@@ -10,7 +10,7 @@ import { type AddressLease } from './address-lease';
  */
 type HolderState = 'leased' | 'kept' | 'suspended' | 'contested' | 'standby';
 
-/** Adds the virtual address to this machine and removes it. See docs/adr/0051-control-plane-outages.md. */
+/** Adds the virtual address to this machine and removes it. See docs/internals/adr/0051-control-plane-outages.md. */
 export class AddressHolder {
   state: HolderState = 'standby';
 

@@ -12,7 +12,7 @@ import { HttpAdapter } from './http-adapter';
 import { ServerService } from './server.service';
 import { UpgradeProxy } from './upgrade-proxy';
 
-/** The HTTPS server. Requests take no Nest route, since the gateway parses their paths (docs/adr/0038-where-nest-is-not-used.md). */
+/** The HTTPS server. Requests take no Nest route, since the gateway parses their paths (docs/internals/adr/0038-where-nest-is-not-used.md). */
 @Module({
   imports: [
     ApiModule,
