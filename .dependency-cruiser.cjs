@@ -118,7 +118,7 @@ module.exports = {
   options: {
     doNotFollow: { path: 'node_modules' },
     // Projects of their own.
-    exclude: { path: '^(examples|test/package/consumer|test/real-software/pepr)/' },
+    exclude: { path: '^(examples|test/install/package/consumer|test/peers/real-software/pepr)/' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {

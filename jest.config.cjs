@@ -59,7 +59,7 @@ const shared = {
     '/node_modules/(?!(?:jose|openid-client|oauth4webapi|@marcbachmann/cel-js|re2js|parse5[^/]*|entities)/)',
   ],
   coveragePathIgnorePatterns: ['/node_modules/', '/generated/', '<rootDir>/(test|tools)/'],
-  modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/test/real-software/pepr/'],
+  modulePathIgnorePatterns: ['<rootDir>/dist/', '<rootDir>/test/peers/real-software/pepr/'],
 };
 
 module.exports = {

@@ -1,10 +1,10 @@
-// `npm run endurance -- --minutes 60`: runs a cluster for hours under constant change (test/endurance).
+// `npm run endurance -- --minutes 60`: runs a cluster for hours under constant change (test/processes/endurance).
 import { runLongTest } from './long-test.mjs';
 
 const HELP = `Usage: npm run endurance -- [options]
 
 Creates, changes and deletes objects constantly. Then checks that no acknowledged write is lost, that all caches agree with the store, and
-that memory, file descriptors, timers and the store have not grown (test/endurance/README.md).
+that memory, file descriptors, timers and the store have not grown (test/processes/endurance/README.md).
 
 With the real clock, every component is a process of its own, and they are killed in turn with SIGKILL. Needs nats-server.
 With the simulated clock, the cluster runs in one process. Its components are cut off in turn, and nodes are lost. Twelve hours take a few
@@ -19,7 +19,7 @@ minutes.
 `;
 
 runLongTest({
-  suite: 'test/endurance/endurance.long',
+  suite: 'test/processes/endurance/endurance.long',
   prefix: 'ENDURANCE',
   help: HELP,
   defaults: { clock: 'real', minutes: '60', pause: undefined, kill: undefined, record: undefined, seed: undefined },

@@ -1,4 +1,4 @@
-// `npm run leaks -- --minutes 5 --seed 7`: looks for resources that pods leak when the node agent is killed (test/runtime/leaks).
+// `npm run leaks -- --minutes 5 --seed 7`: looks for resources that pods leak when the node agent is killed (test/engine/runtime/leaks).
 import { runLongTest } from './long-test.mjs';
 
 const HELP = `Usage: npm run leaks -- [options]
@@ -13,7 +13,7 @@ Also reports container restarts that no kill explains. Needs root, runc, ip, nft
 `;
 
 runLongTest({
-  suite: 'test/runtime/leaks.spec',
+  suite: 'test/engine/runtime/leaks.spec',
   prefix: 'LEAKS',
   help: HELP,
   defaults: { minutes: '5', pods: '100', seed: undefined },

@@ -40,16 +40,16 @@ const WAITING =
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),
   unit: ({ project }) => project === 'unit',
-  compose: ({ name }) => name.startsWith('test/compose-files/differential/'),
+  compose: ({ name }) => name.startsWith('test/engine/compose/differential/'),
   docker: ({ usesDocker }) => usesDocker,
-  endurance: ({ name }) => name.startsWith('test/endurance/'),
+  endurance: ({ name }) => name.startsWith('test/processes/endurance/'),
   failover: ({ name }) => name.startsWith('test/server/failover/chaos'),
   volumes: ({ name }) => name.startsWith('test/server/volumes/'),
   sequences: ({ name }) => name.startsWith('test/server/sequences/'),
   servers: ({ name }) => name.startsWith('test/server/'),
   processes: ({ name }) => /^test\/(cluster|network)\//.test(name),
   store: ({ name }) => /^test\/(store|chaos|bus)\//.test(name),
-  explore: ({ name }) => name.startsWith('test/testing/'),
+  explore: ({ name }) => name.startsWith('test/standalone/test-kit/'),
   install: ({ isOnline }) => isOnline,
   e2e: () => true,
 };
@@ -100,7 +100,7 @@ if (options.part !== undefined && !(options.long && Object.hasOwn(PARTS, options
 const results = join(root, 'test-results', options.part ?? '');
 const seed = process.env.NESTOR_SEED ?? String(randomInt(2 ** 31));
 /**
- * test/package/fresh-clone.spec.ts runs `npm test` in a copy of the sources, and leaves its report in this file. A complete run of
+ * test/install/package/fresh-clone.spec.ts runs `npm test` in a copy of the sources, and leaves its report in this file. A complete run of
  * `--all` counts those results instead of running the same suites again.
  */
 const cloneReport = join(results, 'report-of-clone.json');
@@ -140,8 +140,8 @@ function suitesOf(project) {
 }
 
 function slotsOf(path) {
-  if (ALONE.test(path) || (options.long && path.startsWith('test/runtime/leaks.'))) return SLOTS;
-  if (path.startsWith('test/package/fresh-clone.')) return SLOTS - 1;
+  if (ALONE.test(path) || (options.long && path.startsWith('test/engine/runtime/leaks.'))) return SLOTS;
+  if (path.startsWith('test/install/package/fresh-clone.')) return SLOTS - 1;
   if (HEAVY.test(path)) return 2;
   return WAITING.test(path) ? 0.5 : 1;
 }
@@ -191,7 +191,7 @@ function planJobs() {
   }));
   // Both variants use one directory, so each runs alone.
   const machines = (options.long ? [[], ['--vm']] : [])
-    .map((args) => ['test/fresh-machine/run.mjs', ...args])
+    .map((args) => ['test/install/fresh-machine/run.mjs', ...args])
     .filter(([path]) => isSelected(path))
     .map((args) => ({ name: args.join(' '), command: [process.execPath, ...args], slots: SLOTS, isOnline: true }));
   return [...checks, ...endToEnd, ...unit, ...fuzzers, ...machines].filter(isInPart);

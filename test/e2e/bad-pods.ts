@@ -1,6 +1,6 @@
 import { type Pod } from '#api';
-import { makeImage } from '../runtime/images/made-image';
-import { FakeRegistry } from '../runtime/images/fake-registry';
+import { makeImage } from '../engine/runtime/images/made-image';
+import { FakeRegistry } from '../engine/runtime/images/fake-registry';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { type NestorCluster } from '../tools/nestor';
 import { container, PodLab } from '../tools/pod-lab';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { components } from '../../apps/components';
-import { ManagedProcess } from '../cluster/managed-process';
+import { ManagedProcess } from '../processes/cluster/managed-process';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
 import { NestorCluster } from '../tools/nestor';
@@ -303,11 +303,11 @@ export function describeComponents(cluster: NestorCluster): void {
         await federation.purge();
       }
     },
-    // Its other tests are in test/dashboard.
+    // Its other tests are in test/e2e/dashboard.
     dashboard: async () => {
       expect((await cluster.nestor('dashboard', '--url')).stdout).toMatch(/^https:\/\/localhost:\d+\/login#code=\S+$/m);
     },
-    // Its other tests are in test/logs.
+    // Its other tests are in test/e2e/logs.
     logs: async () => {
       await eventually(async () => {
         const { stdout } = await cluster.nestor('logs', 'serving', '--selector', 'app=web');

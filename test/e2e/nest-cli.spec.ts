@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Agent, request } from 'undici';
 import { WebSocket } from 'ws';
-import { NatsServer } from '../bus/nats-server';
+import { NatsServer } from '../processes/bus/nats-server';
 import { eventually } from '../tools/eventually';
 import { freePorts } from '../tools/free-ports';
 import { describeWith } from '../tools/requirements';

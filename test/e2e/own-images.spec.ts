@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pauseCode, staticElf, thisArchitecture } from '#images';
-import { FakeRegistry } from '../runtime/images/fake-registry';
-import { ForwardProxy } from '../runtime/images/forward-proxy';
-import { digestOf, type MadeImage, makeImage, makeTar, mediaTypes } from '../runtime/images/made-image';
+import { FakeRegistry } from '../engine/runtime/images/fake-registry';
+import { ForwardProxy } from '../engine/runtime/images/forward-proxy';
+import { digestOf, type MadeImage, makeImage, makeTar, mediaTypes } from '../engine/runtime/images/made-image';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';

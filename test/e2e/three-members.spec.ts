@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect } from '../store/connect';
+import { connect } from '../processes/store/connect';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { captureSwitch } from '../network/capture';
+import { captureSwitch } from '../engine/network/capture';
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
 import { describeWith } from '../tools/requirements';

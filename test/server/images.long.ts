@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';
-import { configOf, layerOf } from '../uploads/layers';
+import { configOf, layerOf } from '../e2e/uploads/layers';
 import { ServersLab, START_MS } from './servers-lab';
 
 jest.setTimeout(3 * START_MS);

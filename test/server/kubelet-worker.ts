@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Kubelet } from '../kubelet/kubelet';
+import { Kubelet } from '../peers/kubelet/kubelet';
 import { eventually } from '../tools/eventually';
 import { documentedSteps } from './documented-steps';
 import { type ServersLab } from './servers-lab';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { removeDirectory } from '#process/host';
 import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
-import { Machine, removeCgroups } from '../network/machine';
-import { NamespaceLab } from '../network/namespace-lab';
+import { Machine, removeCgroups } from '../engine/network/machine';
+import { NamespaceLab } from '../engine/network/namespace-lab';
 import { eventually } from '../tools/eventually';
 import { kubectlPath } from '../tools/kubernetes-clients';
 

@@ -50,7 +50,7 @@ const checks = {
   traefik: () => execFileSync('which', ['traefik', 'openssl'], { stdio: 'pipe' }),
   /** An S3 server, from conda-forge. */
   seaweedfs: () => execFileSync('which', ['weed'], { stdio: 'pipe' }),
-  /** Installed by `npm install --ignore-scripts` in test/real-software/pepr. */
+  /** Installed by `npm install --ignore-scripts` in test/peers/real-software/pepr. */
   pepr: () => accessSync(path.join(__dirname, '../real-software/pepr/node_modules/pepr')),
   uidmap: () => execFileSync('which', ['newuidmap'], { stdio: 'pipe' }),
   attr: () => execFileSync('setfattr', ['--version'], { stdio: 'pipe' }),

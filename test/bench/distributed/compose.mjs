@@ -16,7 +16,7 @@ const image = process.env.NESTOR_IMAGE ?? 'nestor:test';
 function obstacle() {
   if (spawnSync(program, ['version']).status !== 0) return 'no Docker Compose: set NESTOR_TEST_COMPOSE';
   if (spawnSync('docker', ['image', 'inspect', image]).status !== 0) {
-    return `no image ${image}: test/compose builds it, or name another in NESTOR_IMAGE`;
+    return `no image ${image}: test/engine/separate-services builds it, or name another in NESTOR_IMAGE`;
   }
   if (spawnSync('docker', ['image', 'inspect', natsImage()]).status !== 0)
     return `no image ${natsImage()}: set NATS_IMAGE`;

@@ -2,7 +2,7 @@ import { type ObjectClient } from '#client';
 import { healthPorts } from '#cluster';
 import { type InformerDump } from '#controller';
 import { electedComponents } from '../../../apps/components';
-import { informersAgree } from '../../cluster/agreement';
+import { informersAgree } from '../../processes/cluster/agreement';
 import { eventually } from '../../tools/eventually';
 import { type ServersLab } from '../servers-lab';
 import { httpGet, SERVERS, WORKER } from './loaded-cluster';

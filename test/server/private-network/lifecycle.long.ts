@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Pod } from '#api';
 import { wireGuard } from '#network';
-import { captureSwitch } from '../../network/capture';
+import { captureSwitch } from '../../engine/network/capture';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';

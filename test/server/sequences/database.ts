@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync }
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { replicated } from '#volumes/replicated';
-import { type Setup } from '../simulation/steps';
+import { type Setup } from '../../standalone/simulation/steps';
 import { type Machines, POOL } from './machines';
 
 export const CLAIM = 'default/data-postgres-0';

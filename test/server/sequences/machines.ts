@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ServerIdentity, serverPorts } from '#cluster';
 import { type Records } from '#volumes/replicated';
 import { type HostCommand, ServersLab } from '../servers-lab';
-import { type Fault } from '../simulation/steps';
+import { type Fault } from '../../standalone/simulation/steps';
 
 export const POOL = '/var/lib/nestor/pool';
 const UNIT = 'nestor-server';

@@ -1,7 +1,7 @@
-import { Simulation } from '../simulation/simulate';
-import { type Command, isCommand, type Sequence, type Step } from '../simulation/steps';
-import { type World } from '../simulation/world';
-import { missingIn, type Write } from '../simulation/writes';
+import { Simulation } from '../../standalone/simulation/simulate';
+import { type Command, isCommand, type Sequence, type Step } from '../../standalone/simulation/steps';
+import { type World } from '../../standalone/simulation/world';
+import { missingIn, type Write } from '../../standalone/simulation/writes';
 
 /** `skipped`: no machine could run the command. */
 export type Verdict = 'done' | 'refused' | 'skipped';

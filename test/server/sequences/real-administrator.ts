@@ -2,7 +2,7 @@ import { basename, join } from 'node:path';
 import { snapshotCopies } from '#volumes/replicated';
 import { type BackupSummary } from '../../../apps/server/src/backup/backup-catalog';
 import { ServersLab } from '../servers-lab';
-import { type Command } from '../simulation/steps';
+import { type Command } from '../../standalone/simulation/steps';
 import { CLAIM } from './database';
 import { type Result } from './machines';
 import { localCommands, refusable, type Verdict } from './prediction';

@@ -2,7 +2,7 @@ import { type Node, type PersistentVolume } from '#api';
 import { type ReplicatedVolume } from '#volumes/replicated';
 import { eventually } from '../../tools/eventually';
 import { ServersLab, START_MS } from '../servers-lab';
-import { type Role, type Setup } from '../simulation/steps';
+import { type Role, type Setup } from '../../standalone/simulation/steps';
 import { CLAIM, Database } from './database';
 import { Ledger } from './ledger';
 import { Machines } from './machines';

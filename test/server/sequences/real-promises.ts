@@ -1,5 +1,5 @@
 import { eventually } from '../../tools/eventually';
-import { BrokenPromise } from '../simulation/writes';
+import { BrokenPromise } from '../../standalone/simulation/writes';
 import { type Row } from './database';
 import { type RealCluster } from './real-cluster';
 

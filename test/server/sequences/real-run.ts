@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../tools/eventually';
 import { START_MS } from '../servers-lab';
-import { type Command, isCommand, type Sequence, type Step } from '../simulation/steps';
-import { BrokenPromise } from '../simulation/writes';
+import { type Command, isCommand, type Sequence, type Step } from '../../standalone/simulation/steps';
+import { BrokenPromise } from '../../standalone/simulation/writes';
 import { type Row } from './database';
 import { type Outcome, rankModelHosts, slowCommands, type StepOutcome, type Verdict } from './prediction';
 import { pick, RealAdministrator } from './real-administrator';

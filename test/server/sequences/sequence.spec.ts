@@ -1,7 +1,7 @@
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
-import { type Sequence } from '../simulation/steps';
+import { type Sequence } from '../../standalone/simulation/steps';
 import { needs } from '../volumes/volume-lab';
 import { CLAIM, type Row } from './database';
 import { type Outcome, predict } from './prediction';

@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
 import { describeWith } from '../../tools/requirements';
 import { seed } from '../../tools/run-settings';
-import { describeSequence, drawSequence, type Sequence } from '../simulation/steps';
+import { describeSequence, drawSequence, type Sequence } from '../../standalone/simulation/steps';
 import { needs } from '../volumes/volume-lab';
 import { isFeasible, type Outcome, predict, refusable, withShortPauses } from './prediction';
 import { RealCluster } from './real-cluster';

@@ -16,7 +16,7 @@ export function addComposeCommands(root: Command): void {
     .addHelpText(
       'after',
       '\nExamples:\n  nestor compose up\n  nestor compose -f compose.yaml -f test.yaml up --build\n  nestor compose logs -f web\n' +
-        '  nestor compose exec db psql\n  nestor compose convert | kubectl apply -f -\n\ndocs/compose.md is the manual.',
+        '  nestor compose exec db psql\n  nestor compose convert | kubectl apply -f -\n\ndocs/develop/compose.md is the manual.',
     );
   const onCluster = (name: string): Command =>
     addProjectOptions(compose.command(name))

@@ -8,7 +8,7 @@ import { fileShape } from './keys';
 import { loadProject } from './load-project';
 import { type Shape } from './shapes';
 
-const directory = join(__dirname, '../../../../test/compose-files/projects/every-key');
+const directory = join(__dirname, '../../../../test/engine/compose/projects/every-key');
 const example = parse(readFileSync(join(directory, 'compose.yaml'), 'utf8'), { version: '1.1' }) as object;
 
 /** The keys that have no keys below them. `*` stands for a name or an index. */

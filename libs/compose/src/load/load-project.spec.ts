@@ -1,6 +1,6 @@
 import { load, web } from '../project.fixture';
 
-// test/compose-files/reference.spec.ts compares syntaxes, merging and interpolation with Docker Compose.
+// test/engine/compose/reference.spec.ts compares syntaxes, merging and interpolation with Docker Compose.
 
 describe('mistakes', () => {
   it.each([

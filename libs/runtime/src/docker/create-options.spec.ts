@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { containerOf, sandboxOf } from '../../../../test/runtime/container-runtime.contract';
+import { containerOf, sandboxOf } from '../../../../test/engine/runtime/container-runtime.contract';
 import { type ContainerConfig, type ContainerSecurity } from '../container-runtime';
 import { containerOptions, resourceOptions, sandboxOptions } from './create-options';
 import { containerLabels, givenLabels, podOf, sandboxLabels, sandboxName } from './labels';

@@ -6,7 +6,7 @@ import {
   containerOf,
   describeContainerRuntime,
   sandboxOf,
-} from '../../../../test/runtime/container-runtime.contract';
+} from '../../../../test/engine/runtime/container-runtime.contract';
 import { createFakeRuntime } from './fake-runtime';
 
 const image = 'nestor.local/node';

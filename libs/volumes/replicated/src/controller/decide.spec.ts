@@ -3,7 +3,7 @@ import { type CopyStatus, type VolumeSpec } from '../objects';
 import { snapshotName } from '../snapshot-names';
 import { decide, type Machine, schedulableNodes } from './decide';
 
-// protocol.spec.ts and test/server/simulation check that no decision loses data. These tests check which decision is made.
+// protocol.spec.ts and test/standalone/simulation check that no decision loses data. These tests check which decision is made.
 
 const now = Date.UTC(2026, 2, 1);
 const automatic = { failoverMaxAge: '1m' };

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sandboxOf } from '../../../../../../test/runtime/container-runtime.contract';
+import { sandboxOf } from '../../../../../../test/engine/runtime/container-runtime.contract';
 import { addressesOf, CniNetwork } from './cni-network';
 
 let directory: string;

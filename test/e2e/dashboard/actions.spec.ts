@@ -1,0 +1,192 @@
+import { type Page } from 'playwright-core';
+import { eventually } from '../../tools/eventually';
+import { describeWith } from '../../tools/requirements';
+import { violations } from './accessibility';
+import { DashboardLab } from './dashboard';
+
+const template = (app: string, spec = '') =>
+  `{ metadata: { labels: { app: ${app} } }, spec: { containers: [{ name: main, image: nginx }] ${spec} } }`;
+
+const objects = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec: { replicas: 2, selector: { matchLabels: { app: web } }, template: ${template('web')} }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: cache }
+spec: { selector: { matchLabels: { app: cache } }, template: ${template('cache', ', volumes: [{ name: data, emptyDir: {} }]')} }
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata: { name: agent }
+spec: { selector: { matchLabels: { app: agent } }, template: ${template('agent')} }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: web }
+spec: { minAvailable: 2, selector: { matchLabels: { app: web } } }
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: backup }
+spec: { schedule: 0 0 1 1 *, jobTemplate: { spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, image: x }] } } } } }
+`;
+
+describeWith(['postgres', 'chromium'], 'actions of the dashboard', () => {
+  let lab: DashboardLab;
+  let page: Page;
+  beforeAll(async () => {
+    lab = await DashboardLab.start();
+    await lab.cluster.kubectlWith(objects, 'apply', '-f', '-');
+    for (const name of ['deployment/web', 'deployment/cache', 'daemonset/agent'])
+      await lab.cluster.kubectl('rollout', 'status', name, '--timeout=60s');
+    page = await lab.open();
+  });
+  afterAll(() => lab.stop());
+  afterEach(() => expect(lab.problems.splice(0)).toEqual([]));
+
+  const visit = (path: string) => lab.navigate(page, path);
+  const button = (name: string) => page.getByRole('main').getByRole('button', { name, exact: true });
+  const inDialog = (name: string) => page.getByRole('dialog').getByRole('button', { name, exact: true });
+  /** Opens a dialog with the keyboard. */
+  const open = async (name: string): Promise<void> => {
+    await button(name).focus();
+    await page.keyboard.press('Enter');
+    await page.getByRole('dialog').waitFor();
+  };
+  const valueOf = (object: string, path: string) => lab.cluster.kubectl('get', object, '-o', `jsonpath={${path}}`);
+  const until = (object: string, path: string, expected: unknown) =>
+    eventually(async () => expect(await valueOf(object, path)).toEqual(expected));
+
+  it('scales with the keyboard', async () => {
+    await visit('/resources/deployments.apps/default/web');
+    await open('Scale');
+    const replicas = page.getByLabel('Replicas');
+    await replicas.waitFor();
+    expect(await replicas.inputValue()).toBe('2');
+    expect(await violations(page)).toEqual([]);
+    await replicas.fill('3');
+    await page.keyboard.press('Enter');
+    await page.getByText('web now has 3 replicas to run.').waitFor();
+    await until('deployment/web', '.status.readyReplicas', '3');
+  });
+
+  it('restarts, pauses and resumes', async () => {
+    await open('Restart');
+    await inDialog('Restart').click();
+    await page.getByText('The pods of web are being replaced.').waitFor();
+    const restartedAt = '.spec.template.metadata.annotations.kubectl\\.kubernetes\\.io/restartedAt';
+    await until('deployment/web', restartedAt, expect.stringMatching(/^\d{4}-/));
+    await button('Pause rollout').click();
+    await button('Resume rollout').waitFor();
+    expect(await valueOf('deployment/web', '.spec.paused')).toBe('true');
+    await button('Resume rollout').click();
+    await button('Pause rollout').waitFor();
+  });
+
+  it('compares revisions and rolls back', async () => {
+    await lab.cluster.kubectl('set', 'image', 'deployment/web', 'main=nginx:broken');
+    await open('Roll back');
+    const difference = page.getByRole('region', { name: /What changes/ });
+    await difference.getByText(/removed:.*image: nginx:broken/).waitFor();
+    await difference.getByText(/added:.*image: nginx/).waitFor();
+    expect(await violations(page)).toEqual([]);
+    await inDialog('Roll back').click();
+    await page.getByText(/web returns to revision/).waitFor();
+    await until('deployment/web', '.spec.template.spec.containers[0].image', 'nginx');
+    await lab.cluster.kubectl('rollout', 'status', 'deployment/web', '--timeout=60s');
+  });
+
+  it('shows what prevents a drain, and evicts the pods as budgets allow', async () => {
+    const node = await valueOf('nodes', '.items[0].metadata.name');
+    await lab.cluster.kubectl('scale', 'deployment/web', '--replicas=2');
+    await until('deployment/web', '.status.replicas', '2');
+    await visit(`/resources/nodes/-/${node}`);
+    await open('Drain');
+    const row = (name: RegExp) => page.getByRole('dialog').getByRole('row', { name }).first();
+    await row(/cache.*prevents the drain.*emptyDir/).waitFor();
+    await row(/agent.*stays.*DaemonSet/).waitFor();
+    await row(/web-.*is evicted.*the PodDisruptionBudget web allows no disruption/).waitFor();
+    expect(await inDialog('Drain').isDisabled()).toBe(true);
+    await page.getByLabel(/Evict pods with emptyDir volumes/).check();
+    await inDialog('Drain').click();
+    await row(/cache.*has gone/).waitFor();
+    await row(/web-.*must wait.*needs 2 healthy pods/).waitFor();
+    expect(await violations(page)).toEqual([]);
+    await inDialog('Stop').click();
+    await button('Uncordon').click();
+    await button('Cordon').waitFor();
+    expect(await valueOf(`node/${node}`, '.spec.unschedulable')).toBe('');
+  });
+
+  it('runs a CronJob now, suspends and resumes it', async () => {
+    await visit('/resources/cronjobs.batch/default/backup');
+    await open('Run now');
+    const name = await page.getByLabel('Name of the Job').inputValue();
+    await inDialog('Run now').click();
+    await page.getByText(`The Job ${name} has started.`).waitFor();
+    expect(await valueOf(`job/${name}`, '.metadata.ownerReferences[0].name')).toBe('backup');
+    await button('Suspend').click();
+    await button('Resume').waitFor();
+    expect(await valueOf('cronjob/backup', '.spec.suspend')).toBe('true');
+  });
+
+  it('deletes an object and returns to the list', async () => {
+    await visit('/resources/deployments.apps/default/cache');
+    await open('Delete');
+    await page.getByLabel('Objects that it owns').selectOption('Keep them');
+    await inDialog('Delete').click();
+    await page.getByRole('heading', { level: 1, name: 'Deployments' }).waitFor();
+    const left = await lab.cluster.kubectl('get', 'deployments,replicasets', '-l', 'app=cache', '-o', 'name');
+    expect(left.trim()).toMatch(/^replicaset\.apps\/cache-\w+$/);
+  });
+
+  it('deletes several objects that are chosen with the keyboard', async () => {
+    for (const name of ['old-1', 'old-2', 'old-3']) await lab.cluster.kubectl('create', 'configmap', name);
+    await visit('/resources/configmaps?namespace=default&filter=old');
+    const table = page.getByRole('grid');
+    await table.getByRole('row', { name: /old-3/ }).waitFor();
+    await table.focus();
+    await page.keyboard.press('Space');
+    await page.keyboard.press('Shift+ArrowDown');
+    await page.getByText('2 selected').waitFor();
+    expect(await violations(page)).toEqual([]);
+    await open('Delete');
+    await page.getByRole('dialog', { name: 'Delete 2 ConfigMaps' }).getByText('default/old-2').waitFor();
+    expect(await violations(page)).toEqual([]);
+    await inDialog('Delete').click();
+    await page.getByText('2 of 2 done, 0 failed').waitFor();
+    await inDialog('Close').last().click();
+    await table.getByRole('row', { name: /old-2/ }).waitFor({ state: 'detached' });
+    expect(await lab.cluster.kubectl('get', 'configmap', 'old-3', '-o', 'name')).toContain('old-3');
+  });
+
+  it('shows for each object why an action was refused', async () => {
+    const token = await lab.serviceAccount('visitor', 'view');
+    const visitor = await lab.openAs(token, '/resources/deployments.apps?namespace=default');
+    await visitor.getByRole('checkbox', { name: 'Select web' }).click();
+    await visitor.getByRole('button', { name: 'Restart' }).click();
+    const dialog = visitor.getByRole('dialog');
+    await dialog.getByRole('button', { name: 'Restart' }).click();
+    await dialog.getByRole('row', { name: /default\/web Not allowed.*cannot patch resource/ }).waitFor();
+    await visitor.context().close();
+  });
+
+  it('explains which permission is missing', async () => {
+    const token = await lab.serviceAccount('reader', 'view');
+    const reader = await lab.openAs(token, '/resources/deployments.apps/default/web');
+    await reader.getByRole('button', { name: /^Scale \(You are not allowed/ }).click();
+    await reader.getByText('It needs the permission to patch deployments/scale in the namespace default.').waitFor();
+    await reader.keyboard.press('Escape');
+    await reader.getByRole('tab', { name: 'Port forwarding' }).click();
+    await reader.getByLabel('Port of the pod').fill('80');
+    await reader.keyboard.press('Enter');
+    await reader
+      .getByRole('alert')
+      .getByText(/cannot \w+ resource "pods\/portforward"/)
+      .waitFor();
+    await reader.context().close();
+  });
+});

@@ -1,0 +1,201 @@
+import { execFile } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { Cluster } from 'nestor/testing';
+import { helmPath, kubectlPath } from '../../tools/kubernetes-clients';
+import { deployment, job, object, service } from './manifests';
+
+const root = join(__dirname, '../../..');
+
+function nestor(args: string, input = '', env = {}): Promise<{ code: number | null; stdout: string; stderr: string }> {
+  return new Promise((resolve) => {
+    const options = { cwd: root, env: { ...process.env, ...env } };
+    const child = execFile(process.execPath, ['bin/nestor', ...args.split(' ')], options, (_, stdout, stderr) =>
+      resolve({ code: child.exitCode, stdout, stderr }),
+    );
+    child.stdin?.end(input);
+  });
+}
+
+describe('nestor why', () => {
+  let cluster: Cluster;
+  const why = async (args: string) => nestor(`why ${args}`, '', { KUBECONFIG: await cluster.writeKubeconfig() });
+  beforeAll(async () => {
+    cluster = await Cluster.start();
+    await cluster.apply([deployment('web'), service('typo', { selector: { app: 'wbe' } })]);
+    await cluster.waitFor('deployment/web', 'Available');
+  });
+  afterAll(() => cluster.stop());
+
+  it('exits with 1 and prints the causes as JSON', async () => {
+    const { code, stdout } = await why('-n default -o json');
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { causes: [{ id: 'selector-matches-nothing' }], unread: [] }]);
+  });
+
+  it('exits with 0 for a healthy object', async () => {
+    expect(await why('deploy web')).toEqual({
+      code: 0,
+      stdout: expect.stringMatching(/^No problems found.\nChecked: \d+ objects.* 0 GET requests/) as string,
+      stderr: '',
+    });
+  });
+
+  it('exits with 2 for a misspelled name', async () => {
+    expect(await why('deploy/wbe')).toMatchObject({ code: 2, stderr: expect.stringContaining('did you mean "web"?') });
+  });
+
+  it('says where a connection stops', async () => {
+    expect((await why('--from deploy/web --to svc/typo:80')).stdout).toContain('The connection stops at: endpoints.');
+  });
+});
+
+describe('nestor check', () => {
+  it('gives the line of each mistake', async () => {
+    const manifests = `apiVersion: v1
+kind: Pod
+metadata: { name: web, namespace: shop }
+spec:
+  containers:
+    - name: main
+      image: app:1
+      imagePulPolicy: Always
+      envFrom:
+        - secretRef: { name: db }
+---
+apiVersion: v1
+kind: List
+items:
+  - apiVersion: extensions/v1beta1
+    kind: Ingress
+    metadata: { name: old }
+  - apiVersion: v1
+    kind: PersistentVolumeClaim
+    metadata: { name: data }
+    spec: { storageClassName: gp3, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } }
+  - apiVersion: v1
+    kind: Pod
+    metadata: { name: agent }
+    spec:
+      containers: [{ name: main, image: agent:1, volumeMounts: [{ name: cri, mountPath: /cri }] }]
+      volumes: [{ name: cri, hostPath: { path: /run/containerd/containerd.sock, type: Socket } }]
+`;
+    const { code, stdout } = await nestor('check -f - -o json', manifests);
+    expect(code).toBe(1);
+    expect(JSON.parse(stdout)).toMatchObject({
+      causes: [
+        { id: 'manifest-rejected', line: 15, summary: expect.stringContaining('networking.k8s.io/v1') },
+        { id: 'manifest-rejected', line: 8 },
+        { id: 'secret-missing', line: 10 },
+      ],
+      assumptions: [
+        { id: 'storage-class-missing', line: 21 },
+        { id: 'needs-kubelet', line: 27 },
+      ],
+    });
+  }, 60_000);
+
+  it('validates the custom resources of several CRDs, and expects a controller to create its Secret', async () => {
+    const crd = (kind: string, plural: string) => {
+      const schema = { openAPIV3Schema: { type: 'object', properties: { size: { type: 'integer' } } } };
+      const versions = [{ name: 'v1', served: true, storage: true, schema }];
+      const spec = { group: 'example.org', scope: 'Namespaced', names: { kind, plural }, versions };
+      return object('apiextensions.k8s.io/v1', 'CustomResourceDefinition', `${plural}.example.org`, { spec });
+    };
+    const rules = [{ apiGroups: [''], resources: ['secrets'], verbs: ['create'] }];
+    const items = [
+      crd('Widget', 'widgets'),
+      crd('Gadget', 'gadgets'),
+      object('example.org/v1', 'Gadget', 'a', { size: 'large' }),
+      object('rbac.authorization.k8s.io/v1', 'Role', 'controller', { rules }),
+      deployment('web', { envFrom: [{ secretRef: { name: 'certificates' } }] }),
+    ];
+    const { stdout } = await nestor('check -f - -o json', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+    expect(JSON.parse(stdout)).toMatchObject({
+      causes: [{ id: 'manifest-rejected', object: { kind: 'Gadget' } }],
+      assumptions: [{ id: 'secret-missing' }],
+      unchecked: [],
+    });
+  }, 60_000);
+
+  it('simulates only a few pods of a large Job, but validates its real numbers', async () => {
+    const check = (spec: object) => nestor('check -f -', JSON.stringify(job('sleep 999', spec)));
+    expect(await check({ parallelism: 100_000 })).toMatchObject({ code: 0 });
+    const { stdout } = await check({ parallelism: 100_001, completions: 5, completionMode: 'Indexed' });
+    expect(stdout).toContain('spec.parallelism: Invalid value: 100001');
+  }, 120_000);
+
+  it('finds nothing in the examples', async () => {
+    expect(await nestor('check -R -f examples')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('No problems'),
+    });
+  }, 60_000);
+});
+
+describe('nestor check in CI', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'nestor-check-'));
+  const check = (flags: string) =>
+    nestor(`check -R -f ${folder} ${flags}`, '', { PATH: folder, GITHUB_WORKSPACE: folder });
+  const files = {
+    'chart/Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0',
+    'chart/values.yaml': 'app: web',
+    'chart/templates/service.yaml':
+      'apiVersion: v1\nkind: Service\nmetadata: { name: front }\nspec:\n  ports: [{ port: 9090 }]\n  selector: { app: {{ .Values.app }} }',
+    'base/kustomization.yaml': 'resources: [web.json]',
+    'base/web.json': JSON.stringify(
+      deployment('web', {
+        ports: [{ containerPort: 8080 }],
+        envFrom: [{ configMapRef: { name: 'generated' } }, { secretRef: { name: 'storefront' } }],
+      }),
+    ),
+    'prod/kustomization.yaml':
+      'resources: [../base]\nnamePrefix: prod-\npatches: [{ path: patch.yaml }]\nconfigMapGenerator: [{ name: generated }]',
+    'prod/patch.yaml':
+      '{ apiVersion: apps/v1, kind: Deployment, metadata: { name: web, annotations: { suppress.nestor.dev/secret-missing: from Vault } } }',
+    'role.yaml':
+      '{ apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: { name: a, namespace: other }, rules: [{ apiGroups: [""], resources: [secrets, pods], verbs: [create] }] }',
+    'chart/templates/apis.yaml':
+      '{{ if not (.Capabilities.APIVersions.Has "apiregistration.k8s.io/v1/APIService") }}{{ fail "old cluster" }}{{ end }}',
+    'tls.json': JSON.stringify(
+      object('cert-manager.io/v1', 'Certificate', 'storefront', { spec: { secretName: 'tls' } }),
+    ),
+  };
+  beforeAll(async () => {
+    for (const [name, content] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
+      writeFileSync(join(folder, name), content);
+    }
+    symlinkSync(await helmPath(), join(folder, 'helm'));
+    symlinkSync(await kubectlPath('v32'), join(folder, 'kubectl'));
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it('renders charts and overlays, and writes SARIF in which a Certificate and a Role elsewhere hide nothing', async () => {
+    const { code, stdout } = await check('--set app=storefront -o sarif');
+    const at = (uri: string, startLine: number) => [
+      { physicalLocation: { artifactLocation: { uri }, region: { startLine } } },
+    ];
+    expect(JSON.parse(stdout).runs[0].results).toMatchObject([
+      { ruleId: 'selector-matches-nothing', level: 'error', locations: at('chart/templates/service.yaml', 6) },
+      { ruleId: 'secret-missing', locations: at('base/web.json', 1), suppressions: [{ justification: 'from Vault' }] },
+    ]);
+    expect(code).toBe(1);
+  }, 60_000);
+
+  it('annotates a guess as a warning, which is below the threshold', async () => {
+    const annotation = /^::warning file=chart\/templates\/service.yaml,line=5,title=target-port-mismatch::.*\n$/;
+    expect(await check('--fail-on critical -o github')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(annotation),
+    });
+  }, 60_000);
+
+  it.each([
+    ['--suppress secret-missing=', 'needs a reason'],
+    ['--suppress secret-mising=later', 'did you mean "secret-missing"'],
+    ['--values none.yaml', 'helm cannot render'],
+  ])('refuses %s', async (flags, message) => {
+    expect(await check(flags)).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });
+  });
+});

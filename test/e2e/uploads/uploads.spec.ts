@@ -1,0 +1,230 @@
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { type Deployment, type Pod, resources } from '#api';
+import { nameOnNode, objectNameOf, pinAnnotation, readPins, uploadedImages } from '#images/pins';
+import { BlobFolder, machinePlatform, readCopiesReport, UploadsClient } from '#images/uploads';
+import { type DeepReadonly, systemClock } from '#machinery';
+import { silentLogger } from '#telemetry';
+import { ImageManager } from '../../../apps/node-agent/src/images/image-manager';
+import { UploadedImages } from '../../../apps/node-agent/src/images/uploaded-images';
+import { digestOf } from '../../engine/runtime/images/made-image';
+import { StoreLab } from '../../engine/runtime/images/store-lab';
+import { eventually } from '../../tools/eventually';
+import { describeWith } from '../../tools/requirements';
+import { GatewaysLab } from './gateways-lab';
+import { configOf, layerOf } from './layers';
+
+const app = 'docker.io/library/app:latest';
+const [base, one, two, three] = [randomBytes(2 ** 20), 'one', 'two', 'three'].map(layerOf) as [
+  Buffer,
+  Buffer,
+  Buffer,
+  Buffer,
+];
+const containers = [{ name: 'main', image: 'app' }];
+const template = { metadata: { labels: { app: 'app' } }, spec: { containers } };
+const selector = { matchLabels: { app: 'app' } };
+
+describeWith(['root'], 'uploaded images', () => {
+  let lab: GatewaysLab;
+  let stores: StoreLab;
+  let namespace: string;
+
+  beforeAll(() => void ([lab, stores] = [new GatewaysLab(), new StoreLab()]));
+  beforeEach(async () => {
+    lab.skippedMs = 0;
+    await lab.startAll();
+    namespace = await createNamespace();
+  });
+  afterAll(() => Promise.all([lab.destroy(), stores.remove()]));
+
+  async function createNamespace(): Promise<string> {
+    const name = (await lab.client.create(resources.namespaces, { metadata: { generateName: 'team-' } })).metadata!
+      .name!;
+    await lab.client.create(resources.serviceAccounts, { metadata: { namespace: name, name: 'default' } });
+    return name;
+  }
+  const imageKey = () => ({ namespace, name: objectNameOf(app) });
+  const versions = async () => (await lab.client.get(uploadedImages, imageKey())).spec.versions.map(({ id }) => id);
+  const createPod = (metadata: Pod['metadata'] = {}) =>
+    lab.client.create(resources.pods, {
+      metadata: { namespace, generateName: 'app-', ...metadata },
+      spec: { containers, nodeName: 'one' },
+    });
+  const holders = (layer: Buffer) => [0, 1, 2].filter((index) => lab.blobs(index, namespace).includes(digestOf(layer)));
+  const damage = (index: number, layer: Buffer) =>
+    writeFileSync(lab.path(index, namespace, digestOf(layer).slice(7)), layerOf('damaged'));
+
+  /** A new node without a registry. Resolves with a function that returns the file in the top layer of a pod's image. */
+  async function createNode() {
+    const store = await stores.open({ directory: mkdtempSync(join(stores.home, 'node-')) });
+    const runtime = {
+      addImage: store.add.bind(store),
+      imageStatus: store.status.bind(store),
+      pullImage: () => Promise.reject(new Error('no registry')),
+    } as never;
+    const gateways = () => [0, 1, 2].map((index) => lab.access(index, 'system:node:one'));
+    const uploads = new UploadedImages(runtime, lab.client, { gateways }, silentLogger());
+    return async (pod: DeepReadonly<Pod>, image = 'app') => {
+      const manager = new ImageManager(runtime, systemClock, { credentialsFor: async () => [] }, {}, uploads);
+      const { id } = await manager.ensure({ pod, image, credentials: async () => [], event: () => undefined });
+      return readFileSync(join((await store.rootfs(id, 'test')).layers.at(-1)!, 'file'), 'utf8');
+    };
+  }
+
+  it('sends only missing layers, which are on two servers at once and later on all', async () => {
+    await lab.stop(2);
+    expect(await lab.upload(namespace, [base, one])).toMatchObject({ sentLayers: 2, names: [app] });
+    expect(holders(base)).toEqual([0, 1]);
+    expect((await lab.upload(namespace, [base, two])).sentBytes).toBeLessThan(1000);
+    expect((await lab.upload(namespace, [base, two])).sentBytes).toBe(0);
+    expect(await versions()).toHaveLength(2);
+    await lab.startAll();
+    await eventually(() => expect([base, one, two].flatMap(holders)).toHaveLength(9));
+  });
+
+  it('continues on another server when the first is lost with the layers', async () => {
+    let attempts = 0;
+    const connect = async () => {
+      if (++attempts === 3) await lab.stop(0);
+      return new UploadsClient(lab.access(attempts <= 3 ? 0 : 1), namespace);
+    };
+    await lab.upload(namespace, [base, one], { connect });
+    expect(await (await createNode())(await createPod())).toBe('one');
+  });
+
+  it('names the cause of a refusal, and keeps the old version', async () => {
+    const { id } = await lab.upload(namespace, [one]);
+    await expect(lab.upload(namespace, [two], { config: configOf([two], 's390x') })).rejects.toThrow(
+      `build it with --platform linux/${machinePlatform().architecture}`,
+    );
+    await expect(lab.upload(namespace, [three], { config: configOf([two]) })).rejects.toThrow(
+      `the layer ${digestOf(two)} is damaged`,
+    );
+    await expect(lab.upload(namespace, [Buffer.from([0x1f, 0x8b, 1, 2, 3])])).rejects.toThrow(
+      'a layer in the archive is damaged',
+    );
+    await expect(lab.upload(namespace, [layerOf(randomBytes(2 ** 25))])).rejects.toThrow('more than 4 MiB');
+    await expect(lab.upload('absent', [two])).rejects.toThrow('namespaces "absent" not found');
+    await lab.stop(1, 2);
+    await expect(lab.upload(namespace, [two])).rejects.toThrow(/no other server could store a copy.*ECONNREFUSED/);
+    expect(await versions()).toEqual([id]);
+    expect(lab.blobs(0, namespace).filter((name) => name.includes('.'))).toEqual([]);
+  });
+
+  it('leaves a tenth of the disk free', async () => {
+    mkdirSync(lab.path(9));
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1100k', 'small', lab.path(9)]);
+    try {
+      const written = new BlobFolder(lab.path(9), systemClock).write(namespace, digestOf(base), Readable.from([base]));
+      await expect(written).rejects.toThrow('disk is too full');
+      expect(lab.blobs(9, namespace)).toEqual([]);
+    } finally {
+      execFileSync('umount', [lab.path(9)]);
+    }
+  });
+
+  it('keeps the images of namespaces apart, on the servers and on a node', async () => {
+    const [own, run] = [await createNamespace(), await createNode()];
+    await lab.client.create(resources.roleBindings, {
+      metadata: { namespace: own, name: 'ann' },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'nestor:image-uploader' },
+      subjects: [{ kind: 'User', name: 'ann' }],
+    });
+    const { id } = await lab.upload(namespace, [base, one]);
+    await expect(new UploadsClient(lab.access(0, 'system:node:one'), namespace).download(id)).rejects.toThrow(
+      'that a pod on one uses',
+    );
+    await expect(lab.upload(namespace, [two], { user: 'ann' })).rejects.toThrow(
+      'User "ann" cannot create resource "uploads"',
+    );
+    expect((await lab.upload(own, [base, two], { user: 'ann' })).sentLayers).toBe(2);
+    const pod = await createPod({ namespace: own });
+    expect([await run(await createPod()), await run(pod)]).toEqual(['one', 'two']);
+
+    for (const name of [id, nameOnNode(namespace, id)]) await expect(run(pod, name)).rejects.toThrow('no registry');
+    await new UploadsClient(lab.access(0, 'ann'), own).upload(id, Readable.from([configOf([base, one])]));
+    const pinned = await createPod({ namespace: own, annotations: { [pinAnnotation]: `${app}=${id}` } });
+    await expect(run(pinned)).rejects.toThrow('it is not part of an image');
+  });
+
+  it('gives the image to a pod that is older than the upload', async () => {
+    const [pod, run] = [await createPod(), await createNode()];
+    await expect(run(pod)).rejects.toThrow('no registry');
+    await lab.upload(namespace, [one]);
+    expect(await run(pod)).toBe('one');
+  });
+
+  it('replaces a damaged copy, and reports an image whose copies are all damaged', async () => {
+    await lab.upload(namespace, [one]);
+    await eventually(() => expect(holders(one)).toHaveLength(3));
+    const pod = await createPod();
+    for (const index of [0, 1]) damage(index, one);
+    expect(await (await createNode())(pod)).toBe('one');
+    await eventually(() => expect(holders(one)).toHaveLength(3));
+
+    for (const index of [0, 1, 2]) damage(index, one);
+    const cause = 'is damaged or missing on all servers; upload the image again';
+    await expect((await createNode())(pod)).rejects.toThrow(cause);
+    await eventually(async () => expect((await readCopiesReport(lab.path(1)))?.problems.join()).toContain(cause));
+    await lab.upload(namespace, [one]);
+    await eventually(async () => expect((await readCopiesReport(lab.path(1)))?.problems).toEqual([]));
+  });
+
+  it('pins each new revision to the current version, and leaves a revision that returns', async () => {
+    const metadata = { namespace, name: 'app' };
+    const pinOf = ({ spec }: DeepReadonly<Deployment>) => readPins(spec?.template).get(app);
+    const replace = (changed: object, replicas = 1) =>
+      lab.client.update(resources.deployments, { metadata, spec: { selector, template: changed, replicas } });
+    const restart = (time: string) =>
+      lab.client.patch(resources.deployments, metadata, 'merge', {
+        spec: { template: { metadata: { annotations: { time } } } },
+      });
+    const first = await lab.upload(namespace, [one]);
+    const created = await lab.client.create(resources.deployments, { metadata, spec: { selector, template } });
+    const restarted = await restart('1');
+    const second = await lab.upload(namespace, [two]);
+    expect([created, restarted].map(pinOf)).toEqual([first.id, first.id]);
+
+    expect((await replace(created.spec!.template)).spec?.template).toEqual(created.spec?.template);
+    expect((await replace(template, 5)).spec?.template).toEqual(created.spec?.template);
+    expect(pinOf(await restart('2'))).toBe(second.id);
+    expect(pinOf(await replace(restarted.spec!.template))).toBe(first.id);
+    const other = await replace({ ...template, spec: { containers: [{ name: 'main', image: 'nginx' }] } });
+    expect(other.spec?.template.metadata?.annotations).toBeUndefined();
+  });
+
+  it('keeps the versions that a rollout history uses, and frees the others', async () => {
+    const metadata = { namespace, name: 'app' };
+    const { id } = await lab.upload(namespace, [one]);
+    const data = {
+      spec: { template: { ...template, metadata: { annotations: { [pinAnnotation]: `${app}=${id}` } } } },
+    };
+    await lab.client.create(resources.controllerRevisions, { metadata, revision: 1, data });
+    await lab.client.create(resources.controllerRevisions, {
+      metadata: { namespace, name: 'odd' },
+      revision: 1,
+      data: { spec: { template: { spec: { containers: 1 } } } },
+    });
+    await lab.upload(namespace, [two]);
+    const current = await lab.upload(namespace, [three]);
+    await new UploadsClient(lab.access(0), namespace).upload(digestOf(base), Readable.from([base]));
+    await eventually(async () => {
+      lab.skippedMs += 3_600_000;
+      // A change starts a pass.
+      await lab.client.patch(uploadedImages, imageKey(), 'merge', {
+        metadata: { labels: { time: `${lab.skippedMs}` } },
+      });
+      expect(await versions()).toEqual([current.id, id]);
+      expect([base, one, two, three].map((layer) => holders(layer).length)).toEqual([0, 3, 0, 3]);
+    });
+
+    await expect(lab.client.delete(uploadedImages, imageKey())).rejects.toThrow(`controllerrevision/app uses ${app}`);
+    await lab.client.delete(resources.controllerRevisions, metadata);
+    await eventually(() => lab.client.delete(uploadedImages, imageKey()));
+    await eventually(() => expect([0, 1, 2].flatMap((index) => lab.blobs(index, namespace))).toEqual([]));
+  });
+});

@@ -1,0 +1,165 @@
+// Gives the same steps to Docker Compose and to Nestor, as a user without root, and compares the results after each step.
+import { execFile } from 'node:child_process';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Random } from '#testing';
+import { eventually } from '../../../tools/eventually';
+import { NestorCluster } from '../../../tools/nestor';
+import { describeWith } from '../../../tools/requirements';
+import { isLong, onlyInLongRun, seed } from '../../../tools/run-settings';
+import { UnprivilegedUser } from '../../../tools/unprivileged-user';
+import { imageArchive, type Settings } from './project';
+import { Side } from './side';
+import { drawSettings, drawStep, type Step } from './steps';
+
+const run = promisify(execFile);
+const SEQUENCES = Number(process.env['NESTOR_COMPOSE_SEQUENCES'] ?? 200);
+const SLOW_MS = 600_000;
+
+describeWith(['root', 'docker', 'busybox', 'composeReference'], 'nestor compose beside Docker Compose', () => {
+  const user = new UnprivilegedUser({ groups: ['docker'], hasAllPrograms: true });
+  // The native runtime starts sooner.
+  const cluster = new NestorCluster({ runtime: isLong ? 'auto' : 'native', user });
+  const image = `nestor-test/differential:${process.pid}`;
+  const port = 20_000 + 2 * (process.pid % 2000);
+  let projects = 0;
+  let docker: Side;
+  let nestor: Side;
+  let settings: Settings;
+  let history: string[];
+  let comparesAnonymous: boolean;
+
+  const dockerCompose = (args: string[]) => {
+    const [program = '', ...rest] = [...user.command, process.env['NESTOR_TEST_COMPOSE'] ?? '', ...args];
+    return run(program, rest, { env: user.environment, timeout: 120_000 });
+  };
+
+  async function loadImage(version: number): Promise<void> {
+    const archive = join(user.home, 'image.tar');
+    await writeFile(archive, imageArchive(image, version));
+    await run('docker', ['load', '-i', archive]);
+    if (!isLong) await cluster.nestor('image', 'load', archive);
+  }
+
+  async function perform(step: Step): Promise<void> {
+    const { edit, imageVersion, crash, command } = step;
+    const sides = [docker, nestor];
+    history.push(JSON.stringify(step));
+    settings = { ...settings, ...edit };
+    for (const side of sides) side.write(settings);
+    if (imageVersion !== undefined) await loadImage(imageVersion);
+    if (crash && (await docker.observe(false)).replicas.some((one) => one.startsWith(`${crash.service} running`)))
+      await Promise.all(sides.map((side) => side.crash(crash)));
+    // Nestor mounts the same anonymous volumes again after such a command.
+    if (/^down *(db)?$/.test(command ?? '')) comparesAnonymous = false;
+    const [theirs, ours] = command === undefined ? [] : await Promise.all(sides.map((side) => side.run(command)));
+    try {
+      expect(ours?.code).toBe(theirs?.code);
+      await eventually(async () => {
+        const [expected, actual] = await Promise.all(sides.map((side) => side.observe(comparesAnonymous)));
+        expect(actual).toEqual(expected);
+        expect(expected?.replicas.join()).not.toMatch(/starting|migrate running/);
+      }, 30_000);
+    } catch (error) {
+      const output = `Docker:\n${theirs?.stderr}\nNestor:\n${ours?.stdout}${ours?.stderr}`;
+      throw new Error(`a difference after these steps:\n${history.join('\n')}\n${output}`, { cause: error });
+    }
+  }
+
+  beforeAll(async () => {
+    await cluster.up();
+    await loadImage(1);
+  }, SLOW_MS);
+  beforeEach(() => {
+    const directory = join(user.home, `differential-${process.pid}-${++projects}`);
+    const compose = (args: string[]) => cluster.nestor('compose', ...args);
+    docker = new Side({ directory: `${directory}-docker`, image, port, compose: dockerCompose });
+    nestor = new Side({ directory, image, port: port + 1, compose });
+    settings = { levels: {}, webRestart: undefined, webFollowsDb: false };
+    history = [];
+    comparesAnonymous = true;
+  });
+  afterEach(() => Promise.all([docker, nestor].map((side) => side.run('--profile check down -v'))), SLOW_MS);
+  afterAll(async () => {
+    await cluster.purge();
+    await run('docker', ['image', 'prune', '--all', '--force', '--filter', `label=tag=${image}`]);
+    user.remove();
+  }, SLOW_MS);
+
+  it(
+    'agrees on the daily commands, and keeps the address of a replaced service',
+    async () => {
+      await perform({ command: 'up -d' });
+      const { stderr } = await nestor.run('exec -T worker wget -O- http://db:8000');
+      const address = /\d+\.\d+\.\d+\.\d+/.exec(stderr)?.[0];
+      await perform({ edit: { levels: { db: 1 } }, command: 'up -d --scale worker=2' });
+      expect((await nestor.run(`exec -T worker wget -qO- http://${address}:8000`)).stdout).toContain('level=1');
+      await perform({ crash: { service: 'web', code: 5 }, command: 'kill worker' });
+      await perform({ command: 'restart web' });
+      await perform({ command: 'kill -s HUP web' });
+      await perform({ edit: { webRestart: 'on-failure' }, command: 'up -d --no-deps web' });
+      await perform({ command: 'up --exit-code-from check check' });
+      await perform(drawStep(new Random(seed)));
+    },
+    SLOW_MS,
+  );
+
+  it(
+    'builds an image, and rebuilds it when a watched file changes',
+    async () => {
+      const directory = join(user.home, `built-${process.pid}`);
+      const write = (name: string, text: string) => writeFile(join(directory, name), text);
+      const compose = (...args: string[]) => cluster.nestor('compose', '--project-directory', directory, ...args);
+      const expectLog = (text: string) =>
+        eventually(async () => expect((await compose('logs')).stdout).toContain(text), 60_000);
+      const develop = { watch: [{ path: 'version', action: 'rebuild' }] };
+      const app = { build: '.', command: 'sh -c "cat /version; exec sleep 600"', stop_grace_period: '0s', develop };
+      await mkdir(directory);
+      await write('compose.yaml', JSON.stringify({ services: { app } }));
+      await write('Dockerfile', `FROM ${image}\nHEALTHCHECK NONE\nCOPY version /version`);
+      await write('version', 'first\n');
+      await compose('build');
+      await compose('up', '--no-build');
+      await expectLog('first');
+      const watching = compose('watch', '--no-up');
+      try {
+        let output = '';
+        watching.child.stdout?.on('data', (chunk) => (output += String(chunk)));
+        await eventually(() => expect(output).toContain('Watch enabled'), 30_000);
+        await write('version', 'second\n');
+        await expectLog('second');
+      } finally {
+        watching.child.kill();
+        await Promise.allSettled([watching]);
+      }
+    },
+    SLOW_MS,
+  );
+
+  onlyInLongRun(() => {
+    it(
+      'keeps the oldest container when it scales down',
+      async () => {
+        await perform({ command: 'up -d' });
+        const hostname = async () => (await nestor.run('exec -T worker hostname -i')).stdout;
+        const first = await hostname();
+        expect(first).toMatch(/^\d/);
+        await nestor.run('up -d --no-deps --scale worker=4 worker');
+        await nestor.run('up -d --no-deps worker');
+        expect(await hostname()).toBe(first);
+      },
+      SLOW_MS,
+    );
+
+    it.each(Array.from({ length: SEQUENCES }, (_, index) => seed + index))(
+      'agrees on the sequence of seed %d',
+      async (own) => {
+        const random = new Random(own);
+        await perform({ edit: drawSettings(random), command: 'up -d' });
+        for (let count = 0; count < 8; count++) await perform(drawStep(random));
+      },
+      SLOW_MS,
+    );
+  });
+});

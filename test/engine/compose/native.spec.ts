@@ -1,0 +1,32 @@
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { NestorCluster } from '../../tools/nestor';
+import { describeWith } from '../../tools/requirements';
+import { describeDailyCommands } from './daily-commands';
+import { describeShop, shopNeeds } from './shop';
+
+describeWith(shopNeeds, 'a Compose project without an engine', () => {
+  const cluster = new NestorCluster({ runtime: 'native' });
+
+  describeShop(cluster, (shop) => {
+    describeDailyCommands(cluster);
+
+    it('refuses a port on which another program listens', async () => {
+      const server = createServer().listen(28_082);
+      await once(server, 'listening');
+      const override = join(shop.directory, 'port.yaml');
+      writeFileSync(override, 'services: { proxy: { ports: ["28082:80"] } }');
+      const up = shop.compose('-f', override, 'up').finally(() => server.close());
+      await expect(up).rejects.toThrow('proxy cannot publish port 28082: it is in use');
+    });
+
+    it('keeps the data of a named volume after down', async () => {
+      await shop.compose('down');
+      await shop.compose('up', 'db');
+      const sql = 'select count(*) > 0 from visits';
+      expect(await shop.compose('exec', 'db', 'psql', '-h', '127.0.0.1', '-Atc', sql)).toBe('t\n');
+    }, 120_000);
+  });
+});

@@ -1,0 +1,86 @@
+import { readFileSync } from 'node:fs';
+import { eventually } from '../../tools/eventually';
+import { describeWith } from '../../tools/requirements';
+import { composeNeeds, hello, useHelloCluster } from './hello-cluster';
+
+describeWith(composeNeeds, 'docker-compose.yml', () => {
+  const { project, kubectl, names, expectToSurviveKill } = useHelloCluster();
+
+  it('has only healthy services, and a pod range for each node', async () => {
+    const services = project.services();
+    await eventually(async () => {
+      const states = await project.states();
+      for (const service of services) {
+        // The NATS image has no program for a health check.
+        const wanted = service.startsWith('nats') ? {} : { health: 'healthy' };
+        expect([service, states.get(service)]).toEqual([
+          service,
+          expect.objectContaining({ isRunning: true, ...wanted }),
+        ]);
+      }
+    }, 90_000);
+    process.stdout.write(`bench: compose, memory: ${(await project.memory()).join(', ')}\n`);
+    const cidrs = await kubectl('get', 'nodes', '-o', 'jsonpath={.items[*].spec.podCIDR}');
+    expect(cidrs.split(' ').sort()).toEqual(['10.61.0.0/24', '10.61.1.0/24']);
+  }, 300_000);
+
+  it('confines all services but the node agents', async () => {
+    for (const [service, { pid }] of await project.states()) {
+      if (service.startsWith('node-agent') || service === 'pki') continue;
+      const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+      expect([service, /^CapEff:\t(.*)$/m.exec(status)?.[1]]).toEqual([service, '0000000000000000']);
+      expect([service, /^Uid:\t(\d+)/m.exec(status)?.[1]]).toEqual([service, '1000']);
+      expect([service, /^NoNewPrivs:\t(\d)/m.exec(status)?.[1]]).toEqual([service, '1']);
+    }
+  });
+
+  it('lists both gateways in default/kubernetes', async () => {
+    const addresses = 'jsonpath={.items[*].endpoints[*].addresses[0]}';
+    const selector = ['-n', 'default', '-l', 'kubernetes.io/service-name=kubernetes', '-o', addresses];
+    await eventually(async () => {
+      expect(new Set((await kubectl('get', 'endpointslices', ...selector)).split(' ')).size).toBe(2);
+    });
+  });
+
+  it('runs the hello example on both nodes, with one node port', async () => {
+    const pods = await names();
+    expect(pods).toHaveLength(3);
+    const responded = new Set<string>();
+    await eventually(async () => {
+      responded.add(/this is (.*)/.exec(await hello())?.[1] ?? '');
+      expect([...responded].sort()).toEqual(pods);
+    });
+    const nodes = await kubectl('get', 'pods', '-l', 'app=hello', '-o', 'jsonpath={.items[*].spec.nodeName}');
+    expect(new Set(nodes.split(' '))).toEqual(new Set(['node-0', 'node-1']));
+  });
+
+  it('supports logs and exec on both nodes, and pods can use DNS and the API', async () => {
+    for (const pod of await names()) {
+      expect(await kubectl('logs', pod)).toContain('listening on 8080');
+      expect(await kubectl('exec', pod, '--', 'cat', '/etc/hostname')).toBe(`${pod}\n`);
+    }
+    const [pod = ''] = await names();
+    const inPod = (script: string): Promise<string> => kubectl('exec', pod, '--', 'node', '-e', script);
+    const ask = "fetch('http://hello.default.svc.cluster.local').then((r) => r.text()).then(console.log)";
+    await eventually(async () => expect(await inPod(ask)).toContain('Hello from Nestor'));
+    const version = `const account = '/var/run/secrets/kubernetes.io/serviceaccount/';
+      const ca = require('fs').readFileSync(account + 'ca.crt');
+      require('https').get('https://kubernetes.default/version', { ca }, (r) => r.pipe(process.stdout));`;
+    expect(await inPod(version)).toContain('"gitVersion"');
+  });
+
+  it('goes on when a gateway is killed', () => expectToSurviveKill('gateway-0'), 240_000);
+
+  it(
+    'goes on when the leader of the store is killed',
+    async () => expectToSurviveKill(await project.storeLeader()),
+    240_000,
+  );
+
+  it('leaves no resources after the documented removal', async () => {
+    expect(project.leftovers()).not.toEqual([]);
+    await project.remove();
+    expect(project.leftovers()).toEqual([]);
+    await expect(hello()).rejects.toThrow('fetch failed');
+  }, 300_000);
+});

@@ -1,0 +1,112 @@
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+const root = join(__dirname, '../../..');
+let project: string;
+
+beforeEach(() => {
+  project = mkdtempSync(join(tmpdir(), 'nestor-runner-'));
+  for (const path of ['scripts', 'tools/jest', '.swcrc', 'jest.config.cjs', 'test/tools/patience.ts'])
+    cpSync(join(root, path), join(project, path), { recursive: true });
+  symlinkSync(join(root, 'node_modules'), join(project, 'node_modules'));
+});
+afterEach(() => rmSync(project, { recursive: true }));
+
+/** Runs scripts/test.mjs in a project with these files. */
+function runTests(
+  files: Record<string, string>,
+  args: string[] = [],
+  env = {},
+): { status: number | null; stdout: string } {
+  for (const [path, text] of Object.entries({ 'package.json': '{}', ...files })) {
+    mkdirSync(dirname(join(project, path)), { recursive: true });
+    writeFileSync(join(project, path), text);
+  }
+  const options = { cwd: project, encoding: 'utf8', env: { ...process.env, ...env } } as const;
+  return spawnSync(process.execPath, ['scripts/test.mjs', ...args], options);
+}
+
+it('counts the first result of a suite that would pass a second time', () => {
+  const failsOnce = `it('fails once', () => { const fs = require('node:fs'); if (fs.existsSync('marker')) { fs.rmSync('marker'); throw new Error('first'); } });`;
+  const { status, stdout } = runTests({ marker: '', 'libs/a.spec.ts': `${failsOnce} it('passes', () => {});` });
+  expect([status, stdout.trimEnd().split('\n').at(-1)]).toEqual([1, 'tests: 1 passed, 1 failed']);
+});
+
+it('counts the results of the fresh clone instead of repeating them, and fails without them', () => {
+  const report = JSON.stringify({ suites: [{ path: 'a', seconds: 1, passed: 7, skipped: 0, long: 0, failures: [] }] });
+  const lastLine = (body: string) => {
+    const files = {
+      'libs/a.spec.ts': 'throw 1',
+      'test/install/package/fresh-clone.spec.ts': `it('runs', () => { ${body} });`,
+    };
+    return runTests(files, ['--all']).stdout.trimEnd().split('\n').at(-1);
+  };
+  const writesReport = `require('node:fs').writeFileSync(process.env.NESTOR_TEST_CLONE_REPORT, '${report}')`;
+  expect([writesReport, ''].map(lastLine)).toEqual(['tests: 8 passed, 0 failed', 'tests: 1 passed, 1 failed']);
+});
+
+it('fails a suite that leaves a handle open', () => {
+  const { status, stdout } = runTests({ 'libs/a.spec.ts': `it('leaks', () => void setInterval(() => {}, 1000));` });
+  expect([status, stdout]).toEqual([1, expect.stringContaining('a test has left a handle open')]);
+});
+
+it('fails a suite that ends the process with status 0', () => {
+  const { status, stdout } = runTests({ 'libs/a.spec.ts': `it('exits', () => process.reallyExit(0));` });
+  expect([status, stdout]).toEqual([1, expect.stringContaining('jest exited without a report')]);
+});
+
+it('repeats the choices of fast-check and Math.random with the same seed', () => {
+  const suite = `import fc from 'fast-check';
+    it('draws', () => require('node:fs').writeFileSync('drawn', JSON.stringify([fc.sample(fc.nat(), 5).join(), Math.random()])));`;
+  const draw = (seed: string): unknown[] => {
+    const { status, stdout } = runTests({ 'libs/a.spec.ts': suite }, [], { NESTOR_SEED: seed });
+    expect([status, stdout]).toEqual([0, expect.stringContaining(`NESTOR_SEED=${seed}`)]);
+    return JSON.parse(readFileSync(join(project, 'drawn'), 'utf8')) as unknown[];
+  };
+  const [first, other] = [draw('7'), draw('8')];
+  expect(draw('7')).toEqual(first);
+  for (const value of other) expect(first).not.toContain(value);
+});
+
+it('finds by coverage an input that chance would miss', () => {
+  const files = {
+    'libs/lock.ts': `export function open([a, b, c, d, e]) { if (a === 3 && b === 17 && c === 11 && d === 9 && e === 7) throw new Error('open'); }`,
+    'libs/lock.fuzz.spec.ts': `import fc from 'fast-check'; import { open } from './lock';
+      it('stays shut', () => fc.assert(fc.property(fc.array(fc.nat(30), { minLength: 5, maxLength: 5 }), open)));`,
+  };
+  const { stdout } = runTests(files, ['--long', 'libs'], { NESTOR_SEED: '1', NESTOR_FUZZ_SECONDS: '120' });
+  expect(stdout).toContain('Counterexample: [[3,17,11,9,7]]');
+  expect(stdout).toContain('tests: 1 passed, 1 failed');
+});
+
+it('counts tests of the long run as skipped, which only there is a failure in CI', () => {
+  const files = { 'libs/a.spec.ts': `it('runs', () => {}); describe.skip('(long)', () => it('waits', () => {}));` };
+  expect(runTests(files, [], { CI: 'true' })).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('1 skipped'),
+  });
+  expect(runTests(files, ['--long', '--part', 'unit'], { CI: 'true' }).stdout).toContain('1 passed, 1 failed');
+});
+
+it('shares modules between unit suites, but neither spies nor the environment', () => {
+  const suite = (body: string): string => `import { users } from './shared'; it('runs', () => { ${body} });`;
+  const { stdout } = runTests({
+    'libs/shared.ts': 'export const users: string[] = [];',
+    'libs/a.spec.ts': suite(`users.push('a'); process.env.LEFT = 'a'; jest.spyOn(Math, 'abs').mockReturnValue(0);`),
+    'libs/b.spec.ts': suite(`expect([users, process.env.LEFT, Math.abs(-1)]).toEqual([['a'], undefined, 1]);`),
+    'libs/c.spec.ts': suite('jest.resetModules(); expect(users).toEqual([]);'),
+  });
+  expect(stdout).toContain('tests: 3 passed, 0 failed');
+});
+
+it('fails unit suites that cannot load, time out, or throw outside of a test', () => {
+  const { stdout } = runTests({
+    'libs/a.spec.ts': `throw new Error('broken');`,
+    'libs/b.spec.ts': `it('hangs', () => new Promise(() => {}), 10);`,
+    'libs/c.spec.ts': `it('throws', () => new Promise((done) => { setImmediate(() => { throw new Error('late'); }); setImmediate(done); }));`,
+    'libs/d.spec.ts': `it('passes', () => {});`,
+  });
+  expect(stdout).toContain('tests: 1 passed, 3 failed');
+});
