@@ -24,6 +24,7 @@ export {
   formatTime,
   systemClock,
   unlessAborted,
+  pollUntil,
   untilNextPeriod,
   waitAtMost,
   withTimeout,
@@ -42,7 +43,8 @@ export {
 } from './src/conditions';
 export { durationMs, formatDuration, parseDuration } from './src/duration';
 export { hasFinalizer, withFinalizer, withoutFinalizer } from './src/finalizers';
-export { asError, errorMessage } from './src/thrown';
+export { countOf, formatBytes } from './src/amounts';
+export { asError, errorMessage, UserError } from './src/thrown';
 export { decodeValue, showEmptyCollections, zeroStruct } from './src/decode';
 export {
   alreadyExists,

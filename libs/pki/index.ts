@@ -12,7 +12,6 @@
  * https.createServer({ cert: pki.certificates.apiserver.certificatePem, key: pki.certificates.apiserver.keyPem });
  * ```
  */
-export { makePrivateDirectory, readPrivateFile, renameOver, writeFileAtomically } from './src/atomic-file';
 export { type BusOperator, type BusPermissions, createBusKey, issueBusToken } from './src/bus-operator';
 export { bundleDigest, caAnnotations, isIssuedByAny, isIssuedByFirst, isVouchedFor } from './src/ca-bundle';
 export {

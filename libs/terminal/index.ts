@@ -1,5 +1,5 @@
-export { alignColumns, bytes, countOf } from './src/columns';
-export { ChildExit, UserError, withInterruption } from './src/command-exit';
+export { alignColumns } from './src/columns';
+export { ChildExit, withInterruption } from './src/command-exit';
 export { type OutputOptions, printJson, progressStdio, reserveStandardOutput } from './src/output';
 export { ProgressLine } from './src/progress-line';
 export { terminalText } from './src/terminal-text';

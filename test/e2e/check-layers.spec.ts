@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { type ProgramResult, tryProgram } from '#process/host';
+import { type ProgramResult, tryProgram } from '#host';
 
 /** `a` imports a type from a subfolder of `b`, which loads `c` on demand. */
 const project = {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { removeDirectory } from '#process/host';
+import { removeDirectory } from '#host';
 import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
 import { Machine, removeCgroups } from '../engine/network/machine';
 import { NamespaceLab } from '../engine/network/namespace-lab';

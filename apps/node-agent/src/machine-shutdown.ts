@@ -1,5 +1,5 @@
 import { type RunCommand } from '#host-network';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type RunningComponent } from '#telemetry';
 import { type RunningNodeAgent } from './node-agent';
 import { type ShutdownPeriods } from './pods/worker/node-shutdown';

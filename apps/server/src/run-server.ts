@@ -11,9 +11,10 @@ import {
   nestorProgram,
   releaseStartupMemory,
 } from '#cluster';
+import { UserError } from '#machinery';
 import { damageFile } from '#store';
 import { createLogger } from '#telemetry';
-import { ChildExit, UserError, withInterruption } from '#terminal';
+import { ChildExit, withInterruption } from '#terminal';
 import { createHttpsApplication, listen } from './api/https-application';
 import { checkEncryptionKey } from './keys/encryption-key';
 import { type EndReason, Lifetime } from './machine/lifetime';

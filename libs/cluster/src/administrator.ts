@@ -6,8 +6,7 @@ import {
   KubeconfigError,
   loadKubeconfig,
 } from '#client';
-import { hasReason } from '#machinery';
-import { UserError } from '#terminal';
+import { hasReason, UserError } from '#machinery';
 import { dataDirectory } from './data-directory/data-directory';
 
 /** Selects the cluster: the one that `kubeconfig` and `context` name as for kubectl, or by default the one in the data directory. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type Readable, type Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type DataDirectory } from './data-directory/data-directory';
 
 export interface CommandResult {

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { readPrivateFile, writeFileAtomically } from '#pki';
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { type ImageConfig } from './image-config';
 import { type Mutex } from './options';
 

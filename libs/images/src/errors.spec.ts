@@ -1,4 +1,4 @@
-import { RuntimeError, type RuntimeErrorCode } from '#process/host';
+import { RuntimeError, type RuntimeErrorCode } from '#host';
 import { toPullError } from './errors';
 import { ContentError, RegistryError } from './registry/registry-error';
 

@@ -1,5 +1,5 @@
 import { errorMessage } from '#machinery';
-import { RuntimeError, type RuntimeErrorCode } from '#process/host';
+import { RuntimeError, type RuntimeErrorCode } from '#host';
 import { RegistryError } from './registry/registry-error';
 
 export function invalidImageName(image: string): RuntimeError {

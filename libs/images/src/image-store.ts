@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import { type Readable } from 'node:stream';
-import { RuntimeError } from '#process/host';
+import { RuntimeError } from '#host';
 import {
   defaultGarbagePolicy,
   type DiskUsage,

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { Catalog, type ImageRecord } from './catalog';
 import { BlobStore } from './content/blob-store';
 import { withImage } from './image-names';

@@ -1,5 +1,5 @@
 import { type Clock, Semaphore } from '#machinery';
-import { ignoreMissing, RuntimeError } from '#process/host';
+import { ignoreMissing, RuntimeError } from '#host';
 import { download } from './download';
 import { type ImageCredentials } from './image-service';
 import { type BlobStore } from './content/blob-store';

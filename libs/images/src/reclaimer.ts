@@ -1,5 +1,5 @@
 import { type Clock } from '#machinery';
-import { RuntimeError } from '#process/host';
+import { RuntimeError } from '#host';
 import { type DiskUsage, type GarbagePolicy, type ImageCollection } from './image-service';
 import { type Catalog, type ImageRecord } from './catalog';
 import { type BlobStore } from './content/blob-store';

@@ -51,6 +51,34 @@ export function delay(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
+export interface Polling {
+  readonly timeoutMs: number;
+  /** The pause between two checks. */
+  readonly intervalMs: number;
+  /** Ends the wait: `pollUntil` rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+type Pending = undefined | false;
+
+/**
+ * Calls `check` until it returns something other than `undefined` or `false`, and resolves to that. Resolves to `undefined` if a check
+ * that ends after the timeout finds nothing. There is always at least one check, and an error of `check` ends the wait.
+ */
+export async function pollUntil<T>(
+  clock: Clock,
+  { timeoutMs, intervalMs, signal }: Polling,
+  check: () => T | Pending | Promise<T | Pending>,
+): Promise<T | undefined> {
+  const deadline = clock.monotonic() + timeoutMs;
+  for (;;) {
+    const found = await check();
+    if (found !== undefined && found !== false) return found;
+    if (clock.monotonic() >= deadline) return undefined;
+    await delay(clock, intervalMs, signal);
+  }
+}
+
 /**
  * Milliseconds until the wall clock is `offsetMs` past a multiple of `periodMs`: between 0.05 and 1.05 periods, since timers may fire early.
  * Periodic work that uses it runs together, also in different processes, and so shares wake-ups, packets and writes to the disk.

@@ -1,3 +1,8 @@
+/** An error that the user can fix. The CLI prints only its message, without a stack trace. */
+export class UserError extends Error {
+  override readonly name = 'UserError';
+}
+
 /** The message of anything that was thrown. Errors of another realm, which fail `instanceof Error`, have theirs too. */
 export function errorMessage(error: unknown): string {
   const message = (error as { message?: unknown } | null | undefined)?.message;

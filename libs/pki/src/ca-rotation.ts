@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { readPrivateFile, writeFileAtomically } from './atomic-file';
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { type KeyPair } from './certificate-types';
 import { createCa, crossSign } from './certificates';
 

@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './atomic-file';
+import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
 import { type BusOperator, createBusOperator } from './bus-operator';
 
 /**

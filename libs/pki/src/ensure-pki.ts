@@ -1,7 +1,7 @@
 import crypto, { X509Certificate } from 'node:crypto';
 import path from 'node:path';
 import { type Clock, errorMessage, systemClock } from '#machinery';
-import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from './atomic-file';
+import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
 import { type CertificateRequest, type KeyPair } from './certificate-types';
 import { createCa, issueCertificate } from './certificates';
 import { identityOf } from './client-identity';

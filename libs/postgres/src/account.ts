@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { type User } from '#process/host';
+import { type User } from '#host';
 import { PostgresError } from './postgres-error';
 
 /** Who runs the server. PostgreSQL refuses to run as root. */

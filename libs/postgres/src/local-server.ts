@@ -5,7 +5,7 @@ import { chown, type FileHandle, mkdir, open, readFile, rename, rm, writeFile } 
 import { join } from 'node:path';
 import { type Clock, delay } from '#machinery';
 import { type PostgresServer, type ServerAddress } from '#process';
-import { readOptional, SupervisedProcess } from '#process/host';
+import { readOptional, SupervisedProcess } from '#host';
 import { type Logger, type RunningComponent } from '#telemetry';
 import { type Account, chooseAccount } from './account';
 import { PostgresError } from './postgres-error';

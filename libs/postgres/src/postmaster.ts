@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 import { PostgresError } from './postgres-error';
 
 const POLL_MS = 20;

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathDirectories, runProgram } from '#process/host';
+import { pathDirectories, runProgram } from '#host';
 import { PostgresError } from './postgres-error';
 
 /** The programs `initdb` and `postgres` of one installation. */

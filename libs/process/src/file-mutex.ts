@@ -1,7 +1,7 @@
 import { readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isProcessRunning } from '#process/host';
+import { isProcessRunning } from '#host';
 
 const MAX_PAUSE_MS = 40;
 /** An older claim was left by a crash, and its process ID may have been reused. */

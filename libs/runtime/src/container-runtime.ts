@@ -8,7 +8,7 @@ import {
 } from '#images';
 import { type PodIdentity, type PodStats, type ResourceStats } from './stats/pod-stats';
 
-export { RuntimeError, type RuntimeErrorCode } from '#process/host';
+export { RuntimeError, type RuntimeErrorCode } from '#host';
 
 export interface PortMapping {
   readonly containerPort: number;

@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type ImageStore } from '#images';
 import { errorMessage } from '#machinery';
-import { exists, ignoreMissing, runProgram } from '#process/host';
+import { exists, ignoreMissing, runProgram } from '#host';
 import { RuntimeError } from './container-runtime';
 
 /** Distinguishes volumes from containers among the users of images. */

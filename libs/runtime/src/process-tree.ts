@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 
 /**
  * Kills a process of the engine's host and all its descendants, because the engine has no call that ends a command in a

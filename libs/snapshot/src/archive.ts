@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { type AddressRanges } from '#cluster';
 import { endOfArchive, packFile, readTar, type TarEntry, TarError } from '#images/tar';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { ArchiveLayout, LayoutError } from './archive-layout';
 
 /** Raise it for a change that older versions would restore wrongly. */

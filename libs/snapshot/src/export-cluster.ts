@@ -10,13 +10,12 @@ import {
   runtimeCandidates,
   type RuntimeOption,
 } from '#cluster';
+import { readPrivateFile } from '#host';
 import { selectImages } from '#images';
 import { packDirectory, packFile, packTree } from '#images/tar';
-import { nodeNameOf, systemClock } from '#machinery';
-import { readPrivateFile } from '#pki';
+import { nodeNameOf, systemClock, UserError } from '#machinery';
 import { withHostMutex } from '#process';
 import { connectToDocker, RuntimeError, whileNativeWritersPause } from '#runtime';
-import { UserError } from '#terminal';
 import { ArchiveWriter, type Manifest, type SavedConfig } from './archive';
 import { imagesEntry, storeEntry } from './archive-layout';
 import { findLocalVolumes, type LocalVolume, packLocalVolumes } from './local-volumes';

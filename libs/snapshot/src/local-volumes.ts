@@ -1,9 +1,8 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type DataDirectory } from '#cluster';
+import { exists, ignoreCodes, readPrivateFile } from '#host';
 import { packDirectory, packFile, packTree } from '#images/tar';
-import { readPrivateFile } from '#pki';
-import { exists, ignoreCodes } from '#process/host';
 import { terminalText } from '#terminal';
 
 /** A volume of the class `local-path`, as the node agent keeps it. */

@@ -1,9 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type AddressRanges, freePlanIndex, isRouted, networkPlan } from '#cluster';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { type KeyValueStore, openStore, restoreSnapshot } from '#store';
-import { UserError } from '#terminal';
 import { type Manifest } from './archive';
 
 /** The keys under which the store has addresses of pods and Services. */

@@ -3,8 +3,8 @@ import { readdir, unlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { identify } from '#cluster';
-import { ignoreCodes, ignoreMissing } from '#process/host';
-import { UserError } from '#terminal';
+import { ignoreCodes, ignoreMissing } from '#host';
+import { UserError } from '#machinery';
 
 const extension = '.tar';
 

@@ -10,11 +10,10 @@ import {
   readIdentity,
   restoreStoreMembers,
 } from '#cluster';
+import { ignoreMissing, mountsBelow, removeDirectory, runProgram, writeFileAtomically } from '#host';
 import { canChown, LayerWriter, SpecialFiles } from '#images/tar';
-import { writeFileAtomically } from '#pki';
-import { ignoreMissing, mountsBelow, removeDirectory, runProgram } from '#process/host';
+import { UserError } from '#machinery';
 import { restoreSnapshot } from '#store';
-import { UserError } from '#terminal';
 import { type Manifest, readArchive } from './archive';
 import { storeEntry, treeOf } from './archive-layout';
 import { chooseRanges, moveAddresses } from './move-addresses';

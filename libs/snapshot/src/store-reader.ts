@@ -10,9 +10,8 @@ import {
   toUserError,
   verifiedSnapshot,
 } from '#cluster';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { openStore } from '#store';
-import { UserError } from '#terminal';
 
 /** Resolves with the bytes of a snapshot of the store, which has every write that was acknowledged before the call. */
 type ReadStore = () => Promise<Buffer[]>;

@@ -13,10 +13,9 @@ import {
   unmountTree,
 } from '#cluster';
 import { adoptImages, type ImageSelection } from '#images';
-import { readPrivateFile } from '#pki';
+import { UserError } from '#machinery';
 import { withHostMutex } from '#process';
-import { ignoreMissing, removeDirectory } from '#process/host';
-import { UserError } from '#terminal';
+import { ignoreMissing, readPrivateFile, removeDirectory } from '#host';
 import { imagesEntry } from './archive-layout';
 
 /** What a restore replaces in a data directory, besides `cluster.json`. */

@@ -1,7 +1,4 @@
-/** An error that the user can fix. The CLI prints only its message, without a stack trace. */
-export class UserError extends Error {
-  override readonly name = 'UserError';
-}
+import { UserError } from '#machinery';
 
 /** Thrown when the command has run in a child process, whose exit code this process is to return. */
 export class ChildExit extends Error {

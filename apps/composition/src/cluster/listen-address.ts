@@ -1,5 +1,5 @@
+import { UserError } from '#machinery';
 import { type Relay } from '#runtime';
-import { UserError } from '#terminal';
 import { type ClusterOptions } from './cluster-options';
 
 export const anyAddress = '0.0.0.0';

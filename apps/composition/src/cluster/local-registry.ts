@@ -1,10 +1,9 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { RegistryServer, RegistryStorage } from '#images/server';
-import { errorMessage, ignoring } from '#machinery';
+import { errorMessage, ignoring, UserError } from '#machinery';
 import { type ComponentContext } from '#process';
 import { type Relay } from '#runtime';
-import { UserError } from '#terminal';
 import { formatYaml } from '#yaml-printer';
 
 const loopback = '127.0.0.1';

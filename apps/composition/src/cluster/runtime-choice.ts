@@ -1,6 +1,6 @@
 import { runtimeCandidates, type RuntimeOption } from '#cluster';
+import { UserError } from '#machinery';
 import { connectToDocker, type ContainerRuntime, type DockerRuntime, RuntimeError } from '#runtime';
-import { UserError } from '#terminal';
 import { type NodeHost } from '../../../node-agent';
 
 /** The selected container runtime. */

@@ -1,10 +1,9 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { configHeader, type DataDirectory } from '#cluster';
-import { errorMessage } from '#machinery';
-import { writeFileAtomically } from '#pki';
+import { writeFileAtomically } from '#host';
+import { errorMessage, UserError } from '#machinery';
 import { electionSettings, SettingsError } from '#process';
-import { UserError } from '#terminal';
 import { components } from '../../../components';
 import { checkConfig } from './check-config';
 import { changesOf, ClusterConfig, textsOf } from './cluster-config';

@@ -4,11 +4,10 @@ import { mkdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { configHeader, type DataDirectory, probePort, type RuntimeOption } from '#cluster';
-import { nodeNameOf } from '#machinery';
-import { writeFileAtomically } from '#pki';
+import { writeFileAtomically } from '#host';
+import { nodeNameOf, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { type Manifest, type SavedConfig } from '#snapshot';
-import { UserError } from '#terminal';
 import { ConfigFile, decodeText } from './config-file';
 import { keys, type Value, type Values } from './keys';
 

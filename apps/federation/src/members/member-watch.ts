@@ -2,7 +2,7 @@ import { type ResourceDefinition } from '#api';
 import { collectionPath, withQuery } from '#client';
 import { type Clock, decodeJson, delay, type KubernetesObject, type ObjectKey } from '#machinery';
 import { type Logger } from '#telemetry';
-import { streamLines } from '#process/host';
+import { streamLines } from '#host';
 import { type Connection } from './connection';
 
 const watchSeconds = 300;

@@ -1,4 +1,4 @@
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 
 /**
  * A URL for each server of the cluster. All servers use the same ports.

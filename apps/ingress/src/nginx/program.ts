@@ -1,4 +1,4 @@
-import { findProgram, pathDirectories, tryProgram } from '#process/host';
+import { findProgram, pathDirectories, tryProgram } from '#host';
 
 export interface NginxProgram {
   readonly version: string;

@@ -1,5 +1,5 @@
 import { type Architecture } from '#images';
-import { errorMessage } from '#machinery';
+import { errorMessage, UserError } from '#machinery';
 import {
   ClusterContainers,
   dialEngine,
@@ -9,7 +9,6 @@ import {
   ensureClusterImage,
   RuntimeError,
 } from '#runtime';
-import { UserError } from '#terminal';
 import { imageRoot, installedFiles, installedVersion } from './installed-files';
 import { type ContainerServices } from './protocol';
 import { type Services, splice, Tunnel, TunnelClosed } from './tunnel';

@@ -12,13 +12,12 @@ import {
   readIdentity,
   releaseStartupMemory,
 } from '#cluster';
-import { asError } from '#machinery';
-import { writeFileAtomically } from '#pki';
+import { writeFileAtomically } from '#host';
+import { asError, UserError } from '#machinery';
 import { type PostgresServer } from '#postgres';
 import { containerPaths, type Relay } from '#runtime';
 import { DiskReserve } from '#store/reserve';
 import { createLogger } from '#telemetry';
-import { UserError } from '#terminal';
 import { ClusterConfig, keys, nodeNamesOf, type Value, withSources } from '../../../composition';
 import { type HostedCluster, type OptionalServices, startInProcess } from '../hosting/in-process';
 import { defaultGateway, networkIdOf, openOnEngine, publishOnEngine } from './engine-port';

@@ -1,5 +1,5 @@
 import { type DataDirectory } from '#cluster';
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 import { type EngineAddress } from '#runtime';
 
 /** `container.json`: the cluster runs in a container, and its data is in a volume of this engine. */

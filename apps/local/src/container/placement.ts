@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { release } from 'node:os';
 import { type DataDirectory, runtimeCandidates } from '#cluster';
+import { UserError } from '#machinery';
 import { Engine, type EngineAddress, engineName, engineOfHost, engineOfUser, RuntimeError } from '#runtime';
-import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { readContainerRecord } from './container-record';
 

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { runProgram, unescapePath } from '#process/host';
+import { runProgram, unescapePath } from '#host';
 
 // The agent mounts Secrets and subPaths in the volume, and the engine must see these mounts. Docker shares its directory for that.
 // Rootless Podman does not, so the volume gets a shared mount of its own in the engine's mount namespace.

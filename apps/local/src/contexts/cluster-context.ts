@@ -4,8 +4,8 @@ import { getSystemErrorMap } from 'node:util';
 import { parse } from 'yaml';
 import { kubeconfigPaths } from '#client';
 import { commandFor, contextNameOf, type ContextReport, type DataDirectory, pathDigest } from '#cluster';
-import { writeFileAtomically } from '#pki';
-import { UserError } from '#terminal';
+import { writeFileAtomically } from '#host';
+import { UserError } from '#machinery';
 import { type ClusterEntries } from './kubeconfig-document';
 import { editKubeconfig, isReserved, readKubeconfigDocument } from './kubeconfig-files';
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, isScalar, isSeq, parseDocument, type YAMLMap } from 'yaml';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { formatYamlDocument } from '#yaml-printer';
 
 /** The lists of a kubeconfig, with the key under which an entry has its content. */

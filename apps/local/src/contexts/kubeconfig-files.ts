@@ -3,9 +3,8 @@ import { existsSync, lstatSync, type Stats } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dataDirectory, nameOf } from '#cluster';
-import { renameOver } from '#pki';
-import { ignoreMissing } from '#process/host';
-import { UserError } from '#terminal';
+import { ignoreMissing, renameOver } from '#host';
+import { UserError } from '#machinery';
 import { KubeconfigDocument } from './kubeconfig-document';
 import fs from 'node:fs/promises';
 

@@ -8,7 +8,7 @@ import {
   runSubcommand,
   type SubcommandStreams,
 } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 
 export interface ClusterFilesOptions extends SubcommandStreams {
   /** The runtime that the cluster will have. It decides where the files belong if the directory has no cluster yet. */

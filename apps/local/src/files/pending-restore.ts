@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { type ClusterIdentity, type DataDirectory } from '#cluster';
-import { writeFileAtomically } from '#pki';
+import { writeFileAtomically } from '#host';
 import { withHostMutex } from '#process';
 import { type Manifest } from '#snapshot';
 import { type RestoredConfig, writeConfig } from '../../../composition';

@@ -1,7 +1,7 @@
 import { type ClusterState, type DataDirectory, hasStoreMembers, stateInStoreMembers, stateOnDisk } from '#cluster';
+import { UserError } from '#machinery';
 import { type LocalStore } from '#store';
 import { DiskReserve } from '#store/reserve';
-import { UserError } from '#terminal';
 import { type ClusterOptions, type OptionalComponents, type RunningCluster, startCluster } from '../../../composition';
 import { guardingEncryption, undoingFirstStart } from './stored-data';
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { type ClusterState, type DataDirectory } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type ResolvedConfig } from '../../../composition';
 
 const encryptionKey = 'components.gateway.ENCRYPTION_PROVIDER_CONFIG';

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { type DataDirectory, isUnprivileged, namespaceOf, namespaceVariable, runtimeCandidates } from '#cluster';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { withHostMutex, hostAddresses } from '#process';
 import { NamespaceError, NodeNamespace } from '#runtime';
-import { ChildExit, progressStdio, UserError } from '#terminal';
+import { ChildExit, progressStdio } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { choosePlacement } from '../container/placement';
 

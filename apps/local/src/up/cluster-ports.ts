@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type DataDirectory, defaultName, nameOf, type PortProbe, probePort, type Refusal } from '#cluster';
-import { readPrivateFile, writeFileAtomically } from '#pki';
-import { UserError } from '#terminal';
+import { readPrivateFile, writeFileAtomically } from '#host';
+import { UserError } from '#machinery';
 import { type ClusterConfig } from '../../../composition';
 
 /** The ports that a cluster opens on this machine, with their keys in `cluster.yaml`. */

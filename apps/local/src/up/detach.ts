@@ -2,7 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { open, readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ask, type DataDirectory } from '#cluster';
-import { type OutputOptions, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { type OutputOptions } from '#terminal';
 import { printStart } from './report';
 
 const POLL_MS = 50;

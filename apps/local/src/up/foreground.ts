@@ -11,10 +11,11 @@ import {
   ownNamespace,
   releaseStartupMemory,
 } from '#cluster';
+import { UserError } from '#machinery';
 import { onStopSignal } from '#process';
-import { RotatingLog } from '#process/host';
+import { RotatingLog } from '#host';
 import { createLogger } from '#telemetry';
-import { type OutputOptions, UserError } from '#terminal';
+import { type OutputOptions } from '#terminal';
 import { type ResolvedConfig } from '../../../composition';
 import { ClusterRun } from './cluster-run';
 import { printStart } from './report';

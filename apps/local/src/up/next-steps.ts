@@ -1,6 +1,6 @@
 import { join, relative } from 'node:path';
 import { type ClusterReport, packageRoot } from '#cluster';
-import { findProgram, pathDirectories } from '#process/host';
+import { findProgram, pathDirectories } from '#host';
 
 const kubectlPage = 'https://kubernetes.io/docs/tasks/tools/#kubectl';
 

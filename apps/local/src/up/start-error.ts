@@ -1,6 +1,6 @@
+import { UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { StoreError } from '#store';
-import { UserError } from '#terminal';
 
 /** Explanations of system errors, by code. */
 const advice: Readonly<Record<string, string>> = {

@@ -1,6 +1,7 @@
 import { Command, CommanderError } from 'commander';
 import { version } from '#cluster';
-import { ChildExit, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { ChildExit } from '#terminal';
 import { addClusterCommands } from '../cluster/cluster-commands';
 import { addComposeCommands } from '../compose/compose-commands';
 import { addDiagnosisCommands } from '../diagnosis/diagnosis-commands';

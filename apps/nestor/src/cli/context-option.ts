@@ -8,7 +8,8 @@ import {
   machineServerRoot,
   ownNamespace,
 } from '#cluster';
-import { terminalText, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import { commandsOf, selectsCluster } from './name-option';
 
 const hasOption = ({ options }: Command, flag: string): boolean => options.some(({ long }) => long === flag);

@@ -12,8 +12,7 @@ import {
   someOf,
   stopHolder,
 } from '#cluster';
-import { systemClock } from '#machinery';
-import { UserError } from '#terminal';
+import { systemClock, UserError } from '#machinery';
 
 /**
  * Stops the control plane. With `purge`, also removes everything that `up` created. Succeeds if no cluster is running.

@@ -1,6 +1,6 @@
 import { commandFor, dataDirectory } from '#cluster';
-import { readOptional } from '#process/host';
-import { UserError } from '#terminal';
+import { readOptional } from '#host';
+import { UserError } from '#machinery';
 
 /** Prints the administrator's kubeconfig, or its path. */
 export async function printKubeconfig(options: { dataDir: string; path: boolean }): Promise<void> {

@@ -2,9 +2,8 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isServerDirectory, releaseStartupMemory } from '#cluster';
-import { nearestName, nodeNameOf } from '#machinery';
+import { nearestName, nodeNameOf, UserError } from '#machinery';
 import { type Declaration, processSettings, processUser, runProcess } from '#process';
-import { UserError } from '#terminal';
 import { components, electedComponents } from '../../../components';
 
 /** Runs components in this process, each with its own identity and its own connection to NATS. Ends the process when they have stopped. */

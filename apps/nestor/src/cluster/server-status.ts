@@ -1,5 +1,6 @@
 import { serverDirectory } from '#cluster';
-import { type OutputOptions, printJson, terminalText, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { type OutputOptions, printJson, terminalText } from '#terminal';
 import { clusterStatus, describeCluster } from './cluster-status';
 
 /** `nestor status` on a server. Fails if anything in the cluster is wrong. */

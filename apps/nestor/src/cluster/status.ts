@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { ask, commandFor, dataDirectory, holderOf, isServerDirectory } from '#cluster';
-import { type OutputOptions, printJson, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { type OutputOptions, printJson } from '#terminal';
 import { describe, inspectCluster, summarize } from '../../../local';
 
 /** Prints the status of the cluster on the data directory. Fails if none is running. */

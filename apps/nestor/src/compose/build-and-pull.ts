@@ -1,6 +1,7 @@
 import { dataDirectory, hasNamespace } from '#cluster';
 import { buildOf, loadProject, type Project, ServiceContext } from '#compose';
-import { ChildExit, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { ChildExit } from '#terminal';
 import { pullImages } from '../image/image';
 import { buildImages } from './build-images';
 import { type Cluster, type ClusterOptions, withCluster } from './cluster';

@@ -8,8 +8,7 @@ import {
 } from '#client';
 import { dataDirectory, type DataDirectory } from '#cluster';
 import { projectNameOf } from '#compose';
-import { ApiError, errorMessage, hasReason } from '#machinery';
-import { UserError } from '#terminal';
+import { ApiError, errorMessage, hasReason, UserError } from '#machinery';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, withProjectErrors } from './options';
 import { ProjectObjects } from './project-objects';
 

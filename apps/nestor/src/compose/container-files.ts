@@ -1,8 +1,8 @@
 import { PassThrough, Readable, Writable } from 'node:stream';
 import { type ServerAccess } from '#client';
 import { execInPod } from '#client/streams';
-import { errorMessage } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import { commandOf, exitCodeOf } from './exec';
 import { type Owner } from './file-archive';
 import { type LivePod } from './pod-state';

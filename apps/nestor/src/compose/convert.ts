@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { convertProject, findUnreadableFiles, formatManifests, loadProject, manifestsOf } from '#compose';
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { type ComposeOptions, namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';
 
 export interface ConvertOptions extends ComposeOptions {

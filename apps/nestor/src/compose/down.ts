@@ -1,7 +1,6 @@
 import { resources } from '#api';
 import { ComposeError, labelValue, loadProject, locateFiles, type Project, projectNameOf } from '#compose';
-import { ignoring } from '#machinery';
-import { UserError } from '#terminal';
+import { ignoring, UserError } from '#machinery';
 import { type ClusterOptions, withCluster } from './cluster';
 import { removeNamespaceIfEmpty } from './namespace';
 import { namespaceOf, projectOptionsOf, warningPrinter, withProjectErrors } from './options';

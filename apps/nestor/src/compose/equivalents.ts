@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 
 /** What to use instead of the commands of `docker compose` that Nestor lacks. */
 const commands = {

@@ -1,9 +1,9 @@
 import { type Pod } from '#api';
 import { type ServerAccess } from '#client';
 import { execInPod } from '#client/streams';
-import { type DeepReadonly, errorMessage, type Status, systemClock } from '#machinery';
+import { type DeepReadonly, errorMessage, type Status, systemClock, UserError } from '#machinery';
 import { execUserPrefix } from '#pods';
-import { ChildExit, UserError } from '#terminal';
+import { ChildExit } from '#terminal';
 import { type ClusterOptions, withRunningProject } from './cluster';
 import { type LivePod, podStateOf } from './pod-state';
 import { type ProjectObjects } from './project-objects';

@@ -4,7 +4,8 @@ import { link, lutimes, mkdir, open, rm, symlink } from 'node:fs/promises';
 import { dirname, join, posix, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { encodeHeader, endOfArchive, paddingAfter, readTar } from '#images/tar';
-import { terminalText, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { terminalText } from '#terminal';
 
 /** A path in the archive, and the path on this machine. */
 export type FileMapping = readonly [name: string, file: string];

@@ -1,7 +1,7 @@
 // The commands that act on the services as they are in the cluster. As in Docker, they apply no changes of the files.
 import { createInterface } from 'node:readline';
 import { dependenciesOf, labelValue, type Project, type ServicePlan } from '#compose';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type Cluster, type ClusterOptions, withCluster } from './cluster';
 import { checkWholePods, readProject } from './down';
 import { Observer } from './observer';

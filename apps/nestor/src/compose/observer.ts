@@ -1,8 +1,8 @@
 import { resources } from '#api';
 import { causesOf, diagnose, formatCauses } from '#diagnosis';
 import { gather } from '#diagnosis/gather';
-import { formatDuration, systemClock } from '#machinery';
-import { ProgressLine, terminalText, UserError } from '#terminal';
+import { formatDuration, systemClock, UserError } from '#machinery';
+import { ProgressLine, terminalText } from '#terminal';
 import { type LiveObject, type ProjectObjects } from './project-objects';
 import { type Observation } from './service-state';
 

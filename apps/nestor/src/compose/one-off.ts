@@ -14,8 +14,8 @@ import {
   type ServicePlan,
   type Warn,
 } from '#compose';
+import { UserError } from '#machinery';
 import { startOnAttachAnnotation } from '#pods';
-import { UserError } from '#terminal';
 import { type ExecOptions, usesTerminal } from './exec';
 import { type LiveObject, type ProjectObjects } from './project-objects';
 import { type UpOptions } from './up-flags';

@@ -1,7 +1,7 @@
 import { relative } from 'node:path';
 import { ComposeError, objectName, type Position, type ProjectOptions, type Warn } from '#compose';
-import { appendTo } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { appendTo, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 
 /** The name that a warning is about. It affects only the layout. */
 const subjectPattern = /(?<=^(?:services|networks|volumes|configs|secrets)\.|^the variable )[\w-]+/;

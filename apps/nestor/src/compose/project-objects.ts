@@ -1,8 +1,15 @@
 import { type PersistentVolumeClaim, type Resource, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { digestOf, labelValue, type Manifest, objectId, projectLabel, serviceLabel, volumeAnnotation } from '#compose';
-import { type DeepReadonly, delay, formatDuration, ignoring, type KubernetesObject, systemClock } from '#machinery';
-import { UserError } from '#terminal';
+import {
+  type DeepReadonly,
+  delay,
+  formatDuration,
+  ignoring,
+  type KubernetesObject,
+  systemClock,
+  UserError,
+} from '#machinery';
 
 export type LiveObject = DeepReadonly<KubernetesObject> & { readonly kind: string };
 export type Change = 'created' | 'updated' | 'unchanged';

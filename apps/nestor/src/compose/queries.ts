@@ -1,8 +1,8 @@
 // The commands that only print: `config`, `ls` and `port`.
 import { resources } from '#api';
 import { exportProject, imageOf, loadProject, type Project, projectLabel, serviceLabel } from '#compose';
-import { compareText, groupBy, systemClock } from '#machinery';
-import { alignColumns, UserError } from '#terminal';
+import { compareText, groupBy, systemClock, UserError } from '#machinery';
+import { alignColumns } from '#terminal';
 import { formatYaml } from '#yaml-printer';
 import { type ClusterOptions, withCluster, withRunningProject } from './cluster';
 import { type ConvertOptions, printOrSave } from './convert';

@@ -1,8 +1,7 @@
 // Decides what `up` and `down` remove. Several sets of files may share a project, such as compose.yaml and compose.test.yaml.
 import { type NetworkPolicy, type PodTemplateSpec } from '#api';
 import { anonymousClaimName, claimNameOf, labelValue, oneOffLabel, type Project } from '#compose';
-import { type DeepReadonly, labelSelectorMatcher } from '#machinery';
-import { UserError } from '#terminal';
+import { type DeepReadonly, labelSelectorMatcher, UserError } from '#machinery';
 import { splitByService } from './pod-members';
 import {
   isClaim,

@@ -1,7 +1,6 @@
 import { resources } from '#api';
 import { labelValue, loadProject, suggestion } from '#compose';
-import { compareText, groupBy } from '#machinery';
-import { UserError } from '#terminal';
+import { compareText, groupBy, UserError } from '#machinery';
 import { type ComposeOptions, projectOptionsOf, withProjectErrors } from './options';
 import { splitByService } from './pod-members';
 import { type LivePod } from './pod-state';

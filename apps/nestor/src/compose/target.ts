@@ -4,9 +4,8 @@ import { networkInterfaces } from 'node:os';
 import { type PodTemplateSpec, resources } from '#api';
 import { isServerDirectory } from '#cluster';
 import { type Manifest, type Target } from '#compose';
-import { type DeepReadonly, ignoring } from '#machinery';
+import { type DeepReadonly, ignoring, UserError } from '#machinery';
 import { hostPortsOf } from '#pods';
-import { UserError } from '#terminal';
 import { type Cluster } from './cluster';
 import { type ProjectObjects } from './project-objects';
 

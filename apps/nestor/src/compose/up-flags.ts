@@ -1,6 +1,6 @@
 // What the flags of `up` change in a project and its plan.
 import { labelValue, objectId, type Plan, type Project, suggestion } from '#compose';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type ClusterOptions } from './cluster';
 import { memberNames } from './convergence';
 import { isClaim, serviceOf } from './project-objects';

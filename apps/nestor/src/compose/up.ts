@@ -10,7 +10,7 @@ import {
   throwAll,
   type Warn,
 } from '#compose';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type Cluster, withCluster } from './cluster';
 import { Convergence, memberNames } from './convergence';
 import { VolumeCopier } from './copy-volumes';

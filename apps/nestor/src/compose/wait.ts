@@ -1,8 +1,8 @@
 // The commands that wait for containers to exit, and return their exit codes.
 import { labelValue, type ServicePlan } from '#compose';
-import { delay, systemClock } from '#machinery';
+import { delay, systemClock, UserError } from '#machinery';
 import { onStopSignal } from '#process';
-import { ChildExit, UserError } from '#terminal';
+import { ChildExit } from '#terminal';
 import { type Cluster, type ClusterOptions, withRunningProject } from './cluster';
 import { memberNames } from './convergence';
 import { down } from './down';

@@ -13,9 +13,8 @@ import {
   type Warn,
   type WatchRule,
 } from '#compose';
-import { delay, errorMessage, systemClock } from '#machinery';
+import { countOf, delay, errorMessage, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
-import { countOf, UserError } from '#terminal';
 import { type Cluster, type ClusterOptions, withCluster } from './cluster';
 import { ContainerFiles } from './container-files';
 import { commandOf, exitCodeOf, listRunningPods } from './exec';

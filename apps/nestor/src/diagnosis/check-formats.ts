@@ -1,7 +1,8 @@
 import { relative, sep } from 'node:path';
 import { version } from '#cluster';
 import { formatCauses, formatRef } from '#diagnosis';
-import { countOf, terminalText } from '#terminal';
+import { countOf } from '#machinery';
+import { terminalText } from '#terminal';
 import { type CheckResult, type LocatedCause } from './check-manifests';
 import { type Location } from './manifests';
 

@@ -1,5 +1,5 @@
-import { isDns1123Label, parseQuantity, QuantityError } from '#machinery';
-import { printJson, terminalText, UserError } from '#terminal';
+import { isDns1123Label, parseQuantity, QuantityError, UserError } from '#machinery';
+import { printJson, terminalText } from '#terminal';
 import { type CheckReport, githubLines, textLines, toSarif } from './check-formats';
 import { checkManifests, type CheckResult, type CheckSettings } from './check-manifests';
 import { exitByCauses } from './exit-code';

@@ -1,7 +1,6 @@
 import { CommanderError } from 'commander';
 import { KubeconfigError } from '#client';
-import { ApiError } from '#machinery';
-import { UserError } from '#terminal';
+import { ApiError, UserError } from '#machinery';
 
 /** Runs a command that counts causes. As with diff, the exit code is 1 if there are any, and 2 if the command fails. */
 export async function exitByCauses(run: () => Promise<number>): Promise<void> {

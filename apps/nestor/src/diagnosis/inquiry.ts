@@ -22,8 +22,7 @@ import {
   type Inspector,
   investigate,
 } from '#diagnosis/gather';
-import { controllerOf, type DeepReadonly, ignoring, type KubernetesObject } from '#machinery';
-import { UserError } from '#terminal';
+import { controllerOf, type DeepReadonly, ignoring, type KubernetesObject, UserError } from '#machinery';
 import { type Target, TargetResolver } from './targets';
 
 /** What `nestor why` prints, also as JSON. */

@@ -1,8 +1,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { refKey, refOf } from '#diagnosis';
-import { errorMessage, readAtMost } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, readAtMost, UserError } from '#machinery';
 import { chartFile, type ChartOptions, renderChart } from './charts';
 import { inputsOf, kustomizationFile, renderKustomization } from './kustomizations';
 import { largestInput, type ManifestSet, parseManifests } from './manifests';

@@ -1,6 +1,6 @@
-import { errorMessage } from '#machinery';
-import { tryProgram } from '#process/host';
-import { terminalText, UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
+import { tryProgram } from '#host';
+import { terminalText } from '#terminal';
 import { largestInput } from './manifests';
 
 const LIMIT_MS = 300_000;

@@ -1,7 +1,7 @@
 import { type Deployment } from '#api';
 import { type Cause, english, formatRef, likelyName } from '#diagnosis';
-import { isObject } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { isObject, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import { type Manifest } from './manifests';
 
 const annotationPrefix = 'suppress.nestor.dev/';

@@ -1,8 +1,7 @@
 import { formatGroupVersion, type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { type ObjectRef } from '#diagnosis';
-import { ApiError, errorMessage, type KubernetesObject } from '#machinery';
-import { UserError } from '#terminal';
+import { ApiError, errorMessage, type KubernetesObject, UserError } from '#machinery';
 import { Discovery } from '../../../test-kit/src/discovery';
 
 export interface Target {

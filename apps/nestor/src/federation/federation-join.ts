@@ -2,8 +2,15 @@ import { type Resource, resources } from '#api';
 import { clusterFinalizer, clusters, credentialsNamespace, memberAccount } from '#api/federation';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator, readCredentials, withCluster } from '#cluster';
-import { type DeepReadonly, delay, ignoring, isDns1123Label, type KubernetesObject, systemClock } from '#machinery';
-import { UserError } from '#terminal';
+import {
+  type DeepReadonly,
+  delay,
+  ignoring,
+  isDns1123Label,
+  type KubernetesObject,
+  systemClock,
+  UserError,
+} from '#machinery';
 import { noFederation } from './no-federation';
 
 export interface JoinOptions extends AdministratorOptions {

@@ -1,8 +1,8 @@
 import { type Cluster, clusters } from '#api/federation';
 import { type ObjectClient, type ObjectList } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { type DeepReadonly, hasReason, ignoring } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
+import { type DeepReadonly, hasReason, ignoring, UserError } from '#machinery';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { noFederation } from './no-federation';
 
 /** Prints the member clusters. */

@@ -4,8 +4,9 @@ import { rmSync } from 'node:fs';
 import { mkdtemp, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tryProgram } from '#process/host';
-import { progressStdio, UserError } from '#terminal';
+import { tryProgram } from '#host';
+import { UserError } from '#machinery';
+import { progressStdio } from '#terminal';
 
 export const builders = ['docker', 'podman', 'buildah'] as const;
 /** A program that builds images, and keeps them. */

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ask, createDataDirectory, type DataDirectory, inspectDirectory } from '#cluster';
 import { type ImageProgress, ImageStore, type ImageStoreOptions, readImageConfig } from '#images';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { withHostMutex, onStopSignal } from '#process';
 import { Engine, EngineImages, RuntimeError } from '#runtime';
 import { createLogger, type Logger } from '#telemetry';
-import { ProgressLine, UserError } from '#terminal';
+import { ProgressLine } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { readContainerRecord } from '../../../local';
 

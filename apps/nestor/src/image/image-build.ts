@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { asAdministrator, ask, dataDirectory } from '#cluster';
 import { normalizeImage } from '#images';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { build, type Builder } from './builder';
 import { isEngine, runtimeOf, withEngine } from './cluster-images';
 import { builderFor, checkedName, copyImage, remoteImagesOf, uploadImage } from './image';

@@ -1,5 +1,5 @@
 import { type AdministratorOptions, isLocalCluster, isServerDirectory } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 
 export interface ImageOptions extends AdministratorOptions {
   readonly namespace?: string;

@@ -13,9 +13,9 @@ import {
   type RegistryConfig,
 } from '#images';
 import { taggedName } from '#images/pins';
-import { errorMessage } from '#machinery';
+import { errorMessage, UserError } from '#machinery';
 import { RuntimeError } from '#runtime';
-import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { type Builder, builders, findBuilder, imageIdIn, withArchive } from './builder';
 import {
   commandLogger,

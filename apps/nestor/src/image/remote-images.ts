@@ -14,8 +14,8 @@ import {
   type SentImage,
   UploadsClient,
 } from '#images/uploads';
-import { type DeepReadonly, errorMessage, hasReason, ignoring, objectKey, systemClock } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, ProgressLine, terminalText, UserError } from '#terminal';
+import { type DeepReadonly, errorMessage, hasReason, ignoring, objectKey, systemClock, UserError } from '#machinery';
+import { alignColumns, type OutputOptions, printJson, ProgressLine, terminalText } from '#terminal';
 import { formatSize } from './cluster-images';
 import { type ImageOptions } from './image-options';
 

@@ -1,8 +1,17 @@
 import { allResources, formatGroupVersion, type Resource } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { type DeepReadonly, formatKey, groupBy, hasReason, ignoring, keyOf, type KubernetesObject } from '#machinery';
-import { alignColumns, UserError } from '#terminal';
+import {
+  type DeepReadonly,
+  formatKey,
+  groupBy,
+  hasReason,
+  ignoring,
+  keyOf,
+  type KubernetesObject,
+  UserError,
+} from '#machinery';
+import { alignColumns } from '#terminal';
 
 interface ResourceList {
   readonly cpu?: string;

@@ -13,8 +13,9 @@ import {
   type DataDirectory,
   readCredentials,
 } from '#cluster';
+import { UserError } from '#machinery';
 import { kubeconfig as kubeconfigText } from '#pki';
-import { UserError, withInterruption } from '#terminal';
+import { withInterruption } from '#terminal';
 import { startRemote, withTunnel } from './remote-dashboard';
 
 export interface DashboardOptions extends AdministratorOptions {

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterAccess, KubeconfigConnection, KubeconfigError, type ObjectClient } from '#client';
 import { type AdministratorOptions, ask, dataDirectory, isLocalCluster, readCredentials, withCluster } from '#cluster';
-import { ApiError, errorMessage, hasReason, systemClock } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { ApiError, errorMessage, hasReason, systemClock, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import { defaultNamespace, type LogSelection, selectionOf, unmatchedName } from './log-selection';
 
 /** As the log service serves it. */

@@ -6,8 +6,8 @@ import { pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type ClusterAccess, streamOptionsOf } from '#client';
 import { messageOfResponse } from '#client/streams';
-import { errorMessage } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import type { DashboardState } from '../../../server';
 
 const path = '/nestor/v1/dashboard';

@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasOnlyVolumes } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { KubeletFiles } from '../../../composition';
 
 /** @throws UserError if a kubelet cannot work here, or if it and the node agent would both have the pods of one node */

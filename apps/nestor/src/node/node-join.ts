@@ -9,13 +9,14 @@ import {
   type RuntimeOption,
   serverPorts,
 } from '#cluster';
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { findWireGuardObstacle } from '#host-network/wireguard';
-import { delay, errorMessage, hasReason, nodeNameOf, systemClock, unlessAborted } from '#machinery';
+import { delay, errorMessage, hasReason, nodeNameOf, systemClock, unlessAborted, UserError } from '#machinery';
 import { tryConnect } from '#host-network';
-import { kubeconfig, readPrivateFile, writeFileAtomically } from '#pki';
+import { kubeconfig } from '#pki';
 import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#process';
 import { createLogger } from '#telemetry';
-import { ChildExit, UserError } from '#terminal';
+import { ChildExit } from '#terminal';
 import { nodeAgent } from '../../../components';
 import { ensureNodeIdentity, KubeletFiles, type NodeIdentity } from '../../../composition';
 import {

@@ -13,7 +13,7 @@ import {
   someOf,
   storedVolumes,
 } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { KubeletFiles } from '../../../composition';
 import { hasWorkerUnit, lockWorker, readWorkerNetwork, removeWorkerUnit, type WorkerNetwork } from '../../../server';
 

@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { packageRoot, version } from '#cluster';
-import { errorMessage, isDns1035Label } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, isDns1035Label, UserError } from '#machinery';
 import { packFolders } from './pack';
 
 const template = join(packageRoot, 'examples/operator');

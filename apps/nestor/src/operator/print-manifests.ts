@@ -1,7 +1,6 @@
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { formatYaml } from '#yaml-printer';
 
 /** The method that `@Operator` gives its class. So the project's own version of the framework writes the manifests. */

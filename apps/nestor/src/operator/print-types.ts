@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { type CustomResourceDefinition } from '#api';
-import { errorMessage, isObject, type JsonValue, parseYamlDocuments } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, isObject, type JsonValue, parseYamlDocuments, UserError } from '#machinery';
 import { typesOf } from './crd-types';
 
 /** `nestor operator types` */

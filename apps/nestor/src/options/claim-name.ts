@@ -1,5 +1,4 @@
-import { isDns1123Label, isDns1123Subdomain } from '#machinery';
-import { UserError } from '#terminal';
+import { isDns1123Label, isDns1123Subdomain, UserError } from '#machinery';
 
 /** @param text `namespace/name` or `name`. @throws UserError */
 export function parseClaim(text: string, defaultNamespace: string): { namespace: string; name: string } {

@@ -1,7 +1,6 @@
 import { readServerIdentity, serverDirectory } from '#cluster';
-import { errorMessage } from '#machinery';
+import { errorMessage, UserError } from '#machinery';
 import { publicKeyPin, readRotation, type RotationPhase } from '#pki';
-import { UserError } from '#terminal';
 import { rotate, ServerCluster } from '../../../server';
 
 interface RotateCaOptions {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
-import { isDns1123Label, isDns1123Subdomain } from '#machinery';
-import { countOf, terminalText, UserError, withInterruption } from '#terminal';
+import { countOf, isDns1123Label, isDns1123Subdomain, UserError } from '#machinery';
+import { terminalText, withInterruption } from '#terminal';
 import {
   backupAt,
   type BackupReader,

@@ -3,17 +3,9 @@ import { resolve } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { readKnownServers, type ServerAddress } from '#cluster';
-import { errorMessage, formatTime, systemClock } from '#machinery';
+import { errorMessage, formatBytes, formatTime, systemClock, UserError } from '#machinery';
 import { type BackupManifest } from '#snapshot';
-import {
-  alignColumns,
-  bytes,
-  type OutputOptions,
-  printJson,
-  reserveStandardOutput,
-  UserError,
-  withInterruption,
-} from '#terminal';
+import { alignColumns, type OutputOptions, printJson, reserveStandardOutput, withInterruption } from '#terminal';
 import {
   absoluteLocation,
   allProblems,
@@ -58,7 +50,7 @@ export async function createBackup({ dataDir, output }: ServerOptions & OutputOp
 /** Takes a backup, and prints its progress and what it lacks. */
 export async function backUp(server: LocalServer): Promise<BackupSummary> {
   const summary = (await withInterruption((signal) => takeBackup(server, { say: console.log, signal })))!;
-  console.log(`Verified ${summary.url}: ${bytes(summary.bytes)}, local volumes: ${summary.volumes}.`);
+  console.log(`Verified ${summary.url}: ${formatBytes(summary.bytes)}, local volumes: ${summary.volumes}.`);
   for (const gap of describeGaps(summary)) warn(`the backup ${gap}`);
   if (server.config.options.backupKeyFile === undefined)
     warn('it is not encrypted, and has all Secrets and keys; set backupKeyFile in cluster.yaml to encrypt backups');
@@ -69,7 +61,7 @@ export async function backUp(server: LocalServer): Promise<BackupSummary> {
 export async function createStoreBackup({ dataDir }: ServerOptions): Promise<void> {
   const server = await readLocalServer(dataDir);
   const summary = await withInterruption((signal) => takeStoreBackup(server, { say: console.log, signal }));
-  console.log(`Verified ${summary.url}: ${bytes(summary.bytes)}, without the data of volumes.`);
+  console.log(`Verified ${summary.url}: ${formatBytes(summary.bytes)}, without the data of volumes.`);
 }
 
 /** Started by the supervisor, which closes standard output to end it. */
@@ -135,7 +127,7 @@ export async function showBackups(
   const rows = backups.map(({ createdAt, bytes: size, volumes, server, url, ...gaps }) => [
     formatTime(Date.parse(createdAt)),
     allProblems(gaps).length > 0 ? 'incomplete' : 'verified',
-    bytes(size),
+    formatBytes(size),
     `${volumes}/${volumes + gaps.missingVolumes.length}`,
     server,
     url,

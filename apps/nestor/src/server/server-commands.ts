@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { dataDirectory, defaultServerRoot, isServerDirectory, machineServerRoot } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs, integer } from '../options/parsers';
 import { addBackupCommands } from './backup-commands';

@@ -1,8 +1,8 @@
 import { version } from '#cluster';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { StoreError } from '#store';
-import { UserError, withInterruption } from '#terminal';
+import { withInterruption } from '#terminal';
 import { ClusterConfig, keys, readNamedFiles, readValues } from '../../../composition';
 import {
   checkNewVirtualAddress,

@@ -1,9 +1,8 @@
 import { resources } from '#api';
 import { asAdministrator, readKnownServers } from '#cluster';
-import { errorMessage, unlessAborted } from '#machinery';
+import { errorMessage, unlessAborted, UserError } from '#machinery';
 import { canonicalIp, parseBlock, renderFirewall, wireGuard } from '#network';
-import { findProgram, tryProgram } from '#process/host';
-import { UserError } from '#terminal';
+import { findProgram, tryProgram } from '#host';
 import { readLocalServer } from '../../../server';
 
 interface FirewallOptions {

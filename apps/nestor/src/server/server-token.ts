@@ -1,5 +1,5 @@
 import { serverDirectory } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { joinCommand } from '../../../server';
 
 /** Creates a token, and prints the command that joins a machine as a server. */

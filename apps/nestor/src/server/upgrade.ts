@@ -1,6 +1,6 @@
 import { version } from '#cluster';
-import { errorMessage, systemClock } from '#machinery';
-import { terminalText, UserError, withInterruption } from '#terminal';
+import { errorMessage, systemClock, UserError } from '#machinery';
+import { terminalText, withInterruption } from '#terminal';
 import {
   type BackupGaps,
   type LocalServer,

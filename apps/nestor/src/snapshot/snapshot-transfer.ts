@@ -1,7 +1,7 @@
 import { json } from 'node:stream/consumers';
 import { dataDirectory } from '#cluster';
+import { UserError } from '#machinery';
 import { type ExportRequest } from '#snapshot';
-import { UserError } from '#terminal';
 
 // The hidden half of `nestor snapshot`, which `runOnClusterFiles` starts. Standard output is for data only.
 

@@ -17,10 +17,9 @@ import {
   storedVolumes,
   checkSocketPath,
 } from '#cluster';
-import { errorMessage } from '#machinery';
-import { writeFileAtomically } from '#pki';
+import { countOf, errorMessage, formatBytes, UserError } from '#machinery';
 import { withHostMutex, onStopSignal } from '#process';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes, writeFileAtomically } from '#host';
 import {
   ArchiveError,
   draftFile,
@@ -35,7 +34,7 @@ import {
   snapshotNames,
   snapshotsDirectory,
 } from '#snapshot';
-import { alignColumns, bytes, countOf, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { planConfig, readSavedConfig } from '../../../composition';
 import { completeRestore, type PendingRestore, runOnClusterFiles } from '../../../local';
 import { stopCluster } from '../cluster/down';
@@ -78,7 +77,7 @@ export async function saveSnapshot(snapshot: string, { dataDir, force, images, p
     }
   });
   const contents = `the objects and keys, ${countOf(manifest.volumes, 'volume')} and ${countOf(manifest.images, 'image')}`;
-  console.log(`Saved ${file} (${bytes(statSync(file).size)}) with ${contents}.`);
+  console.log(`Saved ${file} (${formatBytes(statSync(file).size)}) with ${contents}.`);
   if (existing !== undefined) console.log('It has replaced the earlier file of this name.');
   if (manifest.volumes > 0) console.log(consistencyOf(manifest));
   console.log('It contains all Secrets and the keys of the cluster: keep it private.');
@@ -164,7 +163,9 @@ export async function listSnapshots({ output }: OutputOptions): Promise<void> {
   if (output === 'json') return printJson(snapshots);
   if (snapshots.length === 0) return console.log(`There are no snapshots in ${snapshotsDirectory()}.`);
   const rows = snapshots.map(({ name, createdAt = '<unreadable>', bytes: size, runtime, volumes, images }) =>
-    [name, createdAt.replace(/\.\d+Z$/, 'Z'), bytes(size), runtime, volumes, images].map((cell) => `${cell ?? ''}`),
+    [name, createdAt.replace(/\.\d+Z$/, 'Z'), formatBytes(size), runtime, volumes, images].map(
+      (cell) => `${cell ?? ''}`,
+    ),
   );
   console.log(alignColumns([['NAME', 'CREATED', 'SIZE', 'RUNTIME', 'VOLUMES', 'IMAGES'], ...rows]));
 }

@@ -1,6 +1,7 @@
 import { findStore, operate, type StoreConnectionOptions } from '#cluster';
+import { UserError } from '#machinery';
 import { type StoreMember, type StoreOperator } from '#store';
-import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 
 /** Formats a member ID in hexadecimal, like etcdctl. */
 export function idOf(member: { readonly id: bigint }): string {

@@ -1,8 +1,7 @@
 import { findStore, readTls, type StoreAddress, type StoreConnectionOptions, toUserError } from '#cluster';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { connectStore, type KeyValueStore, migrateStore } from '#store';
 import { silentLogger } from '#telemetry';
-import { UserError } from '#terminal';
 
 export interface MigrateCommandOptions extends StoreConnectionOptions {
   readonly to: readonly string[];

@@ -8,9 +8,10 @@ import {
   toUserError,
   verifiedSnapshot,
 } from '#cluster';
+import { formatBytes, UserError } from '#machinery';
 import { draftFile, removeAbandonedDrafts } from '#snapshot';
 import { parseInitialCluster, restoreSnapshot, snapshotStatus } from '#store';
-import { bytes, type OutputOptions, printJson, UserError } from '#terminal';
+import { type OutputOptions, printJson } from '#terminal';
 import { idOf } from './store-member';
 
 /** Downloads a snapshot and verifies its checksum. The file appears only when it is complete. */
@@ -20,7 +21,7 @@ export async function saveSnapshot(file: string, options: StoreConnectionOptions
     members === undefined
       ? await save(await snapshotOfCluster(options.dataDir), file)
       : await operate(members, (operator) => save(operator.snapshot(), file));
-  console.log(`Snapshot saved at ${file}: ${bytes(size)}. It contains all Secrets: keep it private.`);
+  console.log(`Snapshot saved at ${file}: ${formatBytes(size)}. It contains all Secrets: keep it private.`);
 }
 
 async function save(chunks: AsyncIterable<Uint8Array>, file: string): Promise<number> {
@@ -62,7 +63,7 @@ export async function showSnapshot(
   console.log(`revision   ${status.revision}`);
   console.log(`compacted  ${status.compactRevision < 0 ? 'never' : status.compactRevision}`);
   console.log(`keys       ${status.keys}`);
-  console.log(`size       ${bytes(status.bytes)}`);
+  console.log(`size       ${formatBytes(status.bytes)}`);
   console.log(`hash       ${status.hash.toString(16).padStart(8, '0')}`);
   console.log(`members    ${status.members.join(', ') || '<one, alone>'}`);
 }

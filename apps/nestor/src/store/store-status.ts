@@ -1,6 +1,7 @@
 import { findStore, operateEach, type StoreConnectionOptions } from '#cluster';
+import { formatBytes, UserError } from '#machinery';
 import { type MemberStatus, StoreError, type StoreOperator } from '#store';
-import { alignColumns, bytes, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { idOf } from './store-member';
 
 const HEAD = [
@@ -46,7 +47,7 @@ function rowOf(endpoint: string, response: MemberStatus | StoreError): string[] 
     endpoint,
     idOf({ id: response.memberId }),
     response.version,
-    bytes(response.size),
+    formatBytes(response.size),
     String(response.leader === response.memberId),
     String(response.isLearner),
     String(response.term),

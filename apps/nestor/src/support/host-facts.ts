@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import os from 'node:os';
-import { tryProgram } from '#process/host';
+import { tryProgram } from '#host';
 
 const COMMAND_MS = 20_000;
 const MAX_TEXT_BYTES = 2 << 20;

@@ -4,8 +4,7 @@ import { resolve } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { serverDirectory } from '#cluster';
 import { endOfArchive, packFile } from '#images/tar';
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { collectBundle } from './collect';
 
 /** Writes an archive for a bug report. The cluster need not run. */

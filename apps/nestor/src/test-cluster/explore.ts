@@ -1,7 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { errorMessage } from '#machinery';
-import { countOf, UserError } from '#terminal';
+import { countOf, errorMessage, UserError } from '#machinery';
 import { ClientProcess } from '../../../test-kit/src/client-process';
 import { type Cluster } from '../../../test-kit/src/cluster';
 import { durationMs } from '../../../test-kit/src/duration';

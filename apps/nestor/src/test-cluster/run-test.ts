@@ -1,6 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { createKubeconfigClient, loadKubeconfig } from '#client';
-import { ChildExit, UserError } from '#terminal';
+import { UserError } from '#machinery';
+import { ChildExit } from '#terminal';
 import { ClientProcess, StartError } from '../../../test-kit/src/client-process';
 import { type Cluster } from '../../../test-kit/src/cluster';
 import { ControlServer } from './control-server';

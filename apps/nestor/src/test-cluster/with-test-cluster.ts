@@ -1,5 +1,4 @@
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { Cluster } from '../../../test-kit/src/cluster';
 
 export interface TestClusterOptions {

@@ -1,7 +1,7 @@
 import { type ConfigMap, resources, type Secret } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator, isLocalCluster, isServerDirectory } from '#cluster';
-import { type DeepReadonly, formatTime, hasReason, ignoring } from '#machinery';
+import { type DeepReadonly, formatTime, hasReason, ignoring, UserError } from '#machinery';
 import {
   type BootstrapToken,
   bootstrapTokens,
@@ -12,7 +12,7 @@ import {
   publicKeyPin,
   readClusterInfo,
 } from '#pki';
-import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 
 const { namespace, secretPrefix, secretType, keys, clusterInfo } = bootstrapTokens;
 const extraGroup = 'system:bootstrappers:kubeadm:default-node-token';

@@ -1,8 +1,8 @@
 import { type ClusterAccess } from '#client';
 import { type AdministratorOptions, isLocalCluster, isServerDirectory, readCredentials, withCluster } from '#cluster';
-import { ApiError } from '#machinery';
+import { ApiError, UserError } from '#machinery';
 import { kubeconfig } from '#pki';
-import { alignColumns, type OutputOptions, printJson, UserError } from '#terminal';
+import { alignColumns, type OutputOptions, printJson } from '#terminal';
 import { readLocalServer } from '../../../server';
 import { Users } from './users';
 

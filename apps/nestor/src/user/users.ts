@@ -1,7 +1,6 @@
 import { type ClusterRoleBinding, type Resource, resources, type RoleBinding } from '#api';
 import { type ObjectClient } from '#client';
-import { type DeepReadonly, ignoring, isDns1123Subdomain } from '#machinery';
-import { UserError } from '#terminal';
+import { type DeepReadonly, ignoring, isDns1123Subdomain, UserError } from '#machinery';
 
 /** A role, and where it applies. */
 export interface Grant {

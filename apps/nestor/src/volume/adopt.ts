@@ -1,6 +1,6 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { formatKey } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { formatKey, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import {
   type AdoptionRequest,
   applyAdoption,

@@ -1,6 +1,6 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { systemClock } from '#machinery';
-import { alignColumns, bytes, type OutputOptions, printJson, terminalText } from '#terminal';
+import { formatBytes, systemClock } from '#machinery';
+import { alignColumns, type OutputOptions, printJson, terminalText } from '#terminal';
 import { copyAgeMs, describeAge, findVolumeProblems, type ReplicatedVolume } from '#volumes/replicated';
 import { findUnclaimedData, readClaimFacts, type UnclaimedData } from '../../../server';
 
@@ -80,8 +80,8 @@ export function summarize(volumes: readonly ReplicatedVolume[], isReady: (node: 
 export function describeSummaries(volumes: readonly VolumeSummary[]): string {
   const rows = volumes.map((volume) => [
     volume.isReleased ? `none (${volume.volume})` : volume.claim,
-    bytes(volume.bytes),
-    volume.usedBytes === undefined ? '-' : bytes(volume.usedBytes),
+    formatBytes(volume.bytes),
+    volume.usedBytes === undefined ? '-' : formatBytes(volume.usedBytes),
     volume.primary + (volume.movingTo === undefined ? '' : ` (moving to ${volume.movingTo})`),
     volume.standbys
       .map(({ node, ageSeconds }) => `${node} (${describeAge((ageSeconds ?? Infinity) * 1000)})`)

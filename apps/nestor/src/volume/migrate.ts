@@ -1,5 +1,5 @@
 import { asAdministrator } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import {
   applyMigration,
   collectMigration,

@@ -1,6 +1,5 @@
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { ignoring, objectKey } from '#machinery';
-import { UserError } from '#terminal';
+import { ignoring, objectKey, UserError } from '#machinery';
 import { replicatedVolumes } from '#volumes/replicated';
 import { applyMove, collectGroup, planPromote, planRollback, readVolume, waitForStandbys } from '../../../server';
 import { parseClaim } from '../options/claim-name';

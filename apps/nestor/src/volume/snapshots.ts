@@ -1,8 +1,17 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type AdministratorOptions, asAdministrator } from '#cluster';
-import { durationMs, formatTime, groupBy, ignoring, isDns1123Label, objectKey, systemClock } from '#machinery';
-import { alignColumns, type OutputOptions, printJson, terminalText, UserError } from '#terminal';
+import {
+  durationMs,
+  formatTime,
+  groupBy,
+  ignoring,
+  isDns1123Label,
+  objectKey,
+  systemClock,
+  UserError,
+} from '#machinery';
+import { alignColumns, type OutputOptions, printJson, terminalText } from '#terminal';
 import {
   parseSnapshot,
   replicated,

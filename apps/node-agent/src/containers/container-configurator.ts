@@ -3,7 +3,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { resources, type Service } from '#api';
 import { type Informer, type InformerFactory } from '#controller';
 import { goQuote } from '#machinery';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { type ContainerConfig, type ContainerRuntime, type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';

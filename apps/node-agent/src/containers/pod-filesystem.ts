@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { ignoreMissing, readOptional } from '#process/host';
+import { ignoreMissing, readOptional } from '#host';
 import { type Mount } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type PodAddresses } from '../pod-model/downward';

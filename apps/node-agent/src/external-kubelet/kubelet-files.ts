@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { makePrivateDirectory, writeFileAtomically } from '#host';
 import { formatAddress, nthAddress, parseBlock } from '#network';
-import { makePrivateDirectory, writeFileAtomically } from '#pki';
 import { bridgeName } from '#runtime';
 import { type AgentSettings } from '../settings';
 import { forwarderUrl } from './api-forwarder';

@@ -1,6 +1,7 @@
 import crypto, { X509Certificate } from 'node:crypto';
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { errorMessage } from '#machinery';
-import { type KeyPair, identityOf, isIssuedByAny, readPrivateFile, writeFileAtomically } from '#pki';
+import { type KeyPair, identityOf, isIssuedByAny } from '#pki';
 
 /**
  * Writes certificate and key to one file, so that a crash cannot leave one without the other. Only the owner may read

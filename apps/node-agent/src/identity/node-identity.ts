@@ -1,17 +1,8 @@
 import path from 'node:path';
 import { type SelfSubjectReview, resources } from '#api';
+import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
 import { ApiError, type Clock, delay, hasReason, Semaphore } from '#machinery';
-import {
-  type KeyPair,
-  createCa,
-  isIssuedByFirst,
-  kubeconfig,
-  makePrivateDirectory,
-  publicKeyPin,
-  readClusterInfo,
-  readPrivateFile,
-  writeFileAtomically,
-} from '#pki';
+import { type KeyPair, createCa, isIssuedByFirst, kubeconfig, publicKeyPin, readClusterInfo } from '#pki';
 import { type Logger } from '#telemetry';
 import { ApiAccess, type Connect, type Credentials, httpConnect, isRetryable } from './api-access';
 import { discoverCa, type FetchText, httpsFetchText, NoResponseError, UnknownTokenError } from './discover';

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { type KnownServers } from '#client';
+import { readOptional, writeFileAtomically } from '#host';
 import { Semaphore } from '#machinery';
-import { writeFileAtomically } from '#pki';
-import { readOptional } from '#process/host';
 import { type Logger } from '#telemetry';
 
 const fileIn = (directory: string): string => join(directory, 'gateways');

@@ -1,5 +1,6 @@
 import path from 'node:path';
-import { isIssuedByAny, isVouchedFor, type KeyPair, publicKeyPin, readPrivateFile, writeFileAtomically } from '#pki';
+import { readPrivateFile, writeFileAtomically } from '#host';
+import { isIssuedByAny, isVouchedFor, type KeyPair, publicKeyPin } from '#pki';
 
 const bundleFile = 'ca.crt';
 /** The key hashes of the CAs that the node has followed to their successors, one in each line. */

@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type ContainerRuntime, rotateLog } from '#runtime';
 import { CriEntries } from './cri-entries';
 

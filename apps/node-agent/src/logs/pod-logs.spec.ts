@@ -13,7 +13,7 @@ import fs from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type Writable } from 'node:stream';
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 import { type ContainerStatus, type LogOptions, type RuntimeEvent } from '#runtime';
 import { silentLogger } from '#telemetry';
 import { FakeClock, settle } from '#testing';

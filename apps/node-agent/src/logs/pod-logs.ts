@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Clock, type Timer } from '#machinery';
-import { exists, ignoreCodes, inodeOf } from '#process/host';
+import { exists, ignoreCodes, inodeOf } from '#host';
 import { type ContainerRuntime, type ContainerStatus, type PodIdentity } from '#runtime';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../config';

@@ -1,5 +1,5 @@
 import { lstat } from 'node:fs/promises';
-import { type DirectorySize } from '#process/host';
+import { type DirectorySize } from '#host';
 import { type PodStats, rotatedLogs } from '#runtime';
 import { type DirectorySizes } from './directory-sizes';
 import { type FileSystems, type FileSystemUsage } from './file-systems';

@@ -1,6 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { type Clock, Semaphore } from '#machinery';
-import { type DirectorySize, measureDirectory } from '#process/host';
+import { type DirectorySize, measureDirectory } from '#host';
 import { CLOCK } from '../tokens';
 
 /** As the kubelet, which measures volumes once a minute. */

@@ -8,7 +8,7 @@ import { type Duplex } from 'node:stream';
 import { type TLSSocket } from 'node:tls';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 import { WebSocketServer } from 'ws';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 import { bufferPausedConnections, rejectMalformedRequest } from '#streaming';
 import { type Logger } from '#telemetry';
 import { type NodeAgentConfig, type NodeConfig } from '../config';

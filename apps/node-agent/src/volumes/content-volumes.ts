@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 import { writePayload } from './atomic-writer';
 import { applyFsGroup, openToAll } from './fs-group';
 import { configMapFiles, downwardFiles, type Files, projectionFiles, secretFiles, tokenFile } from './payloads';

@@ -4,7 +4,7 @@ import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import { type Node, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, formatTime, hasReason, Semaphore, type Timer } from '#machinery';
-import { exists, ignoreCodes } from '#process/host';
+import { exists, ignoreCodes } from '#host';
 import { type Logger } from '#telemetry';
 import {
   type ClaimIdentity,

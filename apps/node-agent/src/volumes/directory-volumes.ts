@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { parseQuantity, wholeValue } from '#machinery';
 import { podLimits } from '#pods';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { containersOf, type PodObject } from '../pod-model/pod-containers';
 import { volumeDirectory } from './content-volumes';
 import { applyFsGroup, openToAll } from './fs-group';

@@ -1,6 +1,6 @@
 import { type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type PodObject } from '../pod-model/pod-containers';
 
 const setGroupId = 0o2000;

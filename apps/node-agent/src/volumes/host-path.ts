@@ -3,7 +3,7 @@ import fs from 'node:fs/promises';
 import path from 'node:path';
 import { type HostPathVolumeSource } from '#api';
 import { type DeepReadonly } from '#machinery';
-import { ignoreCodes, ignoreMissing } from '#process/host';
+import { ignoreCodes, ignoreMissing } from '#host';
 import { redirectKubeletPath } from './kubelet-paths';
 import { type MountedVolume, type VolumePlugin, type VolumeServices } from './volume';
 

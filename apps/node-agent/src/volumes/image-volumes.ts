@@ -3,7 +3,7 @@ import path from 'node:path';
 import { type ImageStatus } from '#images';
 import { type DeepReadonly } from '#machinery';
 import { type ImageVolumeSource } from '#api';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type ContainerRuntime } from '#runtime';
 import { type ContainerSpec, type PodObject } from '../pod-model/pod-containers';
 import { type MountedVolume } from './volume';

@@ -1,8 +1,7 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
+import { exists, ignoreCodes, readPrivateFile, writeFileAtomically } from '#host';
 import { Semaphore } from '#machinery';
-import { readPrivateFile, writeFileAtomically } from '#pki';
-import { exists, ignoreCodes } from '#process/host';
 import { type ClaimIdentity, type LocalRecord, supersededMark, whySuperseded } from '#volumes';
 import { volumesFolder } from '../node/volumes-directory';
 import { openToAll } from './fs-group';

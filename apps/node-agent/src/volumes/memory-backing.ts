@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type Logger } from '#telemetry';
 import { isMountPoint, mount } from './mounts';
 

@@ -1,12 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import {
-  ignoreMissing,
-  mountsBelow as listedMountsBelow,
-  readOptional,
-  removeDirectory,
-  runProgram,
-} from '#process/host';
+import { ignoreMissing, mountsBelow as listedMountsBelow, readOptional, removeDirectory, runProgram } from '#host';
 
 /** Runs mount(8). Requires root. */
 export async function mount(

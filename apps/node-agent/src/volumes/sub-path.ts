@@ -1,7 +1,7 @@
 import { constants, type Stats } from 'node:fs';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { isMountPoint, mount, unmount } from './mounts';
 
 /** O_PATH of open(2), which Node does not export. The value is the same on x64 and arm64. */

@@ -1,7 +1,7 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { getOrCreate, KeyedMutex } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type PodAddresses } from '../pod-model/downward';
 import { type PodObject, uidOf } from '../pod-model/pod-containers';
 import { contentVolumes } from './content-volumes';

@@ -1,9 +1,8 @@
 import { join } from 'node:path';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
-import { jsonEquals, Semaphore } from '#machinery';
-import { readPrivateFile, writeFileAtomically } from '#pki';
+import { readPrivateFile, writeFileAtomically } from '#host';
+import { jsonEquals, Semaphore, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';
 import { askServer } from '../machine/supervisor-client';

@@ -1,7 +1,7 @@
 import { nestorProgram, type ServerDirectory } from '#cluster';
 import { type Cause, type CauseId, type Unread } from '#diagnosis';
 import { errorMessage } from '#machinery';
-import { tryProgram } from '#process/host';
+import { tryProgram } from '#host';
 import { type Findings, type Problem } from '../health/problems';
 import { causePrefix } from './ledger';
 

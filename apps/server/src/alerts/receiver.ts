@@ -1,7 +1,7 @@
 import { unescape } from 'node:querystring';
 import { request } from 'undici';
 import { Dispatchers } from '#images';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 
 const TIMEOUT_MS = 10_000;
 

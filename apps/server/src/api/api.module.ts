@@ -14,9 +14,8 @@ import {
 import { APP_FILTER, APP_GUARD, APP_INTERCEPTOR } from '@nestjs/core';
 import { type FastifyReply } from 'fastify';
 import { map, type Observable } from 'rxjs';
-import { errorMessage } from '#machinery';
+import { errorMessage, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { LOGGER } from '../machine/local-server';
 import { CallerGuard } from './caller.guard';
 

@@ -1,6 +1,6 @@
 import { applyDecorators, createParamDecorator, HttpCode, Post } from '@nestjs/common';
 import { type FastifyReply } from 'fastify';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type Callers, OpenTo } from './caller.guard';
 
 /**

@@ -1,5 +1,4 @@
-import { readAtMost } from '#machinery';
-import { UserError } from '#terminal';
+import { readAtMost, UserError } from '#machinery';
 import { type BackupLocation } from './location';
 
 /** What a backup lacks. */

@@ -1,7 +1,14 @@
 import { stat } from 'node:fs/promises';
-import { type CronSchedule, errorMessage, formatTime, localZone, nextRun, parseCronSchedule } from '#machinery';
+import {
+  type CronSchedule,
+  errorMessage,
+  formatTime,
+  localZone,
+  nextRun,
+  parseCronSchedule,
+  UserError,
+} from '#machinery';
 import { type KeyValueStore } from '#store';
-import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { type LocalServer, type StatusSection } from '../machine/local-server';
 import { storeKeyOf } from '../machine/store-lock';

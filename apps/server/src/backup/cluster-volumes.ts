@@ -1,9 +1,8 @@
 import { type PersistentVolume, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { type DeepReadonly } from '#machinery';
+import { type DeepReadonly, formatBytes, UserError } from '#machinery';
 import { type BackupManifest } from '#snapshot';
-import { bytes, UserError } from '#terminal';
 import { localPath, volumeAnnotations } from '#volumes';
 import { freeBytesIn, replicated } from '#volumes/replicated';
 import { type LocalServer } from '../machine/local-server';
@@ -50,7 +49,9 @@ export async function checkPoolRoom(client: ObjectClient, node: string, needed: 
   const free = await readPoolRoom(client, node);
   if (free === undefined) throw new UserError(`${node} has no working pool for replicated volumes`);
   if (free < needed)
-    throw new UserError(`data and snapshots need ${bytes(needed)}, and the pool on ${node} has ${bytes(free)} left`);
+    throw new UserError(
+      `data and snapshots need ${formatBytes(needed)}, and the pool on ${node} has ${formatBytes(free)} left`,
+    );
 }
 
 function describeVolume({ metadata, spec, status }: DeepReadonly<PersistentVolume>, node: string): ClusterVolume {

@@ -1,9 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage } from '#machinery';
-import { ignoreMissing } from '#process/host';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
+import { ignoreMissing } from '#host';
 import { type BackupLocation, BlockBuffer, type WriteChunk } from './location';
 
 const BLOCK_BYTES = 1 << 20;

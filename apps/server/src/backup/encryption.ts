@@ -1,6 +1,6 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes, scryptSync } from 'node:crypto';
+import { UserError } from '#machinery';
 import { ArchiveError } from '#snapshot';
-import { UserError } from '#terminal';
 import { BlockBuffer, type WriteChunk } from './location';
 
 // The STREAM construction with AES-256-GCM. Each file has its own key, from scrypt and a random salt. The nonce of a segment has its

@@ -1,7 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { isAbsolute, resolve } from 'node:path';
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { type LocalServer } from '../machine/local-server';
 import { DirectoryLocation } from './directory-location';
 import { type BackupLocation } from './location';

@@ -1,6 +1,6 @@
 import { packFile } from '#images/tar';
+import { UserError } from '#machinery';
 import { ArchiveError, type BackupManifest, type Manifest } from '#snapshot';
-import { UserError } from '#terminal';
 import { type BackupGaps } from './backup-catalog';
 import { decrypt } from './encryption';
 import { type BackupLocation } from './location';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { Body, Controller, Inject } from '@nestjs/common';
-import { ignoreMissing, roomIn } from '#process/host';
+import { ignoreMissing, roomIn } from '#host';
 import { Operation } from '../api/operation';
 import { type Receiver, receiveVolumes, transfers } from './restored-volumes';
 import { listVolumes } from './volume-source';

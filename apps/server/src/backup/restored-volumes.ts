@@ -1,13 +1,11 @@
 import { mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ServerDirectory } from '#cluster';
+import { exists, ignoreMissing, removeDirectory, runProgram, writeFileAtomically } from '#host';
 import { LayerWriter, readTar, SpecialFiles } from '#images/tar';
-import { Semaphore } from '#machinery';
-import { writeFileAtomically } from '#pki';
-import { exists, ignoreMissing, removeDirectory, runProgram } from '#process/host';
+import { Semaphore, UserError } from '#machinery';
 import { type LocalVolume, volumeRecord } from '#snapshot';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { askWithTls, streamWithTls, type TlsOptions } from '../machine/supervisor-client';
 import { type ClusterVolume } from './cluster-volumes';
 

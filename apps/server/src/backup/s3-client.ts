@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
 import { request } from 'undici';
 import { Dispatchers } from '#images';
-import { type Clock, delay, errorMessage, readAtMost, systemClock } from '#machinery';
-import { UserError } from '#terminal';
+import { type Clock, delay, errorMessage, readAtMost, systemClock, UserError } from '#machinery';
 
 export interface S3Credentials {
   readonly accessKeyId: string;

@@ -1,5 +1,4 @@
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { type BackupLocation, BlockBuffer, type WriteChunk } from './location';
 import { type S3Client, xmlValues } from './s3-client';
 

@@ -2,7 +2,7 @@ import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { pathsIn, peerUrl, type ServerAddress, type ServerDirectory, volumeFolders } from '#cluster';
-import { readOptional, removeDirectory, runProgram, exists } from '#process/host';
+import { readOptional, removeDirectory, runProgram, exists } from '#host';
 import {
   type BackupManifest,
   type Manifest,

@@ -3,7 +3,7 @@ import { type Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { asAdministrator, readKnownServers, type ServerAddress, storeAddressOf, version } from '#cluster';
 import { packDirectory, packFile } from '#images/tar';
-import { errorMessage, systemClock } from '#machinery';
+import { errorMessage, systemClock, UserError } from '#machinery';
 import {
   ArchiveError,
   ArchiveWriter,
@@ -16,7 +16,6 @@ import {
   storeEntry,
 } from '#snapshot';
 import { createLogger } from '#telemetry';
-import { UserError } from '#terminal';
 import { readSavedConfig } from '../../../composition';
 import { type LocalServer } from '../machine/local-server';
 import { withClusterLock } from '../machine/store-lock';

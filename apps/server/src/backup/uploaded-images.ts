@@ -6,7 +6,7 @@ import { blobsOf, uploadedImages, type UploadedImage } from '#images/pins';
 import { encodeHeader, packDirectory, paddingAfter } from '#images/tar';
 import { UploadsClient } from '#images/uploads';
 import { errorMessage, groupBy, hasReason, ignoring, objectKey } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 
 /** The entries `uploads/<namespace>/<blob>` of a backup. This server's gateway verifies each blob, and fetches those that it lacks. */
 export async function* packUploads(

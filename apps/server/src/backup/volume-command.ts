@@ -1,8 +1,7 @@
 import { PassThrough, Readable } from 'node:stream';
 import { type DataDirectory, runSubcommand } from '#cluster';
-import { errorMessage } from '#machinery';
+import { errorMessage, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { type WriteChunk } from './location';
 
 // Volumes are copied by a child process, so that its memory is returned, and paused containers are resumed if the parent is killed.

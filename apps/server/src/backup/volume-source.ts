@@ -2,7 +2,7 @@ import { type FileHandle, open, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type DataDirectory } from '#cluster';
 import { errorMessage } from '#machinery';
-import { exists, measureDirectory } from '#process/host';
+import { exists, measureDirectory } from '#host';
 import { findLocalVolumes, type LocalVolume, type Manifest, packVolumeData, whileWritersPause } from '#snapshot';
 import { BackupSnapshots } from '../volumes/pool/backup-snapshots';
 import { type WriteChunk } from './location';

@@ -1,8 +1,7 @@
 import { type ServerAddress, type ServerDirectory } from '#cluster';
 import { packFile, readTar } from '#images/tar';
-import { errorMessage, isDns1123Subdomain, readAtMost } from '#machinery';
+import { errorMessage, isDns1123Subdomain, readAtMost, UserError } from '#machinery';
 import { treeOf } from '#snapshot';
-import { UserError } from '#terminal';
 import { askServer, streamFromServer } from '../machine/supervisor-client';
 import { type WriteChunk } from './location';
 import { reportPath } from './read-backup';

@@ -1,6 +1,5 @@
 import { Controller } from '@nestjs/common';
-import { delay, systemClock } from '#machinery';
-import { UserError } from '#terminal';
+import { delay, systemClock, UserError } from '#machinery';
 import { CallerSignal, Operation } from '../api/operation';
 import { LocalServer } from '../machine/local-server';
 import { askServer, NoResponseError } from '../machine/supervisor-client';

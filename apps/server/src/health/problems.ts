@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { type ServerDirectory, storeUrl, someOf } from '#cluster';
-import { groupBy, systemClock } from '#machinery';
-import { bytes } from '#terminal';
+import { formatBytes, groupBy, systemClock } from '#machinery';
 import { findVolumeProblems } from '#volumes/replicated';
 import { certificateProblems, quotaKey, type ServerStatus } from '../processes/server-status';
 import { findDifferences } from '../settings/differences';
@@ -196,13 +195,13 @@ class ProblemFinder {
       this.unchecked.push('store/quota');
       this.add(
         'store/alarm',
-        `the store has reached its quota at ${bytes(size)}, and refuses writes`,
+        `the store has reached its quota at ${formatBytes(size)}, and refuses writes`,
         `on each server, raise ${quotaKey} in cluster.yaml and run systemctl restart nestor-server; then run etcdctl ${flags} alarm disarm`,
       );
     } else if (size >= QUOTA_WARNING * quota) {
       this.add(
         'store/quota',
-        `the store has ${bytes(size)}, and will refuse writes at its quota of ${bytes(quota)}`,
+        `the store has ${formatBytes(size)}, and will refuse writes at its quota of ${formatBytes(quota)}`,
         `run nestor server config set ${quotaKey}=${2 * quota}`,
       );
     }

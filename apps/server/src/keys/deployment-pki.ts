@@ -2,6 +2,8 @@ import { existsSync } from 'node:fs';
 import { chown, readdir } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
+import { UserError } from '#machinery';
 import {
   adminRequest,
   apiServerRequest,
@@ -15,17 +17,13 @@ import {
   type KeyPair,
   kubeconfig,
   kubeletClientRequest,
-  makePrivateDirectory,
   type NatsMesh,
   natsServerConfig,
   nodeRequest,
-  readPrivateFile,
   readRotation,
   type SignedRequest,
-  writeFileAtomically,
 } from '#pki';
 import { processUser } from '#process';
-import { UserError } from '#terminal';
 import { components } from '../../../components';
 
 export interface DeploymentPkiOptions {

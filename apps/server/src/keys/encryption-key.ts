@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type ServerDirectory } from '#cluster';
-import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#pki';
-import { readOptional } from '#process/host';
-import { UserError } from '#terminal';
+import { makePrivateDirectory, readOptional, readPrivateFile, writeFileAtomically } from '#host';
+import { UserError } from '#machinery';
 import { type LocalServer } from '../machine/local-server';
 
 /** Makes a new cluster encrypt its Secrets. Joining servers and backups get the file with the rest of `authority`. */

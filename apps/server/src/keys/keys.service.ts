@@ -1,9 +1,8 @@
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { type ProcessName } from '#cluster';
-import { delay, errorMessage, Semaphore, systemClock } from '#machinery';
+import { delay, errorMessage, Semaphore, systemClock, UserError } from '#machinery';
 import { type CaRotation, readRotation, writeRotation } from '#pki';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';

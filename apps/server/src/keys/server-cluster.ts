@@ -9,9 +9,8 @@ import {
   type ServerAddress,
   type ServerDirectory,
 } from '#cluster';
-import { delay, errorMessage, ignoring, systemClock } from '#machinery';
+import { delay, errorMessage, ignoring, systemClock, UserError } from '#machinery';
 import { beginRotation, bundleDigest, bundleOf, caAnnotations, type CaRotation, frontProxyCa } from '#pki';
-import { UserError } from '#terminal';
 import { askServer } from '../machine/supervisor-client';
 import { type ServerStatus } from '../processes/server-status';
 import { caNames } from './deployment-pki';

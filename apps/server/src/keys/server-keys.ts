@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { healthPorts, type ServerAddress, serverPorts } from '#cluster';
-import { readPrivateFile, writeFileAtomically } from '#pki';
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { type LocalServer } from '../machine/local-server';
 import { ensureDeploymentPki } from './deployment-pki';
 

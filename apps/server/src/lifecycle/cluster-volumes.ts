@@ -9,8 +9,8 @@ import {
   type ObjectKey,
   objectKey,
   systemClock,
+  UserError,
 } from '#machinery';
-import { UserError } from '#terminal';
 import {
   claimNameOf,
   type LocalRecords,

@@ -1,4 +1,4 @@
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 
 /** The result of a plan if the command must not run. Nothing has been changed. */
 export interface Refusal<Reason extends string = string> {

@@ -9,9 +9,8 @@ import {
   storeUrl,
   withSelfFirst,
 } from '#cluster';
-import { errorMessage, isConditionTrue, systemClock } from '#machinery';
+import { errorMessage, isConditionTrue, systemClock, UserError } from '#machinery';
 import { connectOperator, type MemberStatus, StoreError } from '#store';
-import { UserError } from '#terminal';
 import { type Records } from '#volumes/replicated';
 import { listPools, listReplicatedVolumes } from '../volume-objects/list-objects';
 import { type LocalServer } from '../machine/local-server';

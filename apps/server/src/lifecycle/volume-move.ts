@@ -1,8 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { type ObjectClient } from '#client';
-import { controllerOf, ignoring, jsonEquals, type ObjectKey, objectKey, parseKey, systemClock } from '#machinery';
+import {
+  controllerOf,
+  ignoring,
+  jsonEquals,
+  type ObjectKey,
+  objectKey,
+  parseKey,
+  systemClock,
+  UserError,
+} from '#machinery';
 import { isPodTerminal } from '#pods';
-import { UserError } from '#terminal';
 import { missingSnapshots, type Move, type ReplicatedVolume, replicatedVolumes } from '#volumes/replicated';
 import { listReplicatedVolumes } from '../volume-objects/list-objects';
 import { findVolume, listClaimUsers, readClaim, readReadiness, waitUntil } from './cluster-volumes';

@@ -1,4 +1,4 @@
-import { ignoreCodes, readOptionalSync } from '#process/host';
+import { ignoreCodes, readOptionalSync } from '#host';
 
 /**
  * Kills the components of a supervisor that is stopping. In an orderly stop they would go on serving for a while, and wait for the store to

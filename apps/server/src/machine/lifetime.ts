@@ -1,8 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
-import { delay, systemClock } from '#machinery';
+import { delay, systemClock, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { LOGGER } from './local-server';
 
 /** Why a supervisor ends. After `restart` it starts again from the installed files. */

@@ -10,11 +10,10 @@ import {
   type ServerDirectory,
   type ServerIdentity,
 } from '#cluster';
-import { Semaphore } from '#machinery';
-import { writeFileAtomically } from '#pki';
+import { writeFileAtomically } from '#host';
+import { Semaphore, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { type StoreMember } from '#store';
-import { UserError } from '#terminal';
 import { ClusterConfig, ConfigFile, decodeText } from '../../../composition';
 
 export const LOGGER = Symbol('Logger');

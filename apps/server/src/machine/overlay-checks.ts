@@ -1,7 +1,7 @@
 import { type ServerIdentity } from '#cluster';
 import { findWireGuardObstacle } from '#host-network/wireguard';
+import { UserError } from '#machinery';
 import { VXLAN_PORT, wireGuard } from '#network';
-import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 
 /** The UDP port of the cluster's overlay. Undefined if the overlay has no tunnels. */

@@ -1,8 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
 import { healthPorts, serverPorts } from '#cluster';
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import { type ClusterConfig } from '../../../composition';
 
 const CONNECT_MS = 3_000;

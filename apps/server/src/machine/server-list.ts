@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { gatewayTls, readKnownServers, type ServerAddress, storeUrl, withSelfFirst } from '#cluster';
+import { writeFileAtomically } from '#host';
 import { delay, jsonEquals, systemClock } from '#machinery';
-import { writeFileAtomically } from '#pki';
 import { connectOperator, type StoreOperator } from '#store';
 import { type Logger } from '#telemetry';
 import { LocalServer, LOGGER, serverOf } from './local-server';

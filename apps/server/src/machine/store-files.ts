@@ -2,9 +2,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathsIn, readServerIdentity, type ServerDirectory } from '#cluster';
+import { readOptionalSync, runProgram, writeFileAtomically } from '#host';
 import { errorMessage } from '#machinery';
-import { writeFileAtomically } from '#pki';
-import { readOptionalSync, runProgram } from '#process/host';
 import { damageFile, inspectMember, type MemberSummary } from '#store';
 
 // Staged and replaced stores stay inside the folder `store`: it may be a mount point, and a rename cannot cross file systems.

@@ -1,9 +1,8 @@
 import { readKnownServers, storeAddressOf, toUserError } from '#cluster';
-import { delay, systemClock } from '#machinery';
+import { delay, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { connectStore, type KeyValueStore, StoreError } from '#store';
 import { silentLogger } from '#telemetry';
-import { UserError } from '#terminal';
 import { type LocalServer } from './local-server';
 
 const TTL_SECONDS = 30;

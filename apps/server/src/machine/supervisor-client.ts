@@ -3,8 +3,7 @@ import { type IncomingMessage } from 'node:http';
 import { request, type RequestOptions } from 'node:https';
 import { checkServerIdentity } from 'node:tls';
 import { gatewayTls, readServerIdentity, type ServerDirectory, serverPorts } from '#cluster';
-import { errorMessage, readAtMost } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, readAtMost, UserError } from '#machinery';
 import { findAddressProblem } from './own-address';
 
 export const MAX_MESSAGE_BYTES = 8 << 20;

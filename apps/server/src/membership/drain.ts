@@ -1,7 +1,6 @@
 import { type Pod, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { ApiError, controllerOf, type DeepReadonly, delay, systemClock } from '#machinery';
-import { UserError } from '#terminal';
+import { ApiError, controllerOf, type DeepReadonly, delay, systemClock, UserError } from '#machinery';
 
 const POLL_MS = 500;
 

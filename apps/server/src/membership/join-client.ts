@@ -1,9 +1,8 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { compareVersions, type ServerAddress, serverPorts, version } from '#cluster';
-import { delay, systemClock } from '#machinery';
+import { delay, systemClock, UserError } from '#machinery';
 import { formatBootstrapToken, publicKeyPin } from '#pki';
-import { UserError } from '#terminal';
 import { clusterPorts, unreachablePorts } from '../machine/port-checks';
 import { askWithTls, NoResponseError } from '../machine/supervisor-client';
 import { type JoinToken } from './join-token';

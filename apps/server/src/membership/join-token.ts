@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { isIPv4 } from 'node:net';
+import { UserError } from '#machinery';
 import {
   type BootstrapToken,
   createBootstrapToken,
@@ -8,7 +9,6 @@ import {
   secretsEqual,
 } from '#pki';
 import { type KeyValueStore } from '#store';
-import { UserError } from '#terminal';
 
 /** All that a machine needs to join as a server. Whoever has it can get the keys of the cluster. */
 export interface JoinToken {

@@ -1,5 +1,5 @@
 import { readKnownServers, type Recovery } from '#cluster';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { type LocalServer, updateIdentity } from '../machine/local-server';
 import { findStoreDamage, inspectOwnStore } from '../machine/store-files';
 import { type AskOptions, askServer, UnknownRequestError } from '../machine/supervisor-client';

@@ -1,8 +1,7 @@
 import { resources } from '#api';
 import { asAdministrator, operate, type ServerAddress, type ServerDirectory, storeAddressOf } from '#cluster';
-import { delay, ignoring, objectKey, systemClock } from '#machinery';
+import { delay, ignoring, objectKey, systemClock, UserError } from '#machinery';
 import { type StoreMember, type StoreOperator } from '#store';
-import { UserError } from '#terminal';
 import { serverOf } from '../machine/local-server';
 
 export type ServerMember = ServerAddress & Pick<StoreMember, 'id' | 'isLearner'>;

@@ -1,8 +1,7 @@
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { peerUrl } from '#cluster';
-import { delay, errorMessage, systemClock } from '#machinery';
+import { delay, errorMessage, systemClock, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { storeBackups } from '../backup/take-backup';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER, type StatusSection, updateIdentity } from '../machine/local-server';

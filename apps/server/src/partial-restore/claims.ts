@@ -6,13 +6,14 @@ import {
   type DeepReadonly,
   delay,
   errorMessage,
+  formatBytes,
   ignoring,
   isConditionTrue,
   keyOf,
   objectKey,
   systemClock,
+  UserError,
 } from '#machinery';
-import { bytes, UserError } from '#terminal';
 import {
   findVolumeProblems,
   newPersistentVolume,
@@ -69,7 +70,7 @@ export class ClaimRestorer {
     const withData = (transfer: Transfer): ClaimStep => ({
       ...step,
       transfer,
-      note: `${bytes(volume.bytes ?? 0)} to ${transfer.machine.name}`,
+      note: `${formatBytes(volume.bytes ?? 0)} to ${transfer.machine.name}`,
       problem: volume.flaw,
     });
     const into = this.currentVolumes.find(({ name }) => name === boundVolume(step.existing));

@@ -1,7 +1,6 @@
 import { type Namespace, type PersistentVolumeClaim, resources } from '#api';
 import { type ObjectClient } from '#client';
-import { controllerOf, type DeepReadonly, getOrCreate, ignoring, type KubernetesObject } from '#machinery';
-import { UserError } from '#terminal';
+import { controllerOf, type DeepReadonly, getOrCreate, ignoring, type KubernetesObject, UserError } from '#machinery';
 import { type BackupContents, type SavedObject } from './backup-contents';
 import {
   CLAIMS,

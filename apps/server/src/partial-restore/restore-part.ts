@@ -5,10 +5,10 @@ import { resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, toUserError } from '#cluster';
 import { type UploadedImage } from '#images/pins';
-import { errorMessage, groupBy, ignoring } from '#machinery';
-import { removeDirectory, roomIn } from '#process/host';
+import { errorMessage, formatBytes, groupBy, ignoring, UserError } from '#machinery';
+import { removeDirectory, roomIn } from '#host';
 import { stagingOf, unpack } from '#snapshot';
-import { alignColumns, bytes, terminalText, UserError } from '#terminal';
+import { alignColumns, terminalText } from '#terminal';
 import { type ClusterVolume, listClusterVolumes } from '../backup/cluster-volumes';
 import { restoreUploads } from '../backup/uploaded-images';
 import { type LocalServer } from '../machine/local-server';
@@ -147,7 +147,7 @@ async function checkRoom({ directory, self }: LocalServer, transfers: readonly T
     const needed = some.reduce((sum, transfer) => sum + size(transfer), extra);
     if (needed > room)
       throw new UserError(
-        `the restore needs ${bytes(needed)} on ${where}, which has room for ${bytes(room)}; free space, or use another machine`,
+        `the restore needs ${formatBytes(needed)} on ${where}, which has room for ${formatBytes(room)}; free space, or use another machine`,
       );
   };
   const own = transfers.filter(({ machine }) => machine.name === self.name);

@@ -3,9 +3,8 @@ import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common'
 import { type EndpointSlice, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { asAdministrator, type ServerAddress } from '#cluster';
-import { type DeepReadonly, delay, ignoring, objectKey, systemClock } from '#machinery';
+import { type DeepReadonly, delay, ignoring, objectKey, systemClock, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';

@@ -1,7 +1,7 @@
 import { appendFile, stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { errorMessage } from '#machinery';
-import { runProgram } from '#process/host';
+import { runProgram } from '#host';
 import { type Logger } from '#telemetry';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { type Clock } from '#machinery';
-import { SupervisedProcess } from '#process/host';
+import { SupervisedProcess } from '#host';
 import { type Logger } from '#telemetry';
 
 export interface ProcessCommand {

@@ -1,7 +1,7 @@
 import { Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { type ProcessName } from '#cluster';
+import { makePrivateDirectory } from '#host';
 import { systemClock, unlessAborted, waitAtMost } from '#machinery';
-import { makePrivateDirectory } from '#pki';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer } from '../machine/local-server';
 import { ServerList } from '../machine/server-list';

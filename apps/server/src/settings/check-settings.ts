@@ -1,9 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { DomainLimits } from '#acme';
-import { errorMessage, isDns1123Subdomain } from '#machinery';
+import { errorMessage, isDns1123Subdomain, UserError } from '#machinery';
 import { readCertificates } from '#pki';
-import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { timesOf } from '../backup/backup-state';
 import { readKey } from '../backup/open-location';

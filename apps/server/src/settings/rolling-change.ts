@@ -1,5 +1,4 @@
-import { delay, errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { delay, errorMessage, UserError } from '#machinery';
 import {
   collectProblems,
   type RestartedCluster,

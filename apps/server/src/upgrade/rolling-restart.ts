@@ -1,5 +1,4 @@
-import { type Clock, delay, errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { type Clock, delay, errorMessage, UserError } from '#machinery';
 
 export interface ServerHealth {
   /** Of the running supervisor. */

@@ -1,6 +1,5 @@
 import { compareVersions } from '#cluster';
-import { errorMessage } from '#machinery';
-import { UserError } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
 import {
   collectProblems,
   type RestartedCluster,

@@ -1,10 +1,9 @@
 import { Controller, Inject } from '@nestjs/common';
 import { resources, strictLeaseAnnotation } from '#api';
 import { asAdministrator, nestorProgram } from '#cluster';
-import { errorMessage, ignoring, unlessAborted } from '#machinery';
-import { tryProgram } from '#process/host';
+import { errorMessage, ignoring, unlessAborted, UserError } from '#machinery';
+import { tryProgram } from '#host';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { CallerSignal, Operation } from '../api/operation';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';

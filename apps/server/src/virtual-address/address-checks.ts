@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { type ServerAddress } from '#cluster';
+import { UserError } from '#machinery';
 import { isInCidr } from '#network';
-import { UserError } from '#terminal';
 import { type ClusterConfig } from '../../../composition';
 import { unreachablePorts } from '../machine/port-checks';
 

@@ -5,7 +5,7 @@ import { Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { resources } from '#api';
 import { pathsIn } from '#cluster';
 import { asError, ignoring, parseKey, systemClock } from '#machinery';
-import { measureDirectory, removeDirectory, runProgram } from '#process/host';
+import { measureDirectory, removeDirectory, runProgram } from '#host';
 import { volumeAnnotations } from '#volumes';
 import { replicated, type ReplicatedVolume } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';

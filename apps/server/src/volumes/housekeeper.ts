@@ -3,10 +3,9 @@ import { statfs } from 'node:fs/promises';
 import { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { errorMessage, systemClock } from '#machinery';
-import { tryProgram } from '#process/host';
+import { errorMessage, formatBytes, systemClock } from '#machinery';
+import { tryProgram } from '#host';
 import { type Logger } from '#telemetry';
-import { bytes } from '#terminal';
 import { essentialSubvolumes, historyOf, reservedBytes } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
@@ -83,7 +82,8 @@ export class Housekeeper implements OnApplicationBootstrap {
     }
     this.risk = await findImageRisk(this.local.directory);
     await refillImage(this.local.directory);
-    if (bavail < (blocks * SPARE_SHARE) / 2) throw new Error(`the pool of ${bytes(blocks * bsize)} is almost full`);
+    if (bavail < (blocks * SPARE_SHARE) / 2)
+      throw new Error(`the pool of ${formatBytes(blocks * bsize)} is almost full`);
   }
 
   /**

@@ -1,7 +1,7 @@
 import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { Injectable } from '@nestjs/common';
 import { systemClock } from '#machinery';
-import { ignoreMissing, mountsBelow, runProgram } from '#process/host';
+import { ignoreMissing, mountsBelow, runProgram } from '#host';
 import { Lifetime } from '../machine/lifetime';
 import { PoolService } from './pool.service';
 

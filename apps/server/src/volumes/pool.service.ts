@@ -1,8 +1,7 @@
 import { realpathSync } from 'node:fs';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
-import { errorMessage, systemClock } from '#machinery';
+import { errorMessage, systemClock, UserError } from '#machinery';
 import { type Logger } from '#telemetry';
-import { UserError } from '#terminal';
 import { replicated, reservedBytes, VolumeCopies } from '#volumes/replicated';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';

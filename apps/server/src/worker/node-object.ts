@@ -1,7 +1,6 @@
 import { resources, type Taint } from '#api';
 import { type ObjectClient } from '#client';
-import { findCondition, ignoring, isQualifiedName, isValidLabelValue } from '#machinery';
-import { UserError } from '#terminal';
+import { findCondition, ignoring, isQualifiedName, isValidLabelValue, UserError } from '#machinery';
 
 /** What `--node-label` and `--node-taint` ask for. */
 export interface Registration {

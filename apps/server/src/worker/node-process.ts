@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 
 /** The directory where the node agent stores the node's certificates. */
 export function identityDirectory(dataDir: string): string {

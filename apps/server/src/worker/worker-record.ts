@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { readPrivateFile, writeFileAtomically } from '#pki';
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { holdHostMutex } from '#process';
 import { identityDirectory } from './node-process';
 

@@ -1,8 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type PersistentVolume, type PersistentVolumeClaim, resources } from '#api';
 import { InjectLister, type Lister } from '#controller';
-import { type Stored } from '#machinery';
-import { bytes as formatBytes } from '#terminal';
+import { formatBytes, type Stored } from '#machinery';
 import { holdersOf, replicated, type ReplicatedVolume, volumeSnapshots, type VolumeSpec } from '#volumes/replicated';
 import { findNamed, handleOf, isBound, SnapshotCache } from './snapshot-cache';
 import { VolumeCache } from './volume-cache';

@@ -10,8 +10,16 @@ import {
   removeFinalizer,
   InjectClock,
 } from '#controller';
-import { errorMessage, ignoring, keyOf, objectKey, type Stored, type DeepReadonly, type Clock } from '#machinery';
-import { bytes as formatBytes } from '#terminal';
+import {
+  errorMessage,
+  formatBytes,
+  ignoring,
+  keyOf,
+  objectKey,
+  type Stored,
+  type DeepReadonly,
+  type Clock,
+} from '#machinery';
 import { ephemeralMark, referenceTo, storageClassOf, volumeAnnotations } from '#volumes';
 import {
   newPersistentVolume,

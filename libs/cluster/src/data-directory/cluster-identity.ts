@@ -1,9 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeFileAtomically } from '#pki';
 import { withHostMutex } from '#process';
-import { readOptional } from '#process/host';
+import { readOptional, writeFileAtomically } from '#host';
 import {
   type AddressRanges,
   checkedPlan,

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type DataDirectory, defaultDataDirectory } from './data-directory';
 import { clustersFolder } from './directory-contents';
 

@@ -2,7 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { chmod, mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { inspectDirectory, someOf } from './directory-contents';
 
 /** Paths in the data directory of a cluster. */

@@ -1,7 +1,7 @@
 import { type Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ignoreCodes, ignoreMissing } from '#process/host';
+import { ignoreCodes, ignoreMissing } from '#host';
 
 /** The entries of a directory that the user has named, by who created them. */
 export interface DirectoryContents {

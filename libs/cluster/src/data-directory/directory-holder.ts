@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 import { ask } from './control-socket';
 import { type DataDirectory } from './data-directory';
 import { isListening } from './local-socket';

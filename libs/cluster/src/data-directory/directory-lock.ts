@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
-import { renameOver } from '#pki';
 import { withHostMutex } from '#process';
-import { readOptional } from '#process/host';
+import { readOptional, renameOver } from '#host';
 import { type DataDirectory } from './data-directory';
 import { isHeld } from './directory-holder';
 import { identify } from './process-identity';

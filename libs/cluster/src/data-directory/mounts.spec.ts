@@ -1,4 +1,4 @@
-import { mountsBelow } from '#process/host';
+import { mountsBelow } from '#host';
 import { isMountedFrom } from './mounts';
 
 const line = (path: string): string => `36 35 98:0 / ${path} rw,noatime master:1 - ext3 /dev/root rw`;

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
 import { posix } from 'node:path';
-import { isWithin, mountsBelow, runProgram, unescapePath } from '#process/host';
+import { isWithin, mountsBelow, runProgram, unescapePath } from '#host';
 
 /** Whether a mount shows one of the directories, or a part of one. Undefined if nothing is mounted on `mountPoint`. */
 export function isMountedFrom(

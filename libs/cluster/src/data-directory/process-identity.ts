@@ -1,4 +1,4 @@
-import { isProcessRunning, readOptionalSync } from '#process/host';
+import { isProcessRunning, readOptionalSync } from '#host';
 
 /** Identifies a process even if its pid is reused later. */
 export interface ProcessIdentity {

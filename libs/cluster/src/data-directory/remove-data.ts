@@ -3,7 +3,7 @@ import { existsSync, lstatSync, realpathSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { errorMessage } from '#machinery';
-import { isWithin, removeDirectory } from '#process/host';
+import { isWithin, removeDirectory } from '#host';
 import { deletedPrefix } from './directory-contents';
 import { unmountTree } from './mounts';
 import { deletedVolumes, describeVolumes, isVolumeFolder, pathsIn, storedVolumes } from './stored-volumes';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { ask } from './control-socket';
 import { type DataDirectory } from './data-directory';
 import { holderOf } from './directory-holder';

@@ -1,6 +1,6 @@
 import { blocksOverlap, isInCidr, nthAddress, requireIpv4Block } from '#network';
 import { hostAddresses, SettingsError } from '#process';
-import { readOptionalSync } from '#process/host';
+import { readOptionalSync } from '#host';
 
 /** Address ranges and well-known addresses of a cluster on one machine. */
 export interface NetworkPlan {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type KeyPair } from '#pki';
-import { readOptionalSync } from '#process/host';
+import { readOptionalSync } from '#host';
 import { type ServerAddress, type ServerDirectory } from './server-directory';
 import { storeUrl } from './server-ports';
 

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { dataDirectory, type DataDirectory } from '../data-directory/data-directory';
 
 /** Paths in the data directory of a server. Store, pods and volumes are where `nestor up` has them. */

@@ -1,5 +1,6 @@
+import { readPrivateFile, writeFileAtomically } from '#host';
 import { type Clock } from '#machinery';
-import { keepPki, type KeptPki, kubeconfig, readPrivateFile, type SignedRequest, writeFileAtomically } from '#pki';
+import { keepPki, type KeptPki, kubeconfig, type SignedRequest } from '#pki';
 import { type DiskStoreOptions, type KeyValueStore, type LocalStore, openStore } from '#store';
 import { type Logger } from '#telemetry';
 import { type ClusterIdentity, ensureIdentity } from '../data-directory/cluster-identity';

@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Clock, delay } from '#machinery';
-import { type CertificateRequest, keepPki, readPrivateFile, writeFileAtomically } from '#pki';
+import { readPrivateFile, writeFileAtomically } from '#host';
+import { type Clock, delay, UserError } from '#machinery';
+import { type CertificateRequest, keepPki } from '#pki';
 import { processUser } from '#process';
 import { connectStore, type KeyValueStore, type RestoreOptions, restoreSnapshot, StoreError } from '#store';
 import { type Logger, silentLogger } from '#telemetry';
-import { UserError } from '#terminal';
 import { type DataDirectory } from '../data-directory/data-directory';
 import { freePorts } from '../network/free-ports';
 import { type ClusterState, type OpenedStore, stateOnDisk } from './cluster-state';

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { connectOperator, type ConnectTls, StoreError, type StoreOperator } from '#store';
-import { UserError } from '#terminal';
 import { dataDirectory } from '../data-directory/data-directory';
 import { readKnownServers, storeAddressOf } from '../servers/server-access';
 import { isServerDirectory, readServerIdentity, serverDirectory } from '../servers/server-directory';

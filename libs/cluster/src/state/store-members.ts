@@ -1,9 +1,8 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { systemClock } from '#machinery';
-import { SupervisedProcess } from '#process/host';
-import { UserError } from '#terminal';
+import { systemClock, UserError } from '#machinery';
+import { SupervisedProcess } from '#host';
 
 /** A store member on this machine. */
 export interface LocalMember {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { UserError } from '#terminal';
+import { UserError } from '#machinery';
 import { ask, requestSnapshot } from '../data-directory/control-socket';
 import { dataDirectory } from '../data-directory/data-directory';
 

@@ -1,4 +1,4 @@
-import { type ProgramResult, tryProgram } from '#process/host';
+import { type ProgramResult, tryProgram } from '#host';
 
 /** Runs a program and waits until it ends. Rejects only if it cannot be started or exceeds a limit. */
 export type RunCommand = (argv: readonly string[], input?: string) => Promise<ProgramResult>;

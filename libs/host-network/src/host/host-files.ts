@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import os from 'node:os';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 
 /** Access to /proc/sys and /sys, replaced in tests. Paths are absolute. */
 export interface HostFiles {

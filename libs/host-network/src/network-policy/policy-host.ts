@@ -1,5 +1,5 @@
 import { nftTableName } from '#network';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { createRunCommand, type RunCommand } from '../host/command';
 import { hostFiles, type HostFiles } from '../host/host-files';
 import { listNftTables } from '../host/nft-tables';

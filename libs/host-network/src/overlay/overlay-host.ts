@@ -7,7 +7,7 @@ import {
   overlayChanges,
   overlayDeviceName,
 } from '#network';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type Logger } from '#telemetry';
 import { createRunCommand, type RunCommand, runForJson } from '../host/command';
 import { type HostFiles, hostFiles } from '../host/host-files';

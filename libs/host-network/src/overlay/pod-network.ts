@@ -1,5 +1,5 @@
 import { type OverlayBackend, overlayMtu } from '#network';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type PodNetworkConfig } from '#runtime';
 import { type HostFiles, hostFiles } from '../host/host-files';
 

@@ -1,5 +1,5 @@
 import { nftTableName } from '#network';
-import { type ProgramResult } from '#process/host';
+import { type ProgramResult } from '#host';
 import { type Logger } from '#telemetry';
 import { type RunCommand } from '../host/command';
 import { listNftTables } from '../host/nft-tables';

@@ -1,6 +1,6 @@
 import { errorMessage } from '#machinery';
 import { nftTableName, renderNftRemoval, type RuleSet } from '#network';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type Logger } from '#telemetry';
 import { ownAddresses } from './announced-addresses/own-addresses';
 import { BridgePorts } from './bridge-ports';

@@ -1,4 +1,4 @@
-import { type ProgramResult } from '#process/host';
+import { type ProgramResult } from '#host';
 import { silentLogger } from '#telemetry';
 import { PodFlows } from './pod-flows';
 

@@ -1,5 +1,5 @@
 import { type RuleSet, type ServicePortRule } from '#network';
-import { type ProgramResult } from '#process/host';
+import { type ProgramResult } from '#host';
 import { silentLogger } from '#telemetry';
 import { type HostFiles } from '../host/host-files';
 import { UdpFlows } from './udp-flows';

@@ -1,8 +1,7 @@
 import { createPrivateKey, createPublicKey, randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
+import { makePrivateDirectory, readOptional, writeFileAtomically } from '#host';
 import { isWireGuardKey } from '#network';
-import { makePrivateDirectory, writeFileAtomically } from '#pki';
-import { readOptional } from '#process/host';
 import { type Logger } from '#telemetry';
 
 /** The DER bytes that precede an X25519 private key in PKCS #8 (RFC 8410). */

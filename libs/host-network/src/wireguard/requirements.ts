@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { findProgram, tryProgram } from '#process/host';
+import { findProgram, tryProgram } from '#host';
 
 /** Why this machine cannot run WireGuard, with the remedy. Undefined if it can. */
 export async function findWireGuardObstacle(): Promise<string | undefined> {

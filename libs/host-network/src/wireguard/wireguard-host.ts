@@ -1,5 +1,5 @@
 import { overlayDeviceName, overlayMtu, type WireGuardPlan } from '#network';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { createRunCommand } from '../host/command';
 import { hostFiles } from '../host/host-files';
 import { ensureSysctl } from '../host/sysctl';

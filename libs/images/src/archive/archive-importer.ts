@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import { join } from 'node:path';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { type Clock, errorMessage, Semaphore } from '#machinery';
-import { RuntimeError } from '#process/host';
+import { RuntimeError } from '#host';
 import { type BlobStore } from '../content/blob-store';
 import { chainIds, digestOf } from '../content/digest';
 import { invalidImageName } from '../errors';

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { digestOf, hashFor, parseDigest } from './digest';
 import { isOwned, ownerSuffix } from './owner';
 

@@ -1,4 +1,4 @@
-import { readOptionalSync } from '#process/host';
+import { readOptionalSync } from '#host';
 
 /**
  * The start time of a process, which distinguishes it from a later one with the same ID (field 22 of /proc/pid/stat, proc(5)).

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
 import { Semaphore } from '#machinery';
-import { ignoreCodes, ignoreMissing, readOptional, removeDirectory, runProgram } from '#process/host';
+import { ignoreCodes, ignoreMissing, readOptional, removeDirectory, runProgram } from '#host';
 import { type Logger } from '#telemetry';
 import { isOwned, ownerSuffix } from '../content/owner';
 import { type ImageLimits } from '../options';

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import { type Stats } from 'node:fs';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { kernelPath } from './layer-files';
 
 /** Directories of unpacked layers, highest first. The functions below merge them like overlayfs. */

@@ -1,4 +1,4 @@
-import { hasId, type IdRange, parseIdMap, readOptionalSync } from '#process/host';
+import { hasId, type IdRange, parseIdMap, readOptionalSync } from '#host';
 
 const users = idsOf('uid_map');
 const groups = idsOf('gid_map');

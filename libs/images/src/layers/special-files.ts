@@ -1,5 +1,5 @@
 import fs from 'node:fs/promises';
-import { runProgram } from '#process/host';
+import { runProgram } from '#host';
 
 export interface SpecialFile {
   readonly type: 'character' | 'block' | 'fifo';

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readAtMost } from '#machinery';
-import { hasProgram, tryProgram } from '#process/host';
+import { hasProgram, tryProgram } from '#host';
 
 const maxDumpBytes = 256 * 2 ** 20;
 

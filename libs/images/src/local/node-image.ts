@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { access, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import tls from 'node:tls';
-import { findProgram, ignoreCodes, pathDirectories, runProgram } from '#process/host';
+import { findProgram, ignoreCodes, pathDirectories, runProgram } from '#host';
 import { type ImageFile, type LocalImage } from './docker-archive';
 import { type Architecture } from './pause-program';
 import { librariesOf, unusualDirectories } from './shared-libraries';

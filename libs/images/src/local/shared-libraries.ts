@@ -1,4 +1,4 @@
-import { tryProgram } from '#process/host';
+import { tryProgram } from '#host';
 
 /** The directories that every dynamic loader searches by default. */
 const searched = [/^\/lib(64)?$/, /^\/usr\/lib(64)?$/, /^\/(usr\/)?lib\/[a-z0-9_]+-linux-[a-z]+$/];

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 import { type ImageCredentials } from '../image-service';
 import { type AuthEntry, type Login, loginOf, matchingLogins, serverAddressOf } from './keyring';
 import { LoginProgramError, parseObject, type ProgramContext, runLoginProgram } from './login-program';

@@ -1,5 +1,5 @@
 import { isObject, type JsonObject } from '#machinery';
-import { tryProgram } from '#process/host';
+import { tryProgram } from '#host';
 
 /** The kubelet's limit for a credential provider. It leaves a user time to unlock a keychain, too. */
 const defaultLimitMs = 60_000;

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 
 /** Only root may read some of the directories. */
 const unusable = ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES');

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ApiError, badRequest, type Clock } from '#machinery';
-import { ignoreCodes, ignoreMissing, readOptional, roomIn } from '#process/host';
+import { ignoreCodes, ignoreMissing, readOptional, roomIn } from '#host';
 import { parseDigest } from '../../src/content/digest';
 import { type SizedStream } from '../../src/image-service';
 import { diffIdOf } from '../../src/layers/unpack';

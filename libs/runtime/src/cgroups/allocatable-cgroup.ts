@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { runProgram } from '#process/host';
+import { runProgram } from '#host';
 import { type AllocatableCgroup, type AllocatableLimits, type RuntimeInfo } from '../container-runtime';
 import { fieldOf, readKernelFile } from '../stats/kernel-files';
 import { enableControllers, type LimitingController } from './controllers';

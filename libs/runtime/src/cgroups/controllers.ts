@@ -1,6 +1,6 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { type RuntimeLimit } from '../container-runtime';
 import { type CgroupHierarchies } from './hierarchies';
 

@@ -1,6 +1,6 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 
 const root = '/sys/fs/cgroup';
 

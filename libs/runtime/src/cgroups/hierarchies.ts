@@ -1,6 +1,6 @@
 import { access, constants, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { unescapePath } from '#process/host';
+import { unescapePath } from '#host';
 
 /** The mount points of the cgroup file systems: a single one with cgroup v2, one for each controller with v1. */
 export type CgroupHierarchies =

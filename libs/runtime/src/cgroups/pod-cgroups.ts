@@ -1,6 +1,6 @@
 import { mkdir, rmdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { exists, ignoreMissing } from '#process/host';
+import { exists, ignoreMissing } from '#host';
 import { type ContainerResources, type PodCgroups } from '../container-runtime';
 import { usageOfGroups } from '../stats/cgroup-usage';
 import { enableControllers, type LimitingController } from './controllers';

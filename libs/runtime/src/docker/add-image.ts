@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { type ImageContent } from '#images';
 import { encodeHeader, endOfArchive, packFile, paddingAfter } from '#images/tar';
 import { unlessAborted } from '#machinery';
-import { streamLines } from '#process/host';
+import { streamLines } from '#host';
 import { type Engine } from './engine';
 import { ignoreNotFound } from './errors';
 import { checkProgress } from './progress';

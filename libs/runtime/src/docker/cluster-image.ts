@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Architecture, fileArchive, type ImageFile, planNodeImage, which } from '#images';
 import { errorMessage } from '#machinery';
-import { streamLines, tryProgram } from '#process/host';
+import { streamLines, tryProgram } from '#host';
 import { exists, load } from '../local-image';
 import { type DockerApi } from './docker-api';
 import { type Engine } from './engine';

@@ -3,7 +3,7 @@ import { type Writable } from 'node:stream';
 import { type ContainerCreateOptions, type ContainerInfo } from 'dockerode';
 import { type ImageCredentials, type ImageStatus, type ImageContent } from '#images';
 import { delay, errorMessage } from '#machinery';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 import { execBounded } from '../bounded-exec';
 import { cgroupParentOf } from '../cgroups/parent';
 import { HostAllocatableCgroup } from '../cgroups/allocatable-cgroup';

@@ -1,7 +1,7 @@
 import { type Readable } from 'node:stream';
 import { builtMarker, type ImageCredentials, type ImageStatus } from '#images';
 import { type Clock } from '#machinery';
-import { streamLines } from '#process/host';
+import { streamLines } from '#host';
 import { type DockerApi } from './docker-api';
 import { Engine } from './engine';
 import { ImageStore } from './image-store';

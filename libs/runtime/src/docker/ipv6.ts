@@ -1,4 +1,4 @@
-import { runProgram } from '#process/host';
+import { runProgram } from '#host';
 import { bridgeLinkLocalAddress, type Ipv6Network } from '../pod-network-config';
 import { readKernelFile } from '../stats/kernel-files';
 

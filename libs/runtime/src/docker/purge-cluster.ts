@@ -1,6 +1,6 @@
 import { rmdir } from 'node:fs/promises';
 import { type ContainerInfo } from 'dockerode';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
 import { isLocalImage } from '../local-image';

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { resolveLowerPath } from '#images';
-import { exists, removeDirectory, runProgram } from '#process/host';
+import { exists, removeDirectory, runProgram } from '#host';
 import { type Mount, RuntimeError } from '../container-runtime';
 import { type Layout } from './layout';
 import { type ContainerRecord } from './records';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { open, type FileHandle } from 'node:fs/promises';
 import { type Writable } from 'node:stream';
 import { type Clock, delay } from '#machinery';
-import { ignoreMissing, inodeOf } from '#process/host';
+import { ignoreMissing, inodeOf } from '#host';
 import { type LogOptions } from '../container-runtime';
 import { olderLogs } from './log-rotation';
 

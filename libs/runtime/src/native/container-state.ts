@@ -1,6 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { type ContainerStatus, type SandboxStatus } from '../container-runtime';
 import { type Layout } from './layout';
 import { holdsNamespaces, isAlive } from './processes';

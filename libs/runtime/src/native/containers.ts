@@ -2,7 +2,7 @@ import { chown, mkdir, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { type ImageStore, lowerFile } from '#images';
 import { delay } from '#machinery';
-import { exists, removeDirectory } from '#process/host';
+import { exists, removeDirectory } from '#host';
 import { removeCgroup } from '../cgroups/directories';
 import { type ContainerConfig, type ContainerStatus, RuntimeError, type SandboxConfig } from '../container-runtime';
 import { anonymousVolumes, fillAnonymousVolumes } from './anonymous-volumes';

@@ -1,6 +1,6 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { type ContainerConfig, RuntimeError } from '../container-runtime';
 import { type OciDevice } from './oci/spec-types';
 

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { readFile, readlink, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { ignoreCodes, readOptional, tryProgram } from '#process/host';
+import { ignoreCodes, readOptional, tryProgram } from '#host';
 import { type ExecOptions } from '../container-runtime';
 import { type ResolvedUser } from './oci/image-user';
 import { killTree } from '../process-tree';

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { enableControllers } from '../cgroups/controllers';
 import { cgroupHierarchies } from '../cgroups/hierarchies';
 import { type HostPrivileges } from './oci/oci-spec';

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { ignoreMissing, shiftLogs } from '#process/host';
+import { ignoreMissing, shiftLogs } from '#host';
 
 /** The kubelet's defaults (`containerLogMaxSize`, `containerLogMaxFiles`). */
 export const maxBytes = 10 * 2 ** 20;

@@ -1,6 +1,6 @@
 import { mkdir, symlink } from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 import { RuntimeError } from '../container-runtime';
 import { type Step } from './launcher/encode-steps';
 import { mountFlags } from './launcher/kernel-flags';

@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import { ImageStore, type ImageStoreOptions } from '#images';
 import { type Clock, Semaphore } from '#machinery';
-import { removeDirectory, tryProgram } from '#process/host';
+import { removeDirectory, tryProgram } from '#host';
 import { cgroupOf } from '../cgroups/parent';
 import { RuntimeError } from '../container-runtime';
 import { type PodNetworkConfig } from '../pod-network-config';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { exists, ignoreCodes } from '#process/host';
+import { exists, ignoreCodes } from '#host';
 import { Layout } from './layout';
 import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
 import { Records } from './records';

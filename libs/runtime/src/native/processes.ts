@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 
 /** The kernel's flag of a process that has begun to exit. A zombie keeps it. */
 const PF_EXITING = 0x4;

@@ -1,7 +1,7 @@
 import { readdir, rmdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { exists, ignoreCodes, ignoreMissing, removeDirectory } from '#process/host';
+import { exists, ignoreCodes, ignoreMissing, removeDirectory } from '#host';
 import { cgroupTree } from '../cgroups/directories';
 import { cgroupOf } from '../cgroups/parent';
 import { type PodNetworkConfig } from '../pod-network-config';

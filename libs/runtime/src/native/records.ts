@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type ImageConfig } from '#images';
-import { removeDirectory } from '#process/host';
+import { removeDirectory } from '#host';
 import { type ContainerConfig, type ContainerUser, type SandboxConfig } from '../container-runtime';
 import { type PodIdentity } from '../stats/pod-stats';
 import { type Layout } from './layout';

@@ -1,5 +1,5 @@
 import { release } from 'node:os';
-import { readOptional } from '#process/host';
+import { readOptional } from '#host';
 import { controllersLimit } from '../cgroups/controllers';
 import { type RuntimeInfo } from '../container-runtime';
 import { isAtLeast, supportsRecursiveReadOnly } from '../recursive-read-only';

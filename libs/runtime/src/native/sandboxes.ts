@@ -2,7 +2,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pauseCode, staticElf, thisArchitecture } from '#images';
 import { type Clock, delay, errorMessage } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { removeCgroup } from '../cgroups/directories';
 import { RuntimeError, type SandboxConfig } from '../container-runtime';
 import { HostIdRanges } from './host-id-ranges';

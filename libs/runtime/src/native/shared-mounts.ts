@@ -1,5 +1,5 @@
 import { readFile, realpath } from 'node:fs/promises';
-import { isWithin, unescapePath } from '#process/host';
+import { isWithin, unescapePath } from '#host';
 import { type Mount, RuntimeError } from '../container-runtime';
 
 /** Rejects if the source of a bidirectional mount is not on a shared mount: the host would never see what the container mounts. */

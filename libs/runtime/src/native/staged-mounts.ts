@@ -1,7 +1,7 @@
 import { chmod, chown, mkdir, readFile, rmdir, stat, statfs, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorMessage } from '#machinery';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { RuntimeError } from '../container-runtime';
 import { mountFlags } from './launcher/kernel-flags';
 import { unmount } from './mounts';

@@ -1,7 +1,7 @@
 import { readdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 import { type Layout } from './layout';
 import { isAlive, processWithParent, type ProcessRef, signalProcess } from './processes';
 import { type OciRuntime } from './oci-runtime/oci-runtime';

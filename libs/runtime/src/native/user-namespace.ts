@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { type IdMaps, ignoreCodes, parseIdMap } from '#process/host';
+import { type IdMaps, ignoreCodes, parseIdMap } from '#host';
 
 /** The user namespace of an unprivileged user in which this process is root. */
 export interface UserNamespace extends IdMaps {

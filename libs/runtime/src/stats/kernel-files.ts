@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { ignoreCodes } from '#process/host';
+import { ignoreCodes } from '#host';
 
 const readsPerTurn = 64;
 let reads = 0;

@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { type Socket } from 'node:net';
 import { type Readable } from 'node:stream';
 import { type Clock } from '#machinery';
-import { SupervisedProcess } from '#process/host';
+import { SupervisedProcess } from '#host';
 import { type KeyValueStore } from '#store';
 import { serveStore } from '#store/channel';
 import { type Logger } from '#telemetry';

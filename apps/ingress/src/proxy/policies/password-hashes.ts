@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import md5Crypt from 'apache-md5';
 import { secretsEqual } from '#pki';
-import { tryProgram } from '#process/host';
+import { tryProgram } from '#host';
 
 /** The largest that `htpasswd` accepts. Each step doubles the time, for which the checks of all routes wait. */
 const maximumBcryptCost = 17;

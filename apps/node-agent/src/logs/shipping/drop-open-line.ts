@@ -1,5 +1,5 @@
 import fs from 'node:fs/promises';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 import { lengthOfCompleteLines } from './complete-lines';
 
 /** More than the longest line that is sent as one. */

@@ -1,6 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { ignoreMissing, inodeOf } from '#process/host';
+import { ignoreMissing, inodeOf } from '#host';
 import { rotatedLogs } from '#runtime';
 
 /** A file of the log. Its name is the position at which it begins. */

@@ -2,7 +2,7 @@ import fs from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { resources } from '#api';
-import { exists } from '#process/host';
+import { exists } from '#host';
 import { type NodeAgentConfig } from '../../config';
 import { AgentHarness } from '../../testing/agent-harness';
 

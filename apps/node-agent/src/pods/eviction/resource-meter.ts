@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import os from 'node:os';
 import { Inject, Injectable } from '@nestjs/common';
 import { Semaphore } from '#machinery';
-import { type DirectorySize, measureDirectory } from '#process/host';
+import { type DirectorySize, measureDirectory } from '#host';
 import { type ContainerRuntime, type GroupStats } from '#runtime';
 import { type NodeConfig } from '../../config';
 import { type ContainerFiles, containerFiles } from '../../metrics/container-files';

@@ -5,7 +5,7 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy }
 import { type Node } from '#api';
 import { type ObjectClient } from '#client';
 import { type Clock, type DeepReadonly, errorMessage, Semaphore, type Timer } from '#machinery';
-import { ignoreCodes, ignoreMissing, isWithin } from '#process/host';
+import { ignoreCodes, ignoreMissing, isWithin } from '#host';
 import { type SocketClient } from '#protocols/csi';
 import { type Logger } from '#telemetry';
 import { type NodeConfig } from '../../config';

@@ -1,7 +1,6 @@
 import fs from 'node:fs/promises';
 import path from 'node:path';
-import { writeFileAtomically } from '#pki';
-import { ignoreMissing, readOptional } from '#process/host';
+import { ignoreMissing, readOptional, writeFileAtomically } from '#host';
 
 /** What is needed to unmount a volume after a restart of the agent. */
 export interface VolumeData {

@@ -1,7 +1,6 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { ignoring } from '#machinery';
-import { UserError } from '#terminal';
+import { ignoring, UserError } from '#machinery';
 import { replicatedVolumes } from '#volumes/replicated';
 import { askNode, findPersistentVolume, findVolume, readReadiness, waitUntil } from '../cluster-volumes';
 import { type DiscardPlan } from './plan';

@@ -11,9 +11,9 @@ import {
   someOf,
 } from '#cluster';
 import { UploadsClient } from '#images/uploads';
-import { errorMessage } from '#machinery';
-import { runProgram } from '#process/host';
-import { UserError, withInterruption } from '#terminal';
+import { errorMessage, UserError } from '#machinery';
+import { runProgram } from '#host';
+import { withInterruption } from '#terminal';
 import { askServer } from '../../machine/supervisor-client';
 import { drain } from '../../membership/drain';
 import { LEAVE_MS } from '../../membership/protocol';

@@ -1,7 +1,7 @@
 import { resources } from '#api';
 import { type ObjectClient } from '#client';
-import { ignoring, objectKey, parseKey } from '#machinery';
-import { terminalText, UserError } from '#terminal';
+import { ignoring, objectKey, parseKey, UserError } from '#machinery';
+import { terminalText } from '#terminal';
 import { newPersistentVolume, replicatedVolumes } from '#volumes/replicated';
 import {
   createBoundClaim,

@@ -1,5 +1,4 @@
-import { errorMessage } from '#machinery';
-import { bytes } from '#terminal';
+import { errorMessage, formatBytes } from '#machinery';
 import {
   migratedPrefix,
   newPersistentVolume,
@@ -99,7 +98,7 @@ function checkSource(local: LocalSource, { spec }: ReplicatedVolume): string | u
   if (local.superseded !== undefined) return `the claim's files are outdated: ${local.superseded}; see nestor status`;
   if (freeBytes === undefined) return `${node} has no working pool for replicated volumes`;
   if (freeBytes < reservedBytes(spec))
-    return `data and snapshots need ${bytes(reservedBytes(spec))}, and the pool on ${node} has ${bytes(freeBytes)} left`;
+    return `data and snapshots need ${formatBytes(reservedBytes(spec))}, and the pool on ${node} has ${formatBytes(freeBytes)} left`;
   if (neededBytes > spec.bytes)
     return `its files need --size ${Math.ceil(neededBytes / 2 ** 20)}Mi or more. Nothing was changed`;
   return undefined;

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { peerUrl } from '#cluster';
 import { systemClock } from '#machinery';
-import { removeDirectory } from '#process/host';
+import { removeDirectory } from '#host';
 import { revisionsPerMs, storeEntry } from '#snapshot';
 import { restoreSnapshot, salvageMember } from '#store';
 import { type LocalServer, updateIdentity } from '../../machine/local-server';

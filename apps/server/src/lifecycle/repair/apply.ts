@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { peerUrl, readKnownServers, type ServerAddress } from '#cluster';
-import { delay, errorMessage, systemClock } from '#machinery';
-import { writeFileAtomically } from '#pki';
-import { UserError } from '#terminal';
+import { writeFileAtomically } from '#host';
+import { delay, errorMessage, systemClock, UserError } from '#machinery';
 import { type LocalServer, updateIdentity } from '../../machine/local-server';
 import { replacedStore, setStoreAside } from '../../machine/store-files';
 import { Members } from '../../membership/members';

@@ -12,10 +12,10 @@ import {
   storedVolumes,
   toUserError,
 } from '#cluster';
-import { errorMessage, formatTime, ignoring } from '#machinery';
-import { readOptional, removeDirectory } from '#process/host';
+import { errorMessage, formatTime, ignoring, UserError } from '#machinery';
+import { readOptional, removeDirectory } from '#host';
 import { stagingOf } from '#snapshot';
-import { UserError, withInterruption } from '#terminal';
+import { withInterruption } from '#terminal';
 import { volumePools } from '#volumes/replicated';
 import { describeGaps } from '../../backup/backup-catalog';
 import { backupAt, readKey, withLocation } from '../../backup/open-location';

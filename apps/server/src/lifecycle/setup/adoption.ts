@@ -3,9 +3,9 @@ import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { commandFor, holderOf, namespaceFolder, runtimeCandidates, type ServerDirectory } from '#cluster';
-import { nodeNameOf } from '#machinery';
-import { frontProxyCa, makePrivateDirectory, readClusterInfo, readPrivateFile, writeFileAtomically } from '#pki';
-import { UserError } from '#terminal';
+import { makePrivateDirectory, readPrivateFile, writeFileAtomically } from '#host';
+import { nodeNameOf, UserError } from '#machinery';
+import { frontProxyCa, readClusterInfo } from '#pki';
 import { identityDirectory } from '../../worker/node-process';
 
 /** Turns a cluster of `nestor up` into the first server. Its store, pods and volumes stay where they are. */

@@ -9,9 +9,10 @@ import {
   type ServerDirectory,
   type ServerIdentity,
 } from '#cluster';
-import { makePrivateDirectory, writeFileAtomically } from '#pki';
+import { makePrivateDirectory, writeFileAtomically } from '#host';
+import { UserError } from '#machinery';
 import { SettingsError } from '#process';
-import { UserError, withInterruption } from '#terminal';
+import { withInterruption } from '#terminal';
 import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../../composition';
 import { createEncryptionKey } from '../../keys/encryption-key';
 import { checkOverlay } from '../../machine/overlay-checks';

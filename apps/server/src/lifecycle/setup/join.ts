@@ -10,11 +10,11 @@ import {
   type ServerDirectory,
   type ServerIdentity,
 } from '#cluster';
-import { errorMessage } from '#machinery';
-import { makePrivateDirectory, writeFileAtomically } from '#pki';
+import { makePrivateDirectory, writeFileAtomically } from '#host';
+import { errorMessage, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { type SavedConfig } from '#snapshot';
-import { UserError, withInterruption } from '#terminal';
+import { withInterruption } from '#terminal';
 import { ClusterConfig, ConfigFile } from '../../../../composition';
 import { checkOverlay, findOverlayPort } from '../../machine/overlay-checks';
 import { withServerPorts } from '../../machine/port-checks';

@@ -12,12 +12,11 @@ import {
   someOf,
 } from '#cluster';
 import { hostNetworkError } from '#host-network';
-import { isDns1123Subdomain, nodeNameOf } from '#machinery';
+import { isDns1123Subdomain, nodeNameOf, UserError } from '#machinery';
 import { blocksOverlap, requireIpv4Block } from '#network';
 import { hostAddresses } from '#process';
-import { hasProgram, tryProgram } from '#process/host';
+import { hasProgram, tryProgram } from '#host';
 import { connectToDocker, RuntimeError } from '#runtime';
-import { UserError } from '#terminal';
 import { type ClusterConfig, labelOf } from '../../../../composition';
 import { checkSystemd } from './systemd';
 

@@ -12,10 +12,10 @@ import {
   unitRoot,
   version,
 } from '#cluster';
-import { delay, errorMessage, formatTime, systemClock } from '#machinery';
+import { delay, errorMessage, formatTime, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
-import { runProgram } from '#process/host';
-import { UserError, withInterruption } from '#terminal';
+import { runProgram } from '#host';
+import { withInterruption } from '#terminal';
 import { killComponents } from '../../machine/kill-components';
 import { type LocalServer, readLocalServer } from '../../machine/local-server';
 import { findAddressProblem } from '../../machine/own-address';

@@ -10,9 +10,8 @@ import {
   stopHolder,
   type VolumeSelection,
 } from '#cluster';
-import { systemClock } from '#machinery';
+import { systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
-import { UserError } from '#terminal';
 import { hasPool, poolPaths, readRecords, removePool } from '../../volumes/pool/pool-files';
 import { type Dialog } from '../dialog';
 import { removeUnit } from './systemd';

@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nestorProgram, type ServerDirectory, unitFile, unitRoot } from '#cluster';
-import { errorMessage } from '#machinery';
-import { writeFileAtomically } from '#pki';
-import { readOptionalSync, runProgram, tryProgram } from '#process/host';
-import { UserError } from '#terminal';
+import { readOptionalSync, runProgram, tryProgram, writeFileAtomically } from '#host';
+import { errorMessage, UserError } from '#machinery';
 import { RESTART_CODE, restartVariable } from '../../run-server';
 import { identityDirectory } from '../../worker/node-process';
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { runProgram } from '#process/host';
+import { runProgram } from '#host';
 
 /** btrfs itself has refused a stream or a snapshot, as opposed to a connection that has failed. */
 export class BtrfsError extends Error {

@@ -1,7 +1,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { systemClock, withTimeout, groupBy } from '#machinery';
 import { holdHostMutex } from '#process';
-import { ignoreCodes, unescapePath } from '#process/host';
+import { ignoreCodes, unescapePath } from '#host';
 import { whileContainersStop } from '#runtime';
 
 const MAX_PAUSE_MS = 10_000;

@@ -2,7 +2,7 @@ import { constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { access, mkdir, readlink, rename, rm, statfs, symlink, writeFile } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { type DataDirectory, pathsIn, unmountTree } from '#cluster';
-import { errorMessage, parseQuantity, quantityToNumber } from '#machinery';
+import { errorMessage, formatBytes, parseQuantity, quantityToNumber, UserError } from '#machinery';
 import {
   hasProgram,
   ignoreMissing,
@@ -11,8 +11,7 @@ import {
   removeDirectory,
   runProgram,
   tryProgram,
-} from '#process/host';
-import { bytes, UserError } from '#terminal';
+} from '#host';
 import { type Records } from '#volumes/replicated';
 import { btrfs, deleteSubvolumes } from './btrfs';
 import { volumeMounts } from './pause';
@@ -76,7 +75,7 @@ export async function checkPool(directory: Directory, setting: string | undefine
     );
   }
   const [size, present] = [parseSize(setting), statSync(image, { throwIfNoEntry: false })?.size ?? 0];
-  if (size < present) throw new UserError(`the pool has ${bytes(present)}, and cannot shrink to ${setting}`);
+  if (size < present) throw new UserError(`the pool has ${formatBytes(present)}, and cannot shrink to ${setting}`);
   let parent = dirname(image);
   while (!existsSync(parent)) parent = dirname(parent);
   const { bavail, blocks, bsize, type } = await statfs(parent);
@@ -89,7 +88,7 @@ export async function checkPool(directory: Directory, setting: string | undefine
   const room = Math.max(0, bavail - blocks * MIN_FREE_SHARE) * bsize;
   if (size - present > room)
     throw new UserError(
-      `a pool of ${setting} does not fit in ${parent}, which has room for ${bytes(present + room)}; pods need the rest of the disk`,
+      `a pool of ${setting} does not fit in ${parent}, which has room for ${formatBytes(present + room)}; pods need the rest of the disk`,
     );
 }
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { Semaphore, systemClock } from '#machinery';
-import { measureDirectory, tryProgram } from '#process/host';
+import { measureDirectory, tryProgram } from '#host';
 import { type Inventory, LIVE, replicated, reservedBytes, type Subvolume } from '#volumes/replicated';
 
 /** A subvolume with its quota group. */

@@ -1,6 +1,6 @@
 import { copyFile, chmod, mkdir, readdir, readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
-import { exists } from '#process/host';
+import { exists } from '#host';
 
 const source = path.join(__dirname, 'perl');
 

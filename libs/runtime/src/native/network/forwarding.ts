@@ -1,4 +1,4 @@
-import { hasProgram, tryProgram } from '#process/host';
+import { hasProgram, tryProgram } from '#host';
 
 /**
  * Accepts forwarded packets of the bridge if the host's policy is to drop them, as with Docker, which also filters bridged

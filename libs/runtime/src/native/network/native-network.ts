@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readdir, writeFile } from 'node:fs/promises';
 import { errorMessage } from '#machinery';
 import { nthAddress } from '#network';
-import { hasProgram, ignoreMissing, runProgram, tryProgram } from '#process/host';
+import { hasProgram, ignoreMissing, runProgram, tryProgram } from '#host';
 import { type Logger } from '#telemetry';
 import { RuntimeError, type SandboxConfig } from '../../container-runtime';
 import { bridgeLinkLocalAddress, bridgeName, type PodNetworkConfig } from '../../pod-network-config';

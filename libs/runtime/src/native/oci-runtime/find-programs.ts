@@ -1,5 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises';
-import { exists, findProgram } from '#process/host';
+import { exists, findProgram } from '#host';
 import { cgroupHierarchies } from '../../cgroups/hierarchies';
 import { RuntimeError } from '../../container-runtime';
 import { installLauncher } from '../launcher/install';

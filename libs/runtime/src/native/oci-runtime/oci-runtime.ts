@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { exists, type ProgramResult, tryProgram } from '#process/host';
+import { exists, type ProgramResult, tryProgram } from '#host';
 import { RuntimeError } from '../../container-runtime';
 import { commandOf, type SealedPerl } from '../launcher/sealed-perl';
 import { type OciProcess, type OciResources, type OciSpec } from '../oci/spec-types';

@@ -1,4 +1,4 @@
-import { hasId, type IdRange } from '#process/host';
+import { hasId, type IdRange } from '#host';
 import { RuntimeError } from '../../container-runtime';
 import { type UserNamespace } from '../user-namespace';
 import { type OciMount, type OciProcess, type OciSpec } from './spec-types';

@@ -4,15 +4,7 @@ import { mkdir, open, readdir, readlink, rename, rm, writeFile } from 'node:fs/p
 import { userInfo } from 'node:os';
 import path from 'node:path';
 import { type Clock, delay } from '#machinery';
-import {
-  idMapArguments,
-  type IdMaps,
-  ignoreCodes,
-  ownIds,
-  readOptional,
-  type User,
-  withSubordinateIds,
-} from '#process/host';
+import { idMapArguments, type IdMaps, ignoreCodes, ownIds, readOptional, type User, withSubordinateIds } from '#host';
 import { isAlive, processRef, type ProcessRef, signalProcess } from '../processes';
 import { userNamespaceObstacles } from '../user-namespace';
 import { outwardsAddress, resolverAddress, socketAddress } from './addresses';

@@ -1,5 +1,4 @@
-import { type Clock, errorMessage, groupBy, Semaphore } from '#machinery';
-import { UserError } from '#terminal';
+import { type Clock, errorMessage, groupBy, Semaphore, UserError } from '#machinery';
 import { confirmationOf, handoversSince, isSameGeneration, lineageOf } from '../generations';
 import { type CopyStatus, pendingSwitch, replicated, type UnknownCopy, type VolumeSpec } from '../objects';
 import { isLaterSnapshot, parseSnapshot, snapshotName } from '../snapshot-names';

@@ -1,5 +1,5 @@
 import { errorMessage } from '#machinery';
-import { findProgram, tryProgram } from '#process/host';
+import { findProgram, tryProgram } from '#host';
 import { type RuntimeLimit, type SandboxConfig } from '../../../container-runtime';
 import { engineOf, type NetworkList, passesResultToDelete, type PluginConfig, readNetworkLists } from './network-list';
 import { capabilityArguments, podArguments } from './plugin-arguments';

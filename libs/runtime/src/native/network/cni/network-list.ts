@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { errorMessage } from '#machinery';
-import { ignoreMissing } from '#process/host';
+import { ignoreMissing } from '#host';
 
 /** The configuration of one plugin. Other fields are the plugin's own. */
 export interface PluginConfig {

@@ -1,4 +1,5 @@
 /** Files, programs and user IDs of the machine that this process runs on. */
+export { makePrivateDirectory, readPrivateFile, renameOver, writeFileAtomically } from './src/atomic-file';
 export { type DirectorySize, removeDirectory, measureDirectory } from './src/directory-trees';
 export { streamLines } from './src/stream-lines';
 export { roomIn } from './src/disk-room';
