@@ -62,7 +62,7 @@ function section(title: string, introduction: string, table: SettingsTable): str
   return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
 }
 
-/** Aligns the columns as Prettier does. */
+/** Aligns the columns as the formatter does. */
 function markdownTable(rows: readonly (readonly string[])[]): string {
   const widths = columns.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const lines = rows.map((row) => `| ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join(' | ')} |`);

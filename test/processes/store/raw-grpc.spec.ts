@@ -133,7 +133,9 @@ async function badInput(endpoint: string): Promise<string[]> {
 }
 
 type Step =
-  { readonly send: etcdserverpb.WatchRequest['requestUnion'] } | { readonly put: string } | { readonly del: string };
+  | { readonly send: etcdserverpb.WatchRequest['requestUnion'] }
+  | { readonly put: string }
+  | { readonly del: string };
 
 const create = (
   request: Partial<etcdserverpb.WatchCreateRequest>,

@@ -139,7 +139,10 @@ function parseStored(text: string, path: string): ConfigFile {
 function flagValue(key: Key, flags: ConfigFlags): Value | undefined {
   const { flag = serverFlags[key.path] ?? '' } = key;
   const given = flags[flag.slice(2).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase())] as
-    string | number | boolean | undefined;
+    | string
+    | number
+    | boolean
+    | undefined;
   if (given === undefined) return undefined;
   return given === '' ? { key, text: '', source: flag } : valueOf(key, String(given), flag, process.cwd());
 }

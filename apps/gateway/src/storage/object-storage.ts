@@ -51,7 +51,9 @@ export interface PutDecision {
 
 /** The result of an update function. */
 export type Decision =
-  PutDecision | { readonly type: 'delete'; readonly part?: TransactionPart } | { readonly type: 'keep' };
+  | PutDecision
+  | { readonly type: 'delete'; readonly part?: TransactionPart }
+  | { readonly type: 'keep' };
 
 /**
  * Computes an update from the current state. Must be free of side effects: it is called again if the state was

@@ -54,7 +54,8 @@ export class GatewayStatusReconciler implements KeyReconciler {
     const namespace = path.length > 1 ? (path[0] ?? '') : '';
     const resource = this.routing.gatewayApi.resource(plural);
     const object = this.routing.gatewayApi.lister(plural)?.get(namespace, name) as
-      DeepReadonly<KubernetesObject & { status?: object }> | undefined;
+      | DeepReadonly<KubernetesObject & { status?: object }>
+      | undefined;
     if (resource === undefined) return;
     if (object === undefined) return kind === 'GatewayClass' && name === ownClass ? this.createClass() : undefined;
     const wanted =

@@ -29,7 +29,10 @@ class Teams {
 
   submit(namespace: string, count: number, { cpu, memory }: Demand = unit, change?: (object: Pod) => void): this {
     for (let i = 0; i < count; i++) {
-      const one = pod(`p${this.count++}`).in(namespace).labels({ app: namespace }).ready();
+      const one = pod(`p${this.count++}`)
+        .in(namespace)
+        .labels({ app: namespace })
+        .ready();
       this.cluster.add(one.requests({ cpu: `${cpu}`, memory: `${memory}Gi` }).with(change ?? (() => undefined)));
     }
     return this;

@@ -45,11 +45,7 @@ const SYSTEM_DEFAULTS: readonly DefaultConstraint[] = [
 export function podTopologySpread(
   defaults: readonly DefaultConstraint[] = SYSTEM_DEFAULTS,
 ): FilterPlugin & ScorePlugin {
-  const constraintsFor = (
-    pod: PodInfo,
-    { selectorsOf }: Pick<Snapshot, 'selectorsOf'>,
-    action: Action,
-  ): Constraint[] =>
+  const constraintsFor = (pod: PodInfo, { selectorsOf }: Pick<Snapshot, 'selectorsOf'>, action: Action): Constraint[] =>
     hasOwnConstraints(pod)
       ? constraintsOf(pod.pod.spec?.topologySpreadConstraints ?? [], action, pod)
       : defaultConstraints(defaults, action, pod, selectorsOf);

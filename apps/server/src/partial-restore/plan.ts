@@ -97,7 +97,8 @@ function isReplaceable({ resource, object }: SavedObject): boolean {
 /** Undefined if the cluster does not serve the resource. */
 async function listByName(client: ObjectClient, path: string): Promise<Map<unknown, KubernetesObject> | undefined> {
   const list = (await ignoring(client.raw({ method: 'GET', path }), 'NotFound')) as
-    { items: KubernetesObject[] } | undefined;
+    | { items: KubernetesObject[] }
+    | undefined;
   return list && new Map(list.items.map((item) => [item.metadata?.name, item]));
 }
 

@@ -7,7 +7,11 @@ import { readFields } from './wire-reader';
  */
 export interface Union {
   readonly type:
-    'schema or schemas' | 'boolean or schema' | 'schemas or strings by name' | 'empty message' | 'message with strings';
+    | 'schema or schemas'
+    | 'boolean or schema'
+    | 'schemas or strings by name'
+    | 'empty message'
+    | 'message with strings';
   readonly schema: StructSchema;
 }
 

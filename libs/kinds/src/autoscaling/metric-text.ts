@@ -85,7 +85,8 @@ function nest(metric: Json, which: 'target' | 'current'): Json {
   if (key === undefined || flat === undefined) return { type };
   const value = flat[`${which}Value`] as string | undefined;
   const averageValue = (flat[`${which}AverageValue`] ?? (key === 'object' ? flat['averageValue'] : undefined)) as
-    string | undefined;
+    | string
+    | undefined;
   const averageUtilization = flat[`${which}AverageUtilization`] as number | undefined;
   const values: Values = {
     ...(which === 'target' ? { type: targetType(averageUtilization, averageValue) } : {}),

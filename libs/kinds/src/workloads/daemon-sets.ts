@@ -9,7 +9,11 @@ import { templateColumns } from './template-columns';
 import { daemonSetValidation } from './daemon-set-validation';
 
 type Count =
-  'desiredNumberScheduled' | 'currentNumberScheduled' | 'numberReady' | 'updatedNumberScheduled' | 'numberAvailable';
+  | 'desiredNumberScheduled'
+  | 'currentNumberScheduled'
+  | 'numberReady'
+  | 'updatedNumberScheduled'
+  | 'numberAvailable';
 
 function count(name: string, field: Count): Column<DaemonSet> {
   return { name, type: 'integer', about: `.status.${field}`, cell: ({ status }) => status?.[field] ?? 0 };

@@ -3,7 +3,9 @@ import { ApiError, type ParsedText, parseYaml, type Status, YamlSyntaxError } fr
 
 /** The program of the thread that `parse-text.ts` starts. It responds to each text with an outcome. */
 export type YamlOutcome =
-  { readonly parsed: ParsedText } | { readonly syntaxError: string } | { readonly refusal: Status };
+  | { readonly parsed: ParsedText }
+  | { readonly syntaxError: string }
+  | { readonly refusal: Status };
 
 function outcomeOf(text: string): YamlOutcome {
   try {

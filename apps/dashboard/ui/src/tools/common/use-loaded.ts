@@ -1,7 +1,9 @@
 import { type DependencyList, useEffect, useState } from 'react';
 
 export type Loaded<T> =
-  { value?: undefined; error?: undefined } | { value: T; error?: undefined } | { error: Error; value?: undefined };
+  | { value?: undefined; error?: undefined }
+  | { value: T; error?: undefined }
+  | { error: Error; value?: undefined };
 
 /** What `load` returns, which is called again when a dependency changes. Empty until it has responded. */
 export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, dependencies: DependencyList): Loaded<T> {
