@@ -1,8 +1,9 @@
-// Runs tests and prints one closing line that counts them. CONTRIBUTING.md describes the three levels.
+// Runs tests and prints one closing line that counts them. test/README.md describes the three levels.
 //
-//   node scripts/test.mjs [--all | --long [--part <name>]] [--check] [-t <test name>] [<path pattern> …]
+//   node scripts/test.mjs [--all | --long [--part <name>]] [--check] [--list] [-t <test name>] [<path pattern> …]
 //
-// `--check` also runs the linters, and counts each as a test. Nothing runs twice: the first result counts.
+// `--check` also runs the linters, and counts each as a test. `--list` prints the jobs instead of running them.
+// Nothing runs twice: the first result counts.
 import { spawn, spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
@@ -11,6 +12,7 @@ import { dirname, join, relative } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
+import { readNeeds } from './test-needs.mjs';
 import { printSummary, readReport, say, singleResult, suiteResults, writeReport } from './test-summary.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..');
@@ -18,38 +20,25 @@ const jest = join(root, 'node_modules/jest/bin/jest.js');
 const sharedModules = `--runner=${join(root, 'tools/jest/shared-modules-runner.cjs')}`;
 const preload = join(root, 'tools/jest/optimize-late.cjs');
 
-/** End-to-end suites of `npm test`. They need only Node and npm. */
-const QUICK = /^test\/(e2e\/(main-job-auto|fake-cluster)|server\/simulation\/simulation|testing|upgrade\/upgrade)/;
-/** Suites that use this machine's Docker, whose networks and ports they share. They run one after the other. */
-const DOCKER =
-  /^test\/(compose\/compose|compose-files\/(docker|differential\/differential)|e2e\/(main-job-docker|node-container|tutorial|docker-away)|(network|runtime)\/docker|runtime\/images)\./;
-/** Suites that run their pods on the native runtime, and with `--long` on Docker as well. */
-const ANY_RUNTIME =
-  /^test\/(e2e\/(pod-|services|cluster-dns|postgres|autoscaling)|cluster\/(identities|rolling-update))/;
-/** Suites that install packages, and so need this machine's network. */
-const ONLINE = /^test\/package\//;
-/** Suites that start dozens of processes. */
-const HEAVY =
-  /^test\/(server(?!\/volumes\/pool|\/sequences\/power-cut|\/simulation\/simulation)|cluster|upgrade\/archives|chaos\/chaos|endurance\/endurance|network\/(three|dual-stack)-hosts)/;
-/** Suites that measure delays, or whose many processes get too little processor time beside other suites. */
-const ALONE = /^test\/(compose\/compose\.|bounds\/bounds\.|server\/(failover\/|volumes\/(chaos|figures)))/;
-/** Suites that mostly wait for a timer. */
-const WAITING =
-  /^test\/(e2e\/(autoscaling|bad-input|monitoring|pod-life)|any-language\/commands|diagnosis\/inspections|runner\/runner|store\/outage)\./;
+/** Takes the jobs of the suites whose paths start with `test/` and one of the prefixes. */
+function under(...prefixes) {
+  return ({ name }) => prefixes.some((prefix) => name.startsWith(`test/${prefix}`));
+}
+
 /** The parts of `--long`. A job belongs to the first that takes it. Split a part that takes more than an hour. */
 const PARTS = {
   fuzz: ({ name }) => name.endsWith('coverage guidance'),
   unit: ({ project }) => project === 'unit',
-  compose: ({ name }) => name.startsWith('test/engine/compose/differential/'),
+  compose: under('engine/compose/differential/'),
   docker: ({ usesDocker }) => usesDocker,
-  endurance: ({ name }) => name.startsWith('test/processes/endurance/'),
-  failover: ({ name }) => name.startsWith('test/server/failover/chaos'),
-  volumes: ({ name }) => name.startsWith('test/server/volumes/'),
-  sequences: ({ name }) => name.startsWith('test/server/sequences/'),
-  servers: ({ name }) => name.startsWith('test/server/'),
-  processes: ({ name }) => /^test\/(cluster|network)\//.test(name),
-  store: ({ name }) => /^test\/(store|chaos|bus)\//.test(name),
-  explore: ({ name }) => name.startsWith('test/standalone/test-kit/'),
+  endurance: under('processes/endurance/'),
+  failover: under('server/failover/chaos'),
+  volumes: under('server/volumes/'),
+  sequences: under('server/sequences/'),
+  servers: under('server/', 'standalone/simulation/'),
+  processes: under('processes/cluster/', 'engine/network/'),
+  store: under('processes/store/', 'processes/chaos/', 'processes/bus/'),
+  explore: under('standalone/test-kit/'),
   install: ({ isOnline }) => isOnline,
   e2e: () => true,
 };
@@ -89,6 +78,7 @@ const { values: options, positionals: patterns } = parseArgs({
     long: flag,
     part: { type: 'string' },
     check: flag,
+    list: flag,
     testNamePattern: { type: 'string', short: 't' },
   },
   allowPositionals: true,
@@ -139,33 +129,39 @@ function suitesOf(project) {
     .sort();
 }
 
-function slotsOf(path) {
-  if (ALONE.test(path) || (options.long && path.startsWith('test/engine/runtime/leaks.'))) return SLOTS;
-  if (path.startsWith('test/install/package/fresh-clone.')) return SLOTS - 1;
-  if (HEAVY.test(path)) return 2;
-  return WAITING.test(path) ? 0.5 : 1;
+function slotsFor(needs) {
+  if (needs.has('all-cpu') || (options.long && needs.has('all-cpu-when-long'))) return SLOTS;
+  if (needs.has('most-cpu')) return SLOTS - 1;
+  if (needs.has('much-cpu')) return 2;
+  return needs.has('little-cpu') ? 0.5 : 1;
 }
 
-/** The job that runs an end-to-end suite. */
-function endToEndJob(path) {
-  const project = path.endsWith('.long.ts') ? 'long' : 'e2e';
-  const args = QUICK.test(path) ? [sharedModules] : [];
-  return { name: path, project, paths: [path], args, slots: slotsOf(path), isOnline: ONLINE.test(path) };
+/** The jobs that run an end-to-end suite at the chosen level: none, one, or one for each runtime. */
+function endToEndJobs(path, canIsolate) {
+  const needs = readNeeds(root, path);
+  const isInLevel = needs.has('only-node') ? !countsClone : options.all || options.long;
+  if (!isInLevel) return [];
+  const job = {
+    name: path,
+    project: path.endsWith('.long.ts') ? 'long' : 'e2e',
+    paths: [path],
+    args: needs.has('only-node') ? [sharedModules] : [],
+    slots: slotsFor(needs),
+    isOnline: needs.has('network'),
+  };
+  if (options.long && (PARTS.compose(job) || PARTS.sequences(job))) job.limitMs = 4 * jobLimitMs;
+  if (needs.has('docker')) return [{ ...job, usesDocker: true }];
+  const jobs = [{ ...job, prefix: canIsolate && !job.isOnline ? ISOLATE : [] }];
+  if (options.long && needs.has('any-runtime'))
+    jobs.push({ ...job, name: `${path} on Docker`, usesDocker: true, env: { NESTOR_TEST_RUNTIME: 'docker' } });
+  return jobs;
 }
 
 /** All jobs, the longest kinds first. */
 function planJobs() {
   const canIsolate = spawnSync(ISOLATE[0], [...ISOLATE.slice(1), 'true']).status === 0;
   const endToEnd = [...suitesOf('e2e'), ...(options.long ? suitesOf('long') : [])]
-    .filter((path) => (QUICK.test(path) ? !countsClone : options.all || options.long))
-    .flatMap((path) => {
-      const job = endToEndJob(path);
-      if (options.long && (PARTS.compose(job) || PARTS.sequences(job))) job.limitMs = 4 * jobLimitMs;
-      if (DOCKER.test(path)) return [{ ...job, usesDocker: true }];
-      const onDocker = { ...job, name: `${path} on Docker`, usesDocker: true, env: { NESTOR_TEST_RUNTIME: 'docker' } };
-      const prefix = canIsolate && !job.isOnline ? ISOLATE : [];
-      return [{ ...job, prefix }, ...(options.long && ANY_RUNTIME.test(path) ? [onDocker] : [])];
-    })
+    .flatMap((path) => endToEndJobs(path, canIsolate))
     .sort(
       (a, b) =>
         Number(b.usesDocker ?? false) - Number(a.usesDocker ?? false) || Math.ceil(b.slots) - Math.ceil(a.slots),
@@ -297,10 +293,19 @@ async function runJobs(jobs) {
   return suites;
 }
 
-rmSync(results, { recursive: true, force: true });
-mkdirSync(results, { recursive: true });
-say(`NESTOR_SEED=${seed}`);
-const suites = await runJobs(planJobs());
-if (countsClone) suites.push(...readReport(cloneReport));
-writeReport(join(results, 'report.json'), seed, suites);
-process.exitCode = printSummary(suites, seed) ? 0 : 1;
+function describeJob({ name, slots, usesDocker, isOnline }) {
+  return `${name}: slots=${slots}${usesDocker ? ' docker' : ''}${isOnline ? ' network' : ''}`;
+}
+
+const jobs = planJobs();
+if (options.list) {
+  for (const job of jobs) say(describeJob(job));
+} else {
+  rmSync(results, { recursive: true, force: true });
+  mkdirSync(results, { recursive: true });
+  say(`NESTOR_SEED=${seed}`);
+  const suites = await runJobs(jobs);
+  if (countsClone) suites.push(...readReport(cloneReport));
+  writeReport(join(results, 'report.json'), seed, suites);
+  process.exitCode = printSummary(suites, seed) ? 0 : 1;
+}

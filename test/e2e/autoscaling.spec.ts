@@ -1,3 +1,4 @@
+/** @needs any-runtime little-cpu */
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { container } from '../tools/pod-lab';

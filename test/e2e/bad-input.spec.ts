@@ -1,3 +1,4 @@
+/** @needs little-cpu */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';

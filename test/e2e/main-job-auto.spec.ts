@@ -1,3 +1,4 @@
+/** @needs only-node */
 import { NestorCluster } from '../tools/nestor';
 import { describeWith, has } from '../tools/requirements';
 import { describeComponents } from './components';

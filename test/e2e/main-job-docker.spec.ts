@@ -1,3 +1,4 @@
+/** @needs docker */
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';

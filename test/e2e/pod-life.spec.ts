@@ -1,3 +1,4 @@
+/** @needs any-runtime little-cpu */
 import { type ContainerStatus } from '#api';
 import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';

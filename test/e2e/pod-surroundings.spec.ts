@@ -1,3 +1,4 @@
+/** @needs any-runtime */
 import { readFileSync } from 'node:fs';
 import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';

@@ -1,3 +1,4 @@
+/** @needs any-runtime */
 import { execFileSync } from 'node:child_process';
 import { type Pod, type Service, type ServiceSpec, type Status } from '#api';
 import { eventually } from '../tools/eventually';

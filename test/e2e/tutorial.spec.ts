@@ -1,3 +1,4 @@
+/** @needs docker */
 import { execFile, execFileSync } from 'node:child_process';
 import { chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

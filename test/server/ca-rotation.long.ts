@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

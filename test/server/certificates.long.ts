@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { eventually } from '../tools/eventually';
 import { Pebble } from '../tools/pebble';
 import { describeWith } from '../tools/requirements';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { decodeProtectedHeader } from 'jose';
 import { eventually } from '../tools/eventually';
 import { describeWith } from '../tools/requirements';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { type Node } from '#api';

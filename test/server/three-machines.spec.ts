@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';

@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from '../../tools/eventually';

@@ -1,3 +1,4 @@
+/** @needs little-cpu */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';

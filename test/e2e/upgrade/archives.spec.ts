@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ServersLab, START_MS } from '../../server/servers-lab';

@@ -1,3 +1,4 @@
+/** @needs docker */
 import { execFile, execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import http from 'node:http';

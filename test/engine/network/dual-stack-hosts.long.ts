@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Node, type Pod, type Service } from '#api';

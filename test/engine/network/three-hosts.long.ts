@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Ingress, type Node, type Pod, type PodSpec, type Service, type ServiceSpec } from '#api';

@@ -1,3 +1,4 @@
+/** @needs all-cpu-when-long */
 import { describeWith } from '../../tools/requirements';
 import { isLong, seed as runSeed } from '../../tools/run-settings';
 import { runLeaks } from './leaks/leaks';

@@ -1,3 +1,4 @@
+/** @needs docker all-cpu */
 import { eventually } from '../../tools/eventually';
 import { RawApi } from '../../tools/raw-api';
 import { describeWith } from '../../tools/requirements';

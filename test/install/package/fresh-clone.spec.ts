@@ -1,3 +1,4 @@
+/** @needs network most-cpu */
 // The README's commands in a copy of the sources. They run on the Node in NESTOR_TEST_NODE, if that is set.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** @needs network */
 import { execFile, spawnSync } from 'node:child_process';
 import { access, copyFile, cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { describeWith } from '../../tools/requirements';
 import { isLong, seed as runSeed } from '../../tools/run-settings';
 import { runChaos } from './chaos';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { X509Certificate } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';

@@ -1,3 +1,4 @@
+/** @needs any-runtime much-cpu */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

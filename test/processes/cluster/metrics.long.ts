@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 import { ProcessCluster, requiredApps } from './process-cluster';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { setTimeout as wait } from 'node:timers/promises';
 import { resources } from '#api';
 import { type ClosableObjectClient } from '#client';

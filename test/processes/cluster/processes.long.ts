@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { type DaemonSet, resources } from '#api';
 import { type ObjectClient } from '#client';
 import { ApiError, hasReason } from '#machinery';

@@ -1,3 +1,4 @@
+/** @needs any-runtime much-cpu */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { resources } from '#api';

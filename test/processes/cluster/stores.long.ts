@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { resources } from '#api';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { describeWith } from '../../tools/requirements';
 import { seed as runSeed } from '../../tools/run-settings';
 import { endureRealTime } from './real-time';

@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type ClusterStatus } from '../../../apps/nestor/src/cluster/cluster-status';

@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { setTimeout as wait } from 'node:timers/promises';
 import { Random } from '#testing';
 import { eventually } from '../../tools/eventually';

@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { resources } from '#api';
 import { describeWith } from '../../tools/requirements';
 import { ServersLab } from '../servers-lab';

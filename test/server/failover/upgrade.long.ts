@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { version } from '#cluster';
 import { describeWith } from '../../tools/requirements';
 import { OldInstallation, serverVersions } from '../old-installation';

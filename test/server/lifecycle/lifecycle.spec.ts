@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Random } from '#testing';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { readFileSync } from 'node:fs';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';

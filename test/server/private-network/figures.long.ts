@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { describeWith } from '../../tools/requirements';
 import { runScript } from '../failover/application';
 import { ServersLab, START_MS } from '../servers-lab';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { eventually } from '../../tools/eventually';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { availableParallelism } from 'node:os';
 import { Semaphore } from '#machinery';
 import { describeWith } from '../../tools/requirements';

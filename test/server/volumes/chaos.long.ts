@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
 import { DISK, needs, VolumeLab } from './volume-lab';

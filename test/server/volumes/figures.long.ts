@@ -1,3 +1,4 @@
+/** @needs all-cpu */
 import { describeWith } from '../../tools/requirements';
 import { START_MS } from '../servers-lab';
 import { connection, DISK, needs, VolumeLab } from './volume-lab';

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { basename, join } from 'node:path';
 import { version } from '#cluster';
 import { type BackupSummary } from '../../../apps/server/src/backup/backup-catalog';

@@ -1,3 +1,4 @@
+/** @needs little-cpu */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +20,7 @@ function runTests(
   files: Record<string, string>,
   args: string[] = [],
   env = {},
-): { status: number | null; stdout: string } {
+): { status: number | null; stdout: string; stderr: string } {
   for (const [path, text] of Object.entries({ 'package.json': '{}', ...files })) {
     mkdirSync(dirname(join(project, path)), { recursive: true });
     writeFileSync(join(project, path), text);
@@ -109,4 +110,46 @@ it('fails unit suites that cannot load, time out, or throw outside of a test', (
     'libs/d.spec.ts': `it('passes', () => {});`,
   });
   expect(stdout).toContain('tests: 1 passed, 3 failed');
+});
+
+describe('@needs', () => {
+  const files = {
+    'test/default.spec.ts': '',
+    'test/engine.spec.ts': '/**\n * Builds an image.\n * @needs docker\n * @needs much-cpu\n */',
+    'test/install.spec.ts': '/** @needs network */',
+    'test/pods.spec.ts': '/** @needs any-runtime */',
+    'test/quick.spec.ts': '/** @needs only-node little-cpu */',
+  };
+  const listJobs = (...args: string[]): string[] =>
+    runTests(files, ['--list', ...args])
+      .stdout.trimEnd()
+      .split('\n');
+
+  it('gives `npm test` the suites that need only Node', () => {
+    expect(listJobs()).toEqual(['test/quick.spec.ts: slots=0.5']);
+  });
+
+  it('gives each suite the slots, the Docker and the network that it declares', () => {
+    expect(listJobs('--all', 'spec')).toEqual([
+      'test/engine.spec.ts: slots=2 docker',
+      'test/default.spec.ts: slots=1',
+      'test/install.spec.ts: slots=1 network',
+      'test/pods.spec.ts: slots=1',
+      'test/quick.spec.ts: slots=0.5',
+    ]);
+  });
+
+  it('repeats a suite for any runtime on Docker in the long run', () => {
+    expect(listJobs('--long', '--part', 'docker')).toEqual([
+      'test/engine.spec.ts: slots=2 docker',
+      'test/pods.spec.ts on Docker: slots=1 docker',
+    ]);
+  });
+
+  it('rejects an unknown word, also in a suite of another level', () => {
+    expect(runTests({ 'test/a.spec.ts': '/** @needs dokcer */' })).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('test/a.spec.ts: unknown word "dokcer" after @needs'),
+    });
+  });
 });

@@ -1,3 +1,4 @@
+/** @needs much-cpu */
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { compileFunction } from 'node:vm';

@@ -1,3 +1,4 @@
+/** @needs only-node */
 import { isLong, seed } from '../../tools/run-settings';
 import { explain, simulate } from './simulate';
 import { drawSequence } from './steps';

@@ -1,3 +1,4 @@
+/** @needs only-node */
 import { type Type } from '@nestjs/common';
 import { manifestsOf, startOperator } from '#operator';
 import { Cluster, ExplorationError, resources, type Scenario } from 'nestor/testing';

@@ -1,3 +1,4 @@
+/** @needs only-node */
 import { type Type } from '@nestjs/common';
 import { createTransportClient } from '#client';
 import { alwaysLeader, createWatchInformerFactory, startController } from '#controller';

@@ -1,3 +1,4 @@
+/** @needs docker */
 // Gives the same steps to Docker Compose and to Nestor, as a user without root, and compares the results after each step.
 import { execFile } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
