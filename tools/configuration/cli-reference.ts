@@ -1,9 +1,9 @@
 import { type Command } from 'commander';
-import { commandsOf } from '../../apps/nestor/src/cli/name-option';
+import { commandsOf } from '../../apps/nestor/src/cli/cluster-options';
 
 const introduction = `# Command line
 
-\`nestor COMMAND --help\` prints the same. [Clusters](clusters.md) explains \`--name\`, contexts and \`--output json\`, and
+\`nestor COMMAND --help\` prints the same. [Choosing a cluster](choosing-a-cluster.md) explains \`--name\` and \`--context\`, and
 [Configuration](configuration.md) the settings.
 
 <!-- Generated from apps/nestor/src/cli by: UPDATE_DOCS=true npx jest tools/configuration --selectProjects unit -->

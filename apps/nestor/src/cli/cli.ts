@@ -12,7 +12,7 @@ import { addNodeCommands } from '../node/node-commands';
 import { addOperatorCommands } from '../operator/operator-commands';
 import { integer } from '../options/parsers';
 import { addPkiCommands } from '../pki/pki-commands';
-import { addServerCommands, addServerDirectory } from '../server/server-commands';
+import { addServerCommands } from '../server/server-commands';
 import { addSnapshotCommands } from '../snapshot/snapshot-commands';
 import { addStoreCommands } from '../store/store-commands';
 import { addSupportCommands } from '../support/support-commands';
@@ -20,10 +20,11 @@ import { addTestCommands } from '../test-cluster/test-commands';
 import { addTokenCommands } from '../token/token-commands';
 import { addUserCommands } from '../user/user-commands';
 import { addVolumeCommands } from '../volume/volume-commands';
-import { addClusterNote, addContextOption } from './context-option';
+import { addClusterOptions } from './cluster-options';
 import { addGeneralCommands } from './general-commands';
-import { addNameOption } from './name-option';
+import { groupCommands } from './help-groups';
 import { dropUnsearchableFromPath } from './search-path';
+import { selectCluster } from './select-cluster';
 
 /** Parses the command line and runs the command. Resolves with the exit code. Prints a `UserError` without a stack trace. */
 export async function runCli(argv: readonly string[]): Promise<number> {
@@ -48,7 +49,7 @@ export async function runCli(argv: readonly string[]): Promise<number> {
 /** The tree of all commands. */
 export function program(): Command {
   const root = new Command('nestor')
-    .description('Kubernetes on your machine: one process, no VM.')
+    .description('Kubernetes for a laptop, for tests, and for a few servers. Start with: nestor up')
     .version(`nestor ${version}`, '-V, --version', 'print the version')
     .exitOverride()
     .showHelpAfterError('(nestor --help lists the commands)');
@@ -75,9 +76,7 @@ export function program(): Command {
     root.command('pki').description('keys and certificates of servers, and of components in separate processes'),
   );
   addGeneralCommands(root);
-  addNameOption(root);
-  addContextOption(root);
-  addServerDirectory(root);
-  addClusterNote(root);
-  return root;
+  addClusterOptions(root);
+  groupCommands(root);
+  return root.hook('preAction', (_, command) => selectCluster(command));
 }

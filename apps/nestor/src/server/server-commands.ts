@@ -1,16 +1,11 @@
-import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { dataDirectory, defaultServerRoot, isServerDirectory, machineServerRoot } from '#cluster';
-import { UserError } from '#machinery';
+import { defaultServerRoot } from '#cluster';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs, integer } from '../options/parsers';
 import { addBackupCommands } from './backup-commands';
 import { addConfigCommands } from './config-commands';
 
-/** Commands that create, stop or replace the cluster in a data directory. */
-const changesDirectory = /^(up|down|snapshot \w+|node join|store trio)$/;
-
-/** Adds `nestor server`. Its `--data-dir` has no default here: `addServerDirectory` supplies it. */
+/** Adds `nestor server`. Its `--data-dir` has no default here: `selectCluster` supplies it. */
 export function addServerCommands(root: Command): void {
   const server = root.command('server').description('run a cluster for production, with one command on each machine');
   const lifecycle = async () => (await import('./server-lifecycle.js')).lifecycle;
@@ -96,28 +91,4 @@ export function addServerCommands(root: Command): void {
   );
   addBackupCommands(root, server, creating, dataDir);
   addConfigCommands(server, dataDir);
-}
-
-/**
- * On a server, makes its directory the default of all commands, unless the user has a cluster of `nestor up`. Keeps the commands of
- * `nestor up` away from a server's directory. Call it after `addNameOption`.
- */
-export function addServerDirectory(root: Command): void {
-  root.hook('preAction', (_, command) => {
-    if (!command.options.some(({ long }) => long === '--data-dir')) return;
-    const name = [command.parent === root ? [] : command.parent?.name(), command.name()].flat().join(' ');
-    const { dataDir } = command.opts<{ dataDir?: string }>();
-    if (dataDir === undefined && /^(server |backup |config |upgrade$)/.test(name)) {
-      command.setOptionValue('dataDir', process.env['NESTOR_HOME'] || (machineServerRoot() ?? defaultServerRoot));
-    } else if (dataDir !== undefined && (changesDirectory.test(name) || name === 'node reset')) {
-      if (!isServerDirectory(dataDir)) return;
-      throw new UserError(
-        `${dataDir} belongs to a server, so nestor ${name} cannot use it. systemctl starts and stops nestor-server, and nestor server leave removes it`,
-      );
-    } else if (dataDir !== undefined && command.getOptionValueSource('dataDir') === 'default') {
-      const hasOwn = process.env['NESTOR_HOME'] || existsSync(dataDirectory(dataDir).clusterFile);
-      const fallback = name === 'pki rotate-ca' ? defaultServerRoot : dataDir;
-      if (!hasOwn) command.setOptionValue('dataDir', machineServerRoot() ?? fallback);
-    }
-  });
 }

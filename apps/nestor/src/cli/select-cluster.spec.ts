@@ -1,0 +1,119 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { directoryOfName } from '#cluster';
+import { program } from './cli';
+import { commandsOf } from './cluster-options';
+
+let scratch: string;
+let notes: string[];
+
+function kubeconfigFor(names: string[], current: string): string {
+  return JSON.stringify({
+    'current-context': current,
+    clusters: names.map((name) => ({ name, cluster: { server: `https://${name}.example` } })),
+    contexts: names.map((name) => ({ name, context: { cluster: name } })),
+  });
+}
+
+/** Leaves the files of these clusters on the machine. The context `prod` is for another machine. */
+function createClusters(names: string[], currentContext: string): void {
+  for (const name of names) {
+    mkdirSync(directoryOfName(name), { recursive: true });
+    writeFileSync(join(directoryOfName(name), 'cluster.json'), '{}');
+    writeFileSync(join(directoryOfName(name), 'kubeconfig'), kubeconfigFor([name], name));
+  }
+  writeFileSync(join(scratch, 'kubeconfig'), kubeconfigFor([...names, 'prod'], currentContext));
+}
+
+/** The name of the cluster that the command's action would get. */
+async function selectedBy(line: string): Promise<string> {
+  const root = program();
+  let selected = '';
+  for (const command of commandsOf(root).filter(({ commands }) => commands.length === 0)) {
+    command.configureOutput({ writeErr: () => undefined }).action(() => {
+      const { dataDir, isRemote } = command.opts<{ dataDir: string; isRemote?: boolean }>();
+      selected = isRemote ? 'remote' : relative(join(scratch, 'home/clusters'), dataDir).replace('..', 'default');
+    });
+  }
+  await root.parseAsync(line.split(' '), { from: 'user' });
+  return selected;
+}
+
+beforeEach(() => {
+  scratch = mkdtempSync(join(tmpdir(), 'nestor-select-'));
+  const env = { ...process.env, NESTOR_HOME: join(scratch, 'home'), KUBECONFIG: join(scratch, 'kubeconfig') };
+  jest.replaceProperty(process, 'env', env);
+  notes = [];
+  jest.spyOn(console, 'error').mockImplementation((note: string) => void notes.push(note));
+});
+afterEach(() => {
+  jest.restoreAllMocks();
+  rmSync(scratch, { recursive: true });
+});
+
+describe.each(['status', 'compose ps', 'image ls', 'logs', 'user list', 'snapshot save a', 'store status'])(
+  'nestor %s',
+  (line) => {
+    it.each([
+      [['default', 'dev'], 'dev', '', 'default'],
+      [['default', 'dev'], 'default', ' --name dev', 'dev'],
+      [['default', 'dev'], 'default', ' --context dev', 'dev'],
+      [['dev'], 'dev', '', 'dev'],
+      [['dev'], 'prod', '', 'dev'],
+      [['dev'], 'dev', ' --name default', 'default'],
+      [['ci', 'dev'], 'dev', '', 'dev'],
+      [['ci', 'dev'], 'prod', '', 'default'],
+      [[], 'prod', '', 'default'],
+    ])('with the clusters %j, the context %s and "%s" selects %s', async (clusters, context, flags, expected) => {
+      createClusters(clusters, context);
+      expect(await selectedBy(line + flags)).toBe(expected);
+    });
+  },
+);
+
+it.each(['up', 'config', 'down --purge', 'snapshot restore a', 'store trio'])(
+  'nestor %s takes a named cluster only when told to',
+  async (line) => {
+    createClusters(['dev'], 'dev');
+    expect(await selectedBy(line)).toBe('default');
+    expect(await selectedBy(`${line} --name dev`)).toBe('dev');
+  },
+);
+
+it('prefers a flag to NESTOR_CLUSTER_NAME, and that to the default cluster', async () => {
+  createClusters(['default', 'ci', 'dev'], 'default');
+  process.env['NESTOR_CLUSTER_NAME'] = 'ci';
+  expect(await selectedBy('status')).toBe('ci');
+  expect(await selectedBy('status --name dev')).toBe('dev');
+  expect(await selectedBy('status --context dev')).toBe('dev');
+});
+
+it('keeps the images and the store trio of the default directory reachable', async () => {
+  createClusters(['dev'], 'dev');
+  for (const folder of ['images', 'trio']) mkdirSync(join(scratch, 'home', folder));
+  expect(await selectedBy('image ls')).toBe('default');
+  expect(await selectedBy('store status')).toBe('default');
+  expect(await selectedBy('status')).toBe('dev');
+});
+
+it('uses another machine only with --context, and only for commands that can', async () => {
+  createClusters(['dev'], 'prod');
+  expect(await selectedBy('image ls --context prod')).toBe('remote');
+  await expect(selectedBy('status --context prod')).rejects.toThrow('not for a cluster on this machine');
+  await expect(selectedBy('status --context dev --name dev')).rejects.toThrow('give only one of them');
+});
+
+it("names the cluster if it is not kubectl's, and the choices if it cannot choose", async () => {
+  createClusters(['dev'], 'dev');
+  await selectedBy('status');
+  expect(notes).toEqual([]);
+  createClusters(['dev'], 'prod');
+  await selectedBy('status');
+  createClusters(['ci', 'dev'], 'prod');
+  await selectedBy('status');
+  expect(notes).toEqual([
+    `Note: using the cluster in ${directoryOfName('dev')}. kubectl's current context is prod at https://prod.example.`,
+    'Note: there is no default cluster. --name selects one of: ci, dev',
+  ]);
+});
