@@ -3,7 +3,7 @@
 // The bundle consists of parts, and a process reads only those that it uses. libs/process/bundle describes the format.
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -212,7 +212,10 @@ function writeContents(contents) {
 function redirectPrograms() {
   for (const path of programs) {
     const depth = '../'.repeat(path.split('/').length - 1);
-    writeFileSync(join(dist, path), `module.exports = require('${depth}libs/process/bundle').loadEntry('${path}');\n`);
+    // A cluster may be starting from these files.
+    const draft = join(dist, `${path}.draft`);
+    writeFileSync(draft, `module.exports = require('${depth}libs/process/bundle').loadEntry('${path}');\n`);
+    renameSync(draft, join(dist, path));
     rmSync(join(dist, `${path}.map`), { force: true });
   }
 }
@@ -271,10 +274,10 @@ if (process.argv.includes('--cache')) {
 // The programs in `dist` then load the bundle. Bundled once more, they would load themselves.
 if (existsSync(output)) throw new Error('dist is bundled already: run `npm run build`');
 await writeBundle();
-redirectPrograms();
 // In another process, which has compiled nothing else yet.
 const { status, stderr } = spawnSync(process.execPath, [fileURLToPath(import.meta.url), '--cache'], {
   encoding: 'utf8',
 });
 if (status !== 0) throw new Error(`cannot compile the bundle:\n${stderr}`);
 process.stderr.write(stderr);
+redirectPrograms();

@@ -2,6 +2,7 @@
 //
 //   node scripts/prepare.mjs                   everything that running and testing it need
 //   node scripts/prepare.mjs --light           do not install the packages for tests and linters
+//   node scripts/prepare.mjs --no-wait         leave the bundle of a first build to a process in the background
 //   node scripts/prepare.mjs --generate-only   stop after the generated sources
 //   node scripts/prepare.mjs --with-packages   also write dist/packages, and the types of nestor/testing
 //   node scripts/prepare.mjs --package         the same for npm, which has installed the dependencies
@@ -9,6 +10,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { install } from './install.mjs';
+import { bundleInBackground, pendingFile, waitForBundle } from './pending-bundle.mjs';
 import { digest, files, once, reportFailure, root, run } from './steps.mjs';
 import { describeThirdParty, readInputs } from './third-party.mjs';
 
@@ -62,8 +64,11 @@ function recordCommit() {
 }
 
 async function build() {
-  // Only `nest build` and `nest start` leave this file. They replace the programs with ones that do not use the bundle.
-  if (existsSync(at('dist/apps/nestor/main.js.map'))) rmSync(at('dist'), { recursive: true });
+  // Later builds wait for the bundle, since only a process that runs from the bundle survives the next build.
+  const bundlesLater = has('--no-wait') && !existsSync(at('dist'));
+  // A bundle that failed in the background leaves the first file. `nest build` and `nest start` leave the second one, with programs that
+  // do not use the bundle.
+  if ([pendingFile, at('dist/apps/nestor/main.js.map')].some(existsSync)) rmSync(at('dist'), { recursive: true });
   const sources = [...files(at('apps'), at('libs'))].filter(
     (path) => !path.startsWith(page + sep) && /(?<![.]spec)[.]ts$|[.]pl$/.test(path),
   );
@@ -74,15 +79,17 @@ async function build() {
     // `once` calls this synchronously, so the steps below find their old outputs removed.
     rmSync(at('dist'), { recursive: true, force: true });
     await runScript('compiling', 'scripts/compile.mjs');
-    await runScript('bundling', 'scripts/bundle.mjs');
+    if (!bundlesLater) await runScript('bundling', 'scripts/bundle.mjs');
   });
   const needsPackages = has('--package') || has('--with-packages');
   await Promise.all([code.then(() => needsPackages && buildPackages(sources)), bundlePage()]);
-  describeThirdParty(at('dist'), 'nestor', readInputs('bundle', 'page'));
   recordCommit();
+  if (bundlesLater) bundleInBackground();
+  else describeThirdParty(at('dist'), 'nestor', readInputs('bundle', 'page'));
 }
 
 try {
+  await waitForBundle();
   if (!has('--package')) await install({ isLight: has('--light') });
   await Promise.all([generateApi(), generateGrpc()]);
   if (!has('--generate-only')) await build();

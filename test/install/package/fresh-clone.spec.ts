@@ -1,7 +1,7 @@
 /** @needs network most-cpu */
 // The README's commands in a copy of the sources. They run on the Node in NESTOR_TEST_NODE, if that is set.
 import { spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 
@@ -39,10 +39,19 @@ afterAll(() => {
 });
 
 describe(`a fresh clone on Node ${version}`, () => {
-  test('npm run up installs no packages for tests, npx jest adds them, and they stay', () => {
+  test('npm run up waits neither for the bundle nor for the packages of tests; npx jest adds those', () => {
     const up = inClone('npm', 'run', 'up', '--', '--detach', '--runtime', 'fake', '--port', '0');
-    inClone('npm', 'run', 'down', '--', '--purge');
     expect(up).toContain('Cluster     ready');
+    expect(up).not.toContain('bundling took');
+
+    // The next build waits for the bundle, instead of writing it again.
+    const home = `HOME=${directory}`;
+    const linked = inClone('env', home, 'npm', 'run', 'link');
+    expect(linked).toContain('is not on your PATH');
+    expect(linked).not.toContain(' took ');
+    expect(readFileSync(join(clone, 'dist/apps/nestor/main.js'), 'utf8')).toContain('libs/process/bundle');
+    expect(inClone(join(directory, '.local/bin/nestor'), 'status')).toContain('Cluster     ready');
+    inClone('npm', 'run', 'down', '--', '--purge');
     expect(['jest', 'typescript', '@aws-cdk'].filter(isInstalled)).toEqual([]);
 
     expect(inClone('npx', 'jest', '--runTestsByPath', 'tools/generate-api/go-fields.spec.ts')).toContain('1 passed');

@@ -1,9 +1,11 @@
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, posix } from 'node:path';
 import { packageRoot } from '#cluster';
 import { type ImageFile } from '#images';
+import { UserError } from '#machinery';
 
 /** Where the image has Nestor. */
 export const imageRoot = '/opt/nestor';
@@ -15,8 +17,13 @@ interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 
-/** Differs for each build of Nestor. */
+/** Differs for each build of Nestor. Waits for the bundle, if the first `npm run up` is still writing it. */
 export function installedVersion(): string {
+  if (existsSync(join(packageRoot, 'dist/bundle.pending'))) {
+    const prepare = [join(packageRoot, 'scripts/prepare.mjs'), '--light'];
+    const { status } = spawnSync(process.execPath, prepare, { stdio: ['ignore', 2, 2] });
+    if (status !== 0) throw new UserError(`cannot build Nestor's bundle: run \`npm run build\` in ${packageRoot}`);
+  }
   return createHash('sha1')
     .update(readFileSync(join(packageRoot, 'dist/bundle/contents.json')))
     .digest('hex');
