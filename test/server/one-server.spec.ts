@@ -8,14 +8,14 @@ import { describeWith } from '../tools/requirements';
 import { documentedSteps } from './documented-steps';
 import { ServersLab, START_MS } from './servers-lab';
 
-const page = readFileSync(join(__dirname, '../../docs/start/going-public.md'), 'utf8');
+const page = readFileSync(join(__dirname, '../../docs/start/one-server.md'), 'utf8');
 const addresses = ['10.0.0.11', '10.0.0.12', '10.0.0.13'];
 
 jest.setTimeout(2 * START_MS);
 
 describeWith(
   ['nats', 'root', 'nft', 'ip', 'busybox', 'dockerd', 'pebble', 'wireguard'],
-  'the commands of docs/start/going-public.md',
+  'the commands of docs/start/one-server.md',
   () => {
     let lab: ServersLab;
     let pebble: Pebble;
