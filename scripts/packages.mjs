@@ -15,7 +15,7 @@ import { describeThirdParty, readInputs } from './third-party.mjs';
 const packages = {
   operator: {
     entry: 'libs/operator/index.ts',
-    manual: 'docs/develop/operators.md',
+    manuals: ['docs/develop/operators.md'],
     manifest: {
       description: 'Kubernetes operators in TypeScript, with NestJS.',
       peerDependencies: {
@@ -30,7 +30,7 @@ const packages = {
   },
   testing: {
     entry: 'apps/test-kit/index.ts',
-    manual: 'docs/develop/testing.md',
+    manuals: ['docs/develop/testing.md', 'docs/reference/test-kit.md'],
     manifest: { description: 'A Kubernetes cluster inside a test.', preferUnplugged: true },
     addFiles: addCluster,
   },
@@ -91,7 +91,7 @@ async function addCluster(directory) {
   return [...ofThread, ...readInputs('bundle')];
 }
 
-async function buildPackage(name, { entry, manual, manifest, addFiles }, declarations, draft) {
+async function buildPackage(name, { entry, manuals, manifest, addFiles }, declarations, draft) {
   const directory = join(draft, 'packages', name);
   const write = (file, text) => writeFileSync(join(directory, file), `${text}\n`);
   const peers = Object.keys(manifest.peerDependencies ?? {});
@@ -100,11 +100,9 @@ async function buildPackage(name, { entry, manual, manifest, addFiles }, declara
   const bundled = await bundle(entry, join(directory, 'index.js'), [...peers, './host']);
   describeThirdParty(directory, `@nestor/${name}`, [...bundled, ...((await addFiles?.(directory)) ?? [])]);
   copyFileSync(join(root, 'LICENSE'), join(directory, 'LICENSE'));
+  const pages = manuals.map((page) => readFileSync(join(root, page), 'utf8'));
   // Links to other pages become text, since the package does not have those.
-  const readme = readFileSync(join(root, manual), 'utf8').replace(
-    /\[([^[\]]+)\]\((?:\.\.\/|[\w/-]+\.md)[^)]*\)/g,
-    '$1',
-  );
+  const readme = pages.join('\n').replace(/\[([^[\]]+)\]\((?:\.\.\/|[\w/-]+\.md)[^)]*\)/g, '$1');
   write('README.md', readme.trimEnd());
 
   // ES modules get the CommonJS module, so that a process has each class once.

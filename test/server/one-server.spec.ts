@@ -33,11 +33,13 @@ describeWith(
     const visit = (address: string): string =>
       `curl -fsS --cacert ${pebble.rootFile} --resolve shop.example.com:443:${address} https://shop.example.com`;
     const visitAll = (): Promise<string> => onLaptop(addresses.map(visit).join('\n'));
+    const expectClosedPort = (address: string): Promise<void> =>
+      expect(onLaptop(`curl -sS --connect-timeout 1 https://${address}:9345`)).rejects.toThrow('curl: (28)');
 
     beforeAll(async () => {
       lab = await ServersLab.create(4);
       pebble = await Pebble.startInLab(lab);
-      pebble.setNames({ 'shop.example.com': addresses, 'www.example.com': addresses });
+      pebble.setNames({ 'shop.example.com': ['10.0.0.11'] });
       await lab.startDocker('host4');
       // The base image is made here, because there is no registry.
       await lab.sh(
@@ -51,24 +53,32 @@ describeWith(
       await lab?.destroy();
     });
 
-    it('creates three servers, whose internal ports the laptop cannot reach', async () => {
-      const [init, ...others] = documentedSteps(page, 'Create the cluster');
-      const [token = ''] =
-        /nestor1:\S+/.exec(await run({ ...init!, script: `${init!.script.trim()} ${pebble.flags}` })) ?? [];
-      await Promise.all(
-        others.slice(0, 2).map(({ host, script }) => run({ host, script: script.replace('<token>', token) })),
-      );
-      await Promise.all(others.slice(2).map(run));
-      await expect(onLaptop('curl -sS --connect-timeout 1 https://10.0.0.12:9345')).rejects.toThrow('curl: (28)');
+    it('creates one server, whose internal ports the laptop cannot reach', async () => {
+      const [init] = documentedSteps(page, 'Create the cluster');
+      await run({ ...init!, script: `${init!.script.trim()} ${pebble.flags}` });
+      // The section's second block writes to /etc, which the simulated machines share with this one.
+      await follow('Close the other ports');
+      await lab.waitUntilHealthy('host1');
+      await expectClosedPort('10.0.0.11');
     });
 
-    it('serves an image from the laptop over HTTPS on every server', async () => {
+    it('serves an image from the laptop over HTTPS', async () => {
       await follow('Connect the laptop');
       await lab.sh('host4', `install -o 65534 ${lab.path('host1', '../prod.kubeconfig')} ${home}`);
       await follow('Connect the laptop', 1);
-      expect(await follow('Deploy')).toContain('The shop is open');
-      expect(await eventually(visitAll)).toBe('<h1>The shop is open</h1>\n'.repeat(3));
+      expect(await follow('Deploy')).toContain('<h1>The shop is open</h1>');
       expect(await onLaptop('curl -sI https://shop.example.com')).toMatch(/^strict-transport-security: max-age/im);
+    });
+
+    it('adds two servers, which serve the application with the same certificate', async () => {
+      const [token = ''] = /nestor1:\S+/.exec(await follow('Add two more servers')) ?? [];
+      const joins = documentedSteps(page, 'Add two more servers').slice(1);
+      await Promise.all(joins.map(({ host, script }) => run({ host, script: script.replace('<token>', token) })));
+      const [firewall] = documentedSteps(page, 'Close the other ports');
+      await Promise.all(joins.map(({ host }) => run({ ...firewall!, host })));
+      await expectClosedPort('10.0.0.12');
+      pebble.setNames({ 'shop.example.com': addresses, 'www.example.com': addresses });
+      expect(await eventually(visitAll)).toBe('<h1>The shop is open</h1>\n'.repeat(3));
       expect(pebble.counts.certificates).toBe(1);
     });
 

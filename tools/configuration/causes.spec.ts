@@ -2,8 +2,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { english } from '#diagnosis';
 
-it('docs/develop/debugging.md lists every cause (UPDATE_DOCS=true writes it)', () => {
-  const file = join(__dirname, '../../docs/develop/debugging.md');
+it('docs/reference/causes.md lists every cause (UPDATE_DOCS=true writes it)', () => {
+  const file = join(__dirname, '../../docs/reference/causes.md');
   const text = readFileSync(file, 'utf8');
   const rows = Object.entries(english.causes).map(
     ([id, { summary }]) => `| \`${id}\` | ${summary.replaceAll(/\{(\w+)\}/g, '_$1_')} |`,

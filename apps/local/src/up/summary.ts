@@ -1,6 +1,6 @@
 import { ask, type ClusterReport, type DataDirectory, holderOf, nameOf } from '#cluster';
 
-/** A cluster in the JSON output of `up`, `status` and `list`. Scripts rely on it, unlike on `ClusterReport`. See docs/develop/clusters.md. */
+/** A cluster in the JSON output of `up`, `status` and `list`. Scripts rely on it, unlike on `ClusterReport`. See docs/reference/local-clusters.md. */
 export interface ClusterSummary {
   /** Null if only `--data-dir` selects the cluster. */
   readonly name: string | null;

@@ -17,7 +17,7 @@ export function drawSettings(random: Random): Settings {
   };
 }
 
-/** Leaves out what docs/develop/compose.md lists under "Differences from Docker". */
+/** Leaves out what docs/reference/compose.md lists under "Differences from Docker". */
 export function drawStep(random: Random): Step {
   const service = random.one(servers);
   const some = random.one([service, service, '']);
