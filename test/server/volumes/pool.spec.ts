@@ -260,7 +260,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
       sh('umount -l disk; rm image; truncate -s 3G image; mkfs.btrfs -qf image; mount -o loop image disk');
       sh('mkdir disk/pool; fallocate -l 1G disk/pool/btrfs.img; mkfs.btrfs -qK disk/pool/btrfs.img');
       await openPool(directory, '1Gi', 'test');
-      const docs = readFileSync(join(__dirname, '../../../docs/operate/replicated-volumes.md'), 'utf8');
+      const docs = readFileSync(join(__dirname, '../../../docs/reference/replicated-volumes.md'), 'utf8');
       sh(/^cd \/var\/lib\/nestor\/pool[^`]*/m.exec(docs)![0].replace('/var/lib/nestor', 'disk'));
       await openPool(directory, '1Gi', 'test');
       expect(await findImageRisk(directory)).toBeUndefined();

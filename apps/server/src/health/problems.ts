@@ -276,7 +276,7 @@ class ProblemFinder {
         this.add(
           `nodes/${name}/pool-file`,
           `${name}: a full disk would make its pool read-only, because ${risk}`,
-          `replace the pool's file, as "The pool's file" in docs/operate/replicated-volumes.md describes`,
+          `replace the pool's file, as "The pool's file" in docs/reference/replicated-volumes.md describes`,
         );
       const undescribed = unknownVolumes.filter((one) => !unknownCopies.some(({ volume }) => volume === one));
       if (undescribed.length > 0)
