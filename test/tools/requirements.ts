@@ -51,7 +51,7 @@ const checks = {
   /** An S3 server, from conda-forge. */
   seaweedfs: () => execFileSync('which', ['weed'], { stdio: 'pipe' }),
   /** Installed by `npm install --ignore-scripts` in test/peers/real-software/pepr. */
-  pepr: () => accessSync(path.join(__dirname, '../real-software/pepr/node_modules/pepr')),
+  pepr: () => accessSync(path.join(__dirname, '../peers/real-software/pepr/node_modules/pepr')),
   uidmap: () => execFileSync('which', ['newuidmap'], { stdio: 'pipe' }),
   attr: () => execFileSync('setfattr', ['--version'], { stdio: 'pipe' }),
   /** Real containers: with Docker, as root, or in a user namespace. */
