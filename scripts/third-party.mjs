@@ -18,7 +18,7 @@ export function readInputs(...names) {
  */
 export function describeThirdParty(directory, product, paths, others = []) {
   const folders = new Set(paths.flatMap((path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []));
-  const found = [...folders].sort().map((folder) => describePackage(folder, paths));
+  const found = [...folders].sort((a, b) => (a < b ? -1 : 1)).map((folder) => describePackage(folder, paths));
   const packages = [...new Map(found.map((one) => [one.purl, one])).values(), ...others];
   const notices = packages.map(
     ({ name, version, license, notice }) => `${name} ${version} (${license})\n\n${notice.trim()}\n`,

@@ -385,6 +385,7 @@ describe('bad input', () => {
   });
 
   describe('connections', () => {
+    // oxlint-disable-next-line jest/expect-expect -- waits for the connection to close
     it.each<[string, Buffer]>([
       ['HTTP without TLS', Buffer.from('GET / HTTP/1.1\r\nHost: a\r\n\r\n')],
       ['random bytes', randomBytes(4096)],
@@ -424,6 +425,7 @@ describe('bad input', () => {
       expect(response).toMatch(/^(HTTP\/1\.1 4\d\d |$)/);
     });
 
+    // oxlint-disable-next-line jest/expect-expect -- `afterEach` checks that the cluster is unharmed
     it('survives clients that disconnect while sending a body', async () => {
       for (let i = 0; i < 50; i++) {
         const socket = await api.connect();

@@ -136,7 +136,9 @@ describe('nestor up --ingress', () => {
     ];
     await cluster.kubectlWith(crds.join('---'), 'apply', '-f', '-');
     await cluster.kubectl('wait', 'crd', '--all', '--for=condition=Established');
-    await eventually(async () => void (await cluster.kubectlWith(gateway, 'apply', '-f', '-')));
+    await eventually(async () => {
+      await cluster.kubectlWith(gateway, 'apply', '-f', '-');
+    });
     await cluster.kubectl('wait', 'gateway/main', '--for=condition=Programmed', '--timeout=30s');
     await eventually(async () => {
       const [response] = (await once(

@@ -9,6 +9,8 @@ import { describeMainJob } from './main-job';
 describeWith(['containers'], 'a Deployment from apply to purge, on the default runtime', () => {
   const cluster = new NestorCluster({ runtime: 'auto', ingress: true });
 
-  describe('each component', () => describeComponents(cluster));
+  describe('each component', () => {
+    describeComponents(cluster);
+  });
   describeMainJob(has('docker') ? dockerMachine(cluster) : nativeMachine(cluster));
 });

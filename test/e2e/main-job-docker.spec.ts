@@ -9,7 +9,9 @@ import { describeMainJob } from './main-job';
 describeWith(['docker', 'root'], 'a Deployment from apply to purge, on Docker', () => {
   const cluster = new NestorCluster({ runtime: 'docker' });
 
-  describe('the examples', () => describeExamples(cluster));
+  describe('the examples', () => {
+    describeExamples(cluster);
+  });
 
   it('lists its resources, and enforces RBAC', async () => {
     expect(await cluster.kubectl('api-resources')).toMatch(/deployments +deploy +apps\/v1 +true +Deployment/);

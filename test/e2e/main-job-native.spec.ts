@@ -37,8 +37,14 @@ function describeMachine({ id, needs, missing, made }: (typeof machines)[number]
 
     // With runc, the contract tests of the runtime cover what these need.
     if (id !== 'runc') {
-      onlyInLongRun(() => describe('the examples', () => describeExamples(cluster)));
-      describe('pods that cannot run', () => describeBadPods(cluster));
+      onlyInLongRun(() =>
+        describe('the examples', () => {
+          describeExamples(cluster);
+        }),
+      );
+      describe('pods that cannot run', () => {
+        describeBadPods(cluster);
+      });
     }
 
     // main-job-auto.spec.ts runs it on the native runtime, too.

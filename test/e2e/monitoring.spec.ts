@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { compareText } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 import { describeWith } from '../tools/requirements';
@@ -46,7 +47,8 @@ describeWith(['prometheus', 'root', 'ip', 'nft'], 'examples/monitoring', () => {
   it('starts without editing', async () => {
     await cluster.kubectl('apply', '-f', example);
     await cluster.kubectl('rollout', 'status', 'statefulset/prometheus', '--timeout=120s');
-    await cluster.kubectl('rollout', 'status', 'deployment/alertmanager', '--timeout=120s');
+    const status = await cluster.kubectl('rollout', 'status', 'deployment/alertmanager', '--timeout=120s');
+    expect(status).toContain('successfully rolled out');
   });
 
   it('reads the metrics of every component', async () => {
@@ -54,7 +56,7 @@ describeWith(['prometheus', 'root', 'ip', 'nft'], 'examples/monitoring', () => {
       const { activeTargets: targets } = await ask<{ activeTargets: Target[] }>('targets');
       expect(targets.filter(({ health }) => health !== 'up')).toEqual([]);
       const jobs = new Set(targets.map(({ labels }) => labels['job']));
-      expect([...jobs].sort()).toEqual([
+      expect([...jobs].sort(compareText)).toEqual([
         'apiserver',
         'kube-controller-manager',
         'kube-proxy',

@@ -1,5 +1,6 @@
 /** @needs any-runtime little-cpu */
 import { type ContainerStatus } from '#api';
+import { compareText } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { KubernetesApi } from '../tools/kubernetes-api';
 import { NestorCluster } from '../tools/nestor';
@@ -184,7 +185,7 @@ describeWith(podRuntimeNeeds, 'pod lifecycle', () => {
       two?.state?.terminated?.startedAt,
       first(containerStatuses).state?.running?.startedAt,
     ];
-    expect([...times].sort()).toEqual(times);
+    expect([...times].sort(compareText)).toEqual(times);
     await remove('family');
     const killed = (await lab.events('family')).filter((event) => event.includes('Killing'));
     expect(killed).toEqual(['Normal Killing: Stopping container main', 'Normal Killing: Stopping container sidecar']);

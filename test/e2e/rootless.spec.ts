@@ -167,7 +167,9 @@ describeWith(['root'], 'a cluster without root, on the native runtime', () => {
     expect(listenAddresses(`uid:${user.uid} `)).toEqual(['0.0.0.0']);
   });
 
-  describe('a Deployment from apply to purge', () => describeMainJob(nativeMachine(cluster)));
+  describe('a Deployment from apply to purge', () => {
+    describeMainJob(nativeMachine(cluster));
+  });
 
   test('purging removes all processes, mounts, ports and files', async () => {
     await cluster.purge();

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Pod, type PodSpec, type ReplicaSet } from '#api';
+import { compareText } from '#machinery';
 import { eventually } from '../tools/eventually';
 import { NestorCluster } from '../tools/nestor';
 
@@ -74,7 +75,7 @@ describe('the scheduler', () => {
       preempted
         .split(' ')
         .map((name) => name.split('-')[0])
-        .sort(),
+        .sort(compareText),
     ).toEqual(['rs1', 'rs2']);
     await eventually(async () => {
       for (const name of ['rs1', 'rs2']) {

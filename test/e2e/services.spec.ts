@@ -106,7 +106,7 @@ describeWith(podRuntimeNeeds, 'services', () => {
         spec: { clusterIP, ports: [{ port: 80 }] },
       });
       const responses = await Promise.all(range(20).map((i) => api.request('POST', SERVICES, body(i))));
-      expect(responses.map(({ code }) => code).sort()).toEqual([201, ...range(19).map(() => 422)]);
+      expect(responses.map(({ code }) => code).sort((a, b) => a - b)).toEqual([201, ...range(19).map(() => 422)]);
       await Promise.all(responses.flatMap(({ code }, i) => (code === 201 ? [remove(`same-${i}`)] : [])));
     });
 

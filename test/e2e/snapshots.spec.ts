@@ -108,7 +108,7 @@ describeWith(['root'], 'snapshots of a user without root', () => {
       await original.up();
       await copy.nestor('snapshot', 'restore', 'ha');
       await copy.kubectl('delete', 'configmap/saved');
-      await original.kubectl('get', 'configmap/saved');
+      expect(await original.kubectl('get', 'configmap/saved')).toContain('saved');
     }, 180_000);
   });
 });

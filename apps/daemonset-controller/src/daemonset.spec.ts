@@ -192,7 +192,7 @@ it('updates one node after the other, and rolls back without restarting other po
     cluster
       .list(resources.controllerRevisions)
       .map(({ revision }) => revision)
-      .sort(),
+      .sort((a, b) => a - b),
   ).toEqual([2, 3]);
   setImage('c');
   for (let round = 0; round < 2; round++) {
@@ -250,7 +250,7 @@ it('deletes revisions beyond revisionHistoryLimit', async () => {
   startPods();
   await run.settled();
   const revisions = cluster.list(resources.controllerRevisions).map(({ revision }) => revision);
-  expect(revisions.sort()).toEqual([3, 4]);
+  expect(revisions.sort((a, b) => a - b)).toEqual([3, 4]);
 });
 
 it('merges copies of its revision at its next change', async () => {

@@ -1,5 +1,6 @@
 import { type DaemonSet, type DaemonSetSpec, type Pod, type Taint, resources } from '#api';
 import fc from 'fast-check';
+import { compareText } from '#machinery';
 import { isPodReady } from '#pods';
 import { FakeCluster, ObjectBuilder, apiError, node, pod, startReconciler } from '#testing';
 import { targetNode } from './daemon-pod';
@@ -179,7 +180,7 @@ it.each([
         lab.cluster.release();
         for (const name of nodeNames) lab.setNode(name, []);
         await lab.settle();
-        expect(lab.pods.map(targetNode).sort()).toEqual(nodeNames);
+        expect(lab.pods.map(targetNode).sort(compareText)).toEqual(nodeNames);
         const { image } = lab.set.spec!.template.spec!.containers[0]!;
         expect(lab.pods.map(({ spec }) => spec?.containers[0]?.image)).toEqual(nodeNames.map(() => image));
         const count = nodeNames.length;

@@ -1,4 +1,5 @@
 import { resources } from '#api';
+import { compareText } from '#machinery';
 import { apiError, FakeCluster } from '#testing';
 import { silentLogger, type RunningComponent } from '#telemetry';
 import { announceDns } from './announce-dns';
@@ -22,7 +23,7 @@ const slices = (cluster: FakeCluster): (string | undefined)[] =>
   cluster
     .list(resources.endpointSlices)
     .map(({ metadata }) => metadata?.name)
-    .sort();
+    .sort(compareText);
 
 test('the Service has an EndpointSlice for every replica', async () => {
   const cluster = new FakeCluster();

@@ -168,6 +168,7 @@ describe('messages', () => {
     expect(answers.map(({ id }) => id)).toEqual([77]);
   });
 
+  // oxlint-disable-next-line jest/expect-expect -- the rule misses assertions inside `if`
   test('random and mutated messages do not keep others from being served', async () => {
     const port = await start();
     const { send } = await client(port, '127.0.0.2');

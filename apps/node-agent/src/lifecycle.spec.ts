@@ -43,7 +43,9 @@ afterEach(async () => {
 function start(changes: Partial<NodeAgentConfig> = {}, port = 0): Promise<unknown> {
   const onRenewed = () => {
     renewalListeners++;
-    return () => void renewalListeners--;
+    return () => {
+      renewalListeners--;
+    };
   };
   const keys = { certificatePem: '', keyPem: '', clientCaPem: '', loadsCertificateLazily: true };
   const { eviction } = nodeConfigOf(readSettings(nodeSettings, {}));

@@ -96,7 +96,9 @@ export class NodeAgent {
     const errors: unknown[] = [];
     for (const stage of this.stages.toReversed()) {
       const results = await Promise.allSettled(
-        stage.map(async (provider) => void (await provider.onModuleDestroy?.())),
+        stage.map(async (provider) => {
+          await provider.onModuleDestroy?.();
+        }),
       );
       for (const result of results) if (result.status === 'rejected') errors.push(result.reason);
     }

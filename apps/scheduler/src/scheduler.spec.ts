@@ -1,5 +1,6 @@
 import { type PersistentVolume, type PersistentVolumeClaim, resources, type StorageClass } from '#api';
 import { type ObjectClient } from '#client';
+import { compareText } from '#machinery';
 import { apiError, FakeCluster, node, pod, settle } from '#testing';
 import { createScheduler } from '../index';
 import { type RunningComponent } from '#telemetry';
@@ -38,7 +39,7 @@ describe('the scheduler', () => {
     const targets = cluster.events
       .filter((event) => event.startsWith('Normal'))
       .map((event) => event.split(' ').at(-1));
-    expect(targets.sort()).toEqual(['n1', 'n2']);
+    expect(targets.sort(compareText)).toEqual(['n1', 'n2']);
     expect(cluster.get(resources.pods, 'default/c')?.status?.conditions).toMatchObject([
       {
         type: 'PodScheduled',
@@ -243,7 +244,7 @@ describe('the scheduler', () => {
       await start(slowClient());
       expect(cluster.events).toEqual([]);
       const owners = cluster.list(resources.persistentVolumes).map(({ spec }) => spec?.claimRef?.name);
-      expect(owners.sort()).toEqual(names);
+      expect(owners.sort(compareText)).toEqual(names);
     });
 
     it('releases the resources of a pod that is deleted while it waits', async () => {

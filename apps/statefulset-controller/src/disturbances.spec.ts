@@ -151,7 +151,7 @@ describe.each(['OrderedReady', 'Parallel'])('with the policy %s', (podManagement
         const { replicas = 0, ordinals, updateStrategy } = spec!;
         const first = ordinals?.start ?? 0;
         const range = Array.from({ length: replicas }, (_, index) => first + index);
-        expect(lab.pods.map((member) => ordinalOf(lab.set, member)).sort()).toEqual(range);
+        expect(lab.pods.map((member) => ordinalOf(lab.set, member)).sort((a, b) => a! - b!)).toEqual(range);
         expect(status).toMatchObject({ replicas, readyReplicas: replicas, availableReplicas: replicas });
         const updated = lab.pods.filter((member) => revisionOf(member) === status?.updateRevision);
         const partition = updateStrategy?.rollingUpdate?.partition ?? 0;

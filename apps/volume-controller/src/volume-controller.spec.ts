@@ -1,4 +1,5 @@
 import { type Node, type PersistentVolume, type PersistentVolumeClaim, resources, type StorageClass } from '#api';
+import { compareText } from '#machinery';
 import { FakeCluster, pod, type ReconcilerRun, startReconciler } from '#testing';
 import { ClaimReconciler } from './claim.reconciler';
 import { VolumeReconciler } from './volume.reconciler';
@@ -77,7 +78,7 @@ describe('binding of volumes and claims', () => {
     const second = claim({ metadata: { namespace: 'default', name: 'more', uid: 'claim-2' } });
     cluster.add(volume('disk'), claim(), second);
     await settled();
-    expect([found()?.status?.phase, found('more')?.status?.phase].sort()).toEqual(['Bound', 'Pending']);
+    expect([found()?.status?.phase, found('more')?.status?.phase].sort(compareText)).toEqual(['Bound', 'Pending']);
   });
 
   it('finishes a binding that was interrupted after its first write', async () => {

@@ -26,9 +26,7 @@ describe('in-process bus', () => {
     bus.serve('hangs', 'q', () => new Promise(() => undefined));
     await bus.request('x', {}, { deadlineMs: 1000 });
     const hanging = bus.request('hangs', {}, { deadlineMs: 1000 });
-    const rejected = expect(hanging).rejects.toMatchObject({ code: 'closed' });
-    await bus.close();
-    await rejected;
+    await Promise.all([expect(hanging).rejects.toMatchObject({ code: 'closed' }), bus.close()]);
     expect(clock.pending).toBe(0);
   });
 });

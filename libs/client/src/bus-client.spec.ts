@@ -196,9 +196,10 @@ describe('createBusClient', () => {
     const clock = new FakeClock();
     const bus = createInProcessBus({ clock, random: () => 0 });
     const client = createBusClient({ bus, user: 'x', clock, random: () => 0, userAgent: 'tester' });
-    const call = expect(client.create(resources.pods, pod('a').build())).rejects.toMatchObject({ code: 503 });
-    await clock.advance(10_000);
-    await call;
+    await Promise.all([
+      expect(client.create(resources.pods, pod('a').build())).rejects.toMatchObject({ code: 503 }),
+      clock.advance(10_000),
+    ]);
     expect(clock.pending).toBe(0);
   });
 

@@ -39,7 +39,10 @@ export class WriteWindow {
 
   private passOn(): void {
     const [next] = this.waiting;
-    if (next === undefined) return void this.inFlight--;
+    if (next === undefined) {
+      this.inFlight--;
+      return;
+    }
     const [flow, queue] = next;
     this.waiting.delete(flow);
     queue.shift()?.();

@@ -293,9 +293,7 @@ describe('BusInformer', () => {
     isDown = false;
     await clock.advance(5000);
     expect(informer.hasSynced()).toBe(true);
-    const waiting = expect(informer.waitFor(1e9)).rejects.toThrow('stopped');
-    await factory.stop();
-    await waiting;
+    await Promise.all([expect(informer.waitFor(1e9)).rejects.toThrow('stopped'), factory.stop()]);
     expect(clock.pending).toBe(0);
   });
 

@@ -185,6 +185,7 @@ describe('createActionRecorder', () => {
     }
     while (events().length < 10_000) await cluster.clock.advance(0);
     await recorder.stop();
+    expect(events()).toHaveLength(10_000);
   });
 });
 

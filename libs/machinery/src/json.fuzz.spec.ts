@@ -6,7 +6,15 @@ import { parseJson } from './parse-json';
 
 const value = fc.jsonValue({ stringUnit: 'binary' });
 const text = fc.tuple(value, fc.nat(2)).map(([one, indent]) => JSON.stringify(one, undefined, indent));
-const fragment = fc.constantFrom(...'{}[]":,\\-+.eE01 \n\t\0u', '', '\\u12', '\\"', 'null', '"a":1,', '"__proto__":');
+const fragment = fc.constantFrom(
+  ...'{}[]":,\\-+.eE01 \n\t\0u'.split(''),
+  '',
+  '\\u12',
+  '\\"',
+  'null',
+  '"a":1,',
+  '"__proto__":',
+);
 
 /** Valid JSON in which a few characters are replaced. */
 const damaged = fc
@@ -42,7 +50,7 @@ describe('reading JSON', () => {
   });
 
   it('finds no duplicate keys where there are none', () => {
-    fc.assert(fc.property(text, (input) => void expect(parseJson(input)).not.toHaveProperty('nodes')));
+    fc.assert(fc.property(text, (input) => expect(parseJson(input)).not.toHaveProperty('nodes')));
   });
 
   it('counts values exactly at the limit', () => {

@@ -57,7 +57,7 @@ describe('JSON patch', () => {
 });
 
 describe('strategic merge patch', () => {
-  const name = fc.constantFrom(...'abcdefgh');
+  const name = fc.constantFrom(...'abcdefgh'.split(''));
   const named = fc.record({ name, image: fc.constantFrom('1', '2') }, { noNullPrototype: true });
   const list = fc.uniqueArray(named, { selector: (item) => item.name });
   const merge = (original: JsonValue[], patch: JsonValue[]): JsonObject[] => {

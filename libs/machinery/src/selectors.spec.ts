@@ -56,7 +56,7 @@ describe('label selectors', () => {
   });
 
   it('throws only SelectorErrors', () => {
-    const text = fc.string({ unit: fc.constantFrom('a', '-', ' ', 'in', 'notin', ...'=!(),<>1/') });
+    const text = fc.string({ unit: fc.constantFrom('a', '-', ' ', 'in', 'notin', ...'=!(),<>1/'.split('')) });
     fc.assert(
       fc.property(text, (selector) => {
         try {

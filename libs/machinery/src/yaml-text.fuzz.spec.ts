@@ -3,7 +3,7 @@ import { dump } from 'js-yaml';
 import { parseYaml, parseYamlDocuments, YamlSyntaxError } from './yaml-text';
 
 const syntax = [
-  ...'-?:,[]{}#&*!|>\'"%@ \n',
+  ...'-?:,[]{}#&*!|>\'"%@ \n'.split(''),
   ': ',
   '- ',
   '---',

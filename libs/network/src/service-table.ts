@@ -24,11 +24,12 @@ export class ServiceTable {
     this.applied = { options, parts };
     const [from, to] = [baseTable(before?.options ?? options), baseTable(options)];
     for (const part of before?.parts ?? []) {
-      if (!parts.has(part)) from.add({ ...part, elements: part.elements.filter((one) => this.release(one)) });
+      if (!parts.has(part))
+        from.add({ chains: part.chains, sets: part.sets, elements: part.elements.filter((one) => this.release(one)) });
     }
     for (const part of parts) {
       if (before?.parts.has(part) !== true) {
-        to.add({ ...part, elements: part.elements.filter((one) => this.use(one)) });
+        to.add({ chains: part.chains, sets: part.sets, elements: part.elements.filter((one) => this.use(one)) });
       }
     }
     return before === undefined ? renderNft(to.build()) : renderNftChange(from.build(), to.build());

@@ -92,7 +92,9 @@ describe('a process that was killed while it wrote', () => {
     const store = await open(files);
     await put(store, 0);
     // Stop the process after the write and before the sync.
-    files.fault = (operation) => void (operation === 'write' && (files.operationsLeft = 0));
+    files.fault = (operation) => {
+      if (operation === 'write') files.operationsLeft = 0;
+    };
     void put(store, 1);
     for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
     expect(files.operationsLeft).toBe(0);

@@ -55,7 +55,9 @@ describe.each(['closed', 'killed'] as const)('a directory written before Raft th
     await cluster.during(store.put({ key: 'new', value: Buffer.from('2') }));
     expect(await cluster.during(contents(store))).toEqual([...CONTENTS.slice(0, 4), ['new', '2', 24, 1], CONTENTS[4]]);
     await cluster.until(async () => (await store.cluster.memberList(false)).every(({ name }) => name !== ''));
-    expect((await store.cluster.memberList(false)).map(({ id }) => id).sort()).toEqual([self[0]!.id, added.id].sort());
+    expect((await store.cluster.memberList(false)).map(({ id }) => id).sort((a, b) => Number(a - b))).toEqual(
+      [self[0]!.id, added.id].sort((a, b) => Number(a - b)),
+    );
     await cluster.close();
     // Restart both members.
     await cluster.during(Promise.all(cluster.members.map((member) => cluster.open(member))));

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { compareText } from '#machinery';
 import { type FileSystem, type StoreFile } from './files';
 
 type Operation = 'open' | 'write' | 'datasync' | 'truncate' | 'rename' | 'remove' | 'syncDirectory';
@@ -103,7 +104,9 @@ export class SimulatedFiles implements FileSystem {
 
   /** The files of a directory by name, to inspect or to damage. */
   contents(directory: string): Map<string, Buffer> {
-    const inside = [...this.names].filter(([name]) => path.dirname(name) === directory).sort();
+    const inside = [...this.names]
+      .filter(([name]) => path.dirname(name) === directory)
+      .sort(([a], [b]) => compareText(a, b));
     return new Map(inside.map(([name, inode]) => [name, inode.content]));
   }
 

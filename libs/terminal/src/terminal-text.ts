@@ -1,4 +1,5 @@
 /** Control characters, and characters that change the direction of text. A tab is neither. */
+// oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
 const unsafe = /[\0-\x08\x0a-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
 /** Makes control characters visible, so that text from the cluster cannot control the terminal: `\x1b[31m`. */

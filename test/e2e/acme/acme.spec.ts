@@ -263,7 +263,10 @@ describeWith(['root', 'ip', 'pebble', 'nginx'], 'certificates by ACME', () => {
         metadata: { namespace: 'shop', name: 'tls' },
         data: await ownPair(),
       };
-      lab.intercept = (path) => void (path.startsWith('/certZ') && lab.cluster.add(secret));
+      lab.intercept = (path) => {
+        if (path.startsWith('/certZ')) lab.cluster.add(secret);
+        return undefined;
+      };
       lab.cluster.add(ingress(['a.test']));
       await eventually(() => expect(lab.status().certificate?.isForeign).toBe(true));
       expect(lab.cluster.get(resources.secrets, 'shop/tls')).toMatchObject(secret);

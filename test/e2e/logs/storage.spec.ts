@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { systemClock as clock } from '#machinery';
+import { compareText, systemClock as clock } from '#machinery';
 import { type Database, LocalServer, openDatabase } from '#postgres';
 import { silentLogger } from '#telemetry';
 import { LogWriter, type ReceivedBatch } from '../../../apps/logs/src/ingest/log-writer';
@@ -126,7 +126,7 @@ describeWith(['postgres'], 'the storage of logs', () => {
     };
     const all = await pages('', 'oldest-first');
     expect(all).toHaveLength(180);
-    expect(all.map((line) => line.split(' ')[0])).toEqual(all.map((line) => line.split(' ')[0]).sort());
+    expect(all.map((line) => line.split(' ')[0])).toEqual(all.map((line) => line.split(' ')[0]).sort(compareText));
     expect((await pages('', 'newest-first')).reverse()).toEqual(all);
     const even = await pages('even', 'oldest-first');
     expect(even).toEqual(all.filter((line) => line.endsWith('even')));

@@ -60,7 +60,9 @@ export class HostsLab extends NamespaceLab {
   filesOf(host: string): HostFiles {
     return {
       read: async (path) => (await this.must(host, `cat ${path}`)).trim(),
-      write: async (path, value) => void (await this.must(host, `echo ${value} > ${path}`)),
+      write: async (path, value) => {
+        await this.must(host, `echo ${value} > ${path}`);
+      },
       list: () => Promise.resolve([]),
       interfaces: () => Promise.resolve([]),
     };

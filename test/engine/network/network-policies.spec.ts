@@ -31,7 +31,9 @@ describeReal('network policies on a real kernel', () => {
 
   const files: HostFiles = {
     read: async (path) => (await lab.must('node', `cat ${path}`)).trim(),
-    write: async (path, value) => void (await lab.must('node', `echo ${value} > ${path}`)),
+    write: async (path, value) => {
+      await lab.must('node', `echo ${value} > ${path}`);
+    },
     list: async () => [],
     interfaces: async () => [],
   };

@@ -76,7 +76,9 @@ describeReal('Services on a real kernel', () => {
 
   const files: HostFiles = {
     read: async (path) => (await lab.must('node', `cat ${path}`)).trim(),
-    write: async (path, value) => void (await lab.must('node', `echo ${value} > ${path}`)),
+    write: async (path, value) => {
+      await lab.must('node', `echo ${value} > ${path}`);
+    },
     list: async (path) => (await lab.must('node', `ls ${path}`)).split('\n').filter(Boolean),
     interfaces: async () => [{ name: 'br0', address: '10.250.0.1' }],
   };

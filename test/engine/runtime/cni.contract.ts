@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { compareText } from '#machinery';
 import { type NativeRuntime } from '#runtime';
 import { type Pods, until } from './pods.contract';
 
@@ -72,7 +73,7 @@ export function describeCni(subnet: string, open: (configurations: string) => Cn
     const prefix = subnet.replace(/\d+\/.*/, '');
     expect(server.sandbox.ip?.startsWith(prefix)).toBe(true);
     expect(server.sandbox.ipv6).toMatch(/^fd00:9:9::/);
-    expect(reserved().sort()).toEqual([server.sandbox.ip, server.sandbox.ipv6].sort());
+    expect(reserved().sort(compareText)).toEqual([server.sandbox.ip, server.sandbox.ipv6].sort(compareText));
     const client = await pods.run([
       'node',
       '-e',

@@ -126,6 +126,7 @@ describeWith(['docker', 'root'], 'pods on Docker', () => {
       () => resyncs++,
     );
     const stopping = runtime.stopContainer(id, 30);
+    // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
     const rejected = expect(stopping).rejects.toMatchObject({ code: 'unavailable' });
     await until(async () => (await connection.version()) !== '' || undefined);
     proxy.cut();

@@ -54,7 +54,9 @@ describeWith(['kube-apiserver'], "operators on upstream's kube-apiserver and etc
     await eventually(isReady, 100_000).finally(() => connection.close());
   });
 
-  describe('the scenario', () => describeOperators(() => kubeconfig));
+  describe('the scenario', () => {
+    describeOperators(() => kubeconfig);
+  });
 
   afterAll(async () => {
     for (const program of programs) if (program.kill('SIGKILL')) await once(program, 'exit');

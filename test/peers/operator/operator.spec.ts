@@ -7,4 +7,6 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-describe('operators on Nestor', () => describeOperators(() => cluster.kubeconfig));
+describe('operators on Nestor', () => {
+  describeOperators(() => cluster.kubeconfig);
+});

@@ -59,7 +59,7 @@ export function busContract(open: () => Promise<BusUnderTest>): void {
   it('delivers frozen payloads', async () => {
     const [message] = await collect('x', 1, () => a.publish('x', { list: [1, { deep: 'ü€😀' }], nothing: null }));
     expect(message?.payload).toEqual({ list: [1, { deep: 'ü€😀' }], nothing: null });
-    expect(Object.isFrozen((message?.payload as { list: object[] }).list[1])).toBe(true);
+    expect(Object.isFrozen((message!.payload as { list: object[] }).list[1])).toBe(true);
   });
 
   it('calls a slow handler for one message at a time', async () => {
@@ -127,7 +127,9 @@ export function busContract(open: () => Promise<BusUnderTest>): void {
 
   it('does not deliver after close', async () => {
     let count = 0;
-    const subscription = b.subscribe('closed', () => void count++);
+    const subscription = b.subscribe('closed', () => {
+      count++;
+    });
     await b.flush();
     subscription.close();
     await b.flush();

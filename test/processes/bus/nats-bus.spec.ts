@@ -18,7 +18,13 @@ suite('NATS bus', () => {
   describe('contract', () => {
     busContract(async () => {
       const [a, b] = [await open('a'), await open('b')];
-      return { a, b, close: async () => void (await Promise.all([a.close(), b.close()])) };
+      return {
+        a,
+        b,
+        close: async () => {
+          await Promise.all([a.close(), b.close()]);
+        },
+      };
     });
   });
 
@@ -26,7 +32,13 @@ suite('NATS bus', () => {
     const random = Math.random;
     busContract(async () => {
       const [a, b] = [await open('a'), withFaults(await open('b'), { clock: systemClock, random, maxDelayMs: 1 })];
-      return { a, b, close: async () => void (await Promise.all([a.close(), b.close()])) };
+      return {
+        a,
+        b,
+        close: async () => {
+          await Promise.all([a.close(), b.close()]);
+        },
+      };
     });
   });
 

@@ -61,7 +61,9 @@ const hosts = ['127.0.0.1', '127.0.0.2'];
   };
   const meshed = async (from: Bus, to: Bus): Promise<void> => {
     let received = 0;
-    to.subscribe('nestor.event.test', () => void received++);
+    to.subscribe('nestor.event.test', () => {
+      received++;
+    });
     await eventually(() => {
       from.publish('nestor.event.test', {});
       expect(received).toBeGreaterThan(0);

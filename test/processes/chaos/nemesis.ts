@@ -120,7 +120,9 @@ export const faults: Readonly<Record<string, Fault>> = {
   'replace a member': async (cluster, random) => {
     const member = random.one(cluster.running);
     await cluster.removeMember(member);
-    return async () => void (await cluster.addMember(random.chance(0.5)));
+    return async () => {
+      await cluster.addMember(random.chance(0.5));
+    };
   },
   /** Kills a member repeatedly while it receives missing entries or a snapshot. */
   'kill a member that catches up': async (cluster, random) => {
@@ -240,7 +242,9 @@ export const nestorFaults: Readonly<Record<string, Fault>> = {
         throw new Error(`the member started with corrupt data:\n${log.slice(-2_000)}`);
     }, 60_000);
     await cluster.removeMember(member);
-    return async () => void (await cluster.addMember());
+    return async () => {
+      await cluster.addMember();
+    };
   },
 };
 

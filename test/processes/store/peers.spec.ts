@@ -265,6 +265,7 @@ describe('a snapshot', () => {
     await expect(a.transport.sendSnapshot(message(a, b), broken())).rejects.toThrow('a read error');
 
     const sent = a.transport.sendSnapshot(message(a, b), endless());
+    // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
     const failed = expect(sent).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE/);
     await eventually(() => expect(b.listener.snapshotBytes).toBeGreaterThan(64 * 1024));
     await b.transport.close();

@@ -97,7 +97,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a random sequence of lifecycle comm
     expect(backups().length > 0).toBe(state.backup !== undefined);
   }
 
-  async function take(step: Step): Promise<void> {
+  async function expectStep(step: Step): Promise<void> {
     const [before, command] = [state, await commandOf(step)];
     const after: State = { ...before, ...step.effect(before) };
     const [isKilled, fraction, isRepeated] = [random.chance(0.6), random.between(1, 100) / 100, random.chance(0.3)];
@@ -123,7 +123,7 @@ describeWith(['nats', 'root', 'nft', 'ip'], 'a random sequence of lifecycle comm
         const possible = random.shuffled(steps.filter(({ when }) => when(state)));
         const step = possible.sort((a, b) => runs.get(a)! - runs.get(b)!)[0]!;
         runs.set(step, runs.get(step)! + 1);
-        await take(step);
+        await expectStep(step);
       }
     },
     (isLong ? 50 : 18) * 60_000,

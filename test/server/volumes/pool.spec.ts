@@ -268,7 +268,7 @@ describeWith(['root', 'btrfs'], 'a pool on a disk of its own', () => {
   });
 
   it('creates no file on ZFS, and keeps opening one that is there', async () => {
-    const zfs = { ...(await statfs(folder)), type: 0x2fc12fc1 };
+    const zfs = Object.assign(await statfs(folder), { type: 0x2fc12fc1 });
     await jest.mocked(statfs).withImplementation(
       () => Promise.resolve(zfs),
       async () => {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { Gauge, Registry } from 'prom-client';
 import { readSeries } from './prometheus-text';
 
-const awkward = fc.string({ unit: fc.constantFrom(...'an1 \t\r\n"\\{},=#é\u2028') });
+const awkward = fc.string({ unit: fc.constantFrom(...'an1 \t\r\n"\\{},=#é\u2028'.split('')) });
 const anyName = awkward.filter((name) => name !== '');
 const plainName = fc.stringMatching(/^[a-z][a-zA-Z0-9_]{0,12}$/);
 const value = fc.double({ noNaN: true, noDefaultInfinity: true }).map((number) => number + 0);

@@ -1,5 +1,6 @@
 import * as dnsPacket from 'dns-packet';
 import fc from 'fast-check';
+import { compareText } from '#machinery';
 import { FrameReader, frame } from '../tcp-frames';
 import { encodeResponse } from './encode';
 import { readName, WireError } from './names';
@@ -49,7 +50,8 @@ function foreign(one: DnsRecord) {
 const normal = (list: readonly { name: string; type: string; ttl?: number; data?: unknown }[]): string =>
   JSON.stringify(
     list.map((one) => [one.name, one.type, one.ttl, one.data]),
-    (_, value: unknown) => (value?.constructor === Object ? Object.entries(value).sort() : value),
+    (_, value: unknown) =>
+      value?.constructor === Object ? Object.entries(value).sort(([a], [b]) => compareText(a, b)) : value,
   ).toLowerCase();
 
 function parsed(message: Buffer): Query {

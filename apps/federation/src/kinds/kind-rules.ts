@@ -194,7 +194,11 @@ const table: Readonly<Record<string, KindRules>> = {
   'networking.k8s.io/v1 Ingress': rules<Ingress>({ status: [loadBalancers], dependencies: ingressDependencies }),
   'autoscaling/v1 HorizontalPodAutoscaler': { status: [sums('currentReplicas', 'desiredReplicas')] },
   'autoscaling/v2 HorizontalPodAutoscaler': { status: [sums('currentReplicas', 'desiredReplicas')] },
-  'multicluster.x-k8s.io/v1alpha1 ServiceImport': rules<ServiceImport>({ prune: ({ spec }) => void delete spec.ips }),
+  'multicluster.x-k8s.io/v1alpha1 ServiceImport': rules<ServiceImport>({
+    prune: ({ spec }) => {
+      delete spec.ips;
+    },
+  }),
 };
 
 export function rulesOf({ apiVersion, kind }: Pick<DeepReadonly<KubernetesObject>, 'apiVersion' | 'kind'>): KindRules {

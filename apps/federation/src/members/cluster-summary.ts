@@ -2,6 +2,7 @@ import { type Node, type Pod } from '#api';
 import { type ClusterStatus } from '#api/federation';
 import {
   addQuantities,
+  compareText,
   type DeepReadonly,
   formatQuantities,
   isConditionTrue,
@@ -40,8 +41,8 @@ export class ClusterSummary {
     return {
       nodeSummary: { totalNum, readyNum },
       resourceSummary: {
-        allocatable: formatQuantities([...this.allocatable].sort()),
-        allocated: formatQuantities([...this.allocated].sort()),
+        allocatable: formatQuantities([...this.allocatable].sort(([a], [b]) => compareText(a, b))),
+        allocated: formatQuantities([...this.allocated].sort(([a], [b]) => compareText(a, b))),
       },
     };
   }

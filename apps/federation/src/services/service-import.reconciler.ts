@@ -158,8 +158,9 @@ export class ServiceImportReconciler implements Reconciler<ServiceImport> {
     const former = (this.followed.get(key) ?? []).filter(({ metadata }) => !names.has(metadata.name));
     if (exporters.length === 0) this.followed.delete(key);
     else this.followed.set(key, exporters);
-    const each = async (cluster: Stored<Cluster>, act: (member: MemberView) => void): Promise<void> =>
-      void (await this.attempt(cluster.metadata.name, async () => act(await this.members.connect(cluster))));
+    const each = async (cluster: Stored<Cluster>, act: (member: MemberView) => void): Promise<void> => {
+      await this.attempt(cluster.metadata.name, async () => act(await this.members.connect(cluster)));
+    };
     for (const cluster of exporters) {
       await each(cluster, (member) => {
         for (const [resource, selection] of followed)

@@ -52,9 +52,9 @@ it('starts with a stored CRD that cannot be served, and lists it', async () => {
     status: { acceptedNames: names, conditions: [{ type: 'Established', status: 'True' }] },
   };
   const key = '/registry/apiextensions.k8s.io/customresourcedefinitions/widgets.example.com';
-  harness = await startHarness(
-    async (store) => void (await store.put({ key, value: Buffer.from(JSON.stringify(crd)) })),
-  );
+  harness = await startHarness(async (store) => {
+    await store.put({ key, value: Buffer.from(JSON.stringify(crd)) });
+  });
   const { text } = await harness.call('GET', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions');
   expect(text).toContain('widgets.example.com');
   expect((await harness.call('GET', '/readyz')).status).toBe(200);

@@ -6,6 +6,7 @@ const framing: ReadonlySet<string> = new Set(['content-length', 'transfer-encodi
 export function fieldError(name: string, value: string): string | undefined {
   if (!fieldName.test(name)) return `${JSON.stringify(name)} is not a header name`;
   if (framing.has(name.toLowerCase())) return `the header ${name} cannot be changed`;
+  // oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
   return /[\0-\x08\n-\x1f\x7f]/.test(value) ? `the value of the header ${name} has a control character` : undefined;
 }
 

@@ -99,7 +99,10 @@ export class Tunnel<Remote extends Services> {
 
   private serve(channel: Channel, { kind, name, input }: Request): void {
     const work = async (): Promise<void> => {
-      if (kind === 'streams') return void (await this.services.streams[name]!(channel, input as never));
+      if (kind === 'streams') {
+        await this.services.streams[name]!(channel, input as never);
+        return;
+      }
       channel.resume().end(JSON.stringify([await this.services.calls[name]!(input as never)]));
     };
     work().catch((error: unknown) => channel.destroy(asError(error)));

@@ -47,7 +47,8 @@ export async function editKubeconfig<T>(path: string, edit: (document: Kubeconfi
   await lock(`${path}.lock`);
   try {
     const { before, after, result } = await apply();
-    if (existing !== undefined) await backUp(`${path}.nestor.bak`, before, { ...access, mode: 0o600 });
+    if (existing !== undefined)
+      await backUp(`${path}.nestor.bak`, before, { uid: access.uid, gid: access.gid, mode: 0o600 });
     await replace(real, after, access);
     return result;
   } finally {

@@ -69,8 +69,9 @@ export async function startInProcess(
       ...surroundings,
       state: {
         ...guardingEncryption(state, options),
-        announce: async (pki, server) =>
-          void (await Promise.all([state.announce(pki, server), announce?.(pki, server)])),
+        announce: async (pki, server) => {
+          await Promise.all([state.announce(pki, server), announce?.(pki, server)]);
+        },
       },
     }),
   );

@@ -66,7 +66,10 @@ async function download(
   const path = options.followLink === true ? (await read(['readlink', '-f', source], text)).trimEnd() : source;
   const name = posix.basename(path) || '.';
   const pack = ['tar', '-cf', '-', '-C', posix.dirname(path), '--', name];
-  if (target === '-') return void (await container.run(pack, { stdout: process.stdout }));
+  if (target === '-') {
+    await container.run(pack, { stdout: process.stdout });
+    return;
+  }
   const goesInside = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true;
   if (!goesInside && target.endsWith('/') && !(await container.isDirectory(source)))
     throw new UserError(`there is no directory ${target}`);

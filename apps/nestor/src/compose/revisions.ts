@@ -1,4 +1,5 @@
 import { digestOf, type ServicePlan } from '#compose';
+import { compareText } from '#machinery';
 import { type LiveObject, serviceOf } from './project-objects';
 import { revisionAnnotation } from './service-state';
 
@@ -15,7 +16,9 @@ export const dependsOnAnnotation = 'compose.nestor.dev/depends-on';
 export function withRevisions(services: readonly ServicePlan[], imageIds: ReadonlyMap<string, string>): ServicePlan[] {
   return services.map((service) => {
     const { name, workload, dependencies, guests = [] } = service;
-    const guestIds = [...imageIds].filter(([other]) => guests.some((guest) => guest.name === other)).sort();
+    const guestIds = [...imageIds]
+      .filter(([other]) => guests.some((guest) => guest.name === other))
+      .sort(([a], [b]) => compareText(a, b));
     // The empty list keeps the revisions that older versions have computed.
     const revision = digestOf([workload.spec?.template, imageIds.get(name), [], ...guestIds]);
     const annotations = {

@@ -170,9 +170,10 @@ describe('files of a pod', () => {
       add(...args);
       return until(() => harness.status('web').phase === 'Running');
     };
-    const event = (text: string) => until(() => harness.cluster.events.some((line) => line.includes(text)));
+    const expectEvent = (text: string) => until(() => harness.cluster.events.some((line) => line.includes(text)));
     const qualified = { subdomain: 'all', setHostnameAsFQDN: true };
 
+    // oxlint-disable-next-line jest/expect-expect -- `start` waits until the pod runs
     it('starts a pod whose unused volume is missing', () =>
       start({ volumes: [{ name: 'keys', secret: { secretName: 'absent' } }] }));
 
@@ -184,7 +185,7 @@ describe('files of a pod', () => {
     it('refuses a subPathExpr with a missing or empty variable', async () => {
       const volumeMounts = [{ name: 'v', mountPath: '/v', subPathExpr: '$(B)/$(A)' }];
       add({ volumes: [{ name: 'v', emptyDir: {} }] }, { volumeMounts, env: [{ name: 'A', value: '' }] });
-      await event('Error: missing value for A, B');
+      await expectEvent('Error: missing value for A, B');
     });
 
     it('lists a qualified host name once in /etc/hosts', async () => {
@@ -194,7 +195,7 @@ describe('files of a pod', () => {
 
     it('says that a qualified host name is too long', async () => {
       add({ ...qualified, hostname: 'a'.repeat(60) });
-      await event('is too long (64 characters is the max, 90 characters requested)');
+      await expectEvent('is too long (64 characters is the max, 90 characters requested)');
     });
 
     it("writes the machine's name to /etc/hostname with hostNetwork", async () => {

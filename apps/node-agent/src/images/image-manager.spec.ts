@@ -60,9 +60,8 @@ it.each([true, false])('starts pods that never pull, if images are simulated: %s
   jest.spyOn(runtime, 'imageStatus').mockResolvedValueOnce(undefined as never);
   const manager = new ImageManager(runtime as never, new FakeClock(), noLogins, {});
   const ensured = manager.ensure({ ...request(), policy: 'Never' });
-  await (hasSimulatedImages
-    ? expect(ensured).resolves.toBe(image)
-    : expect(ensured).rejects.toMatchObject({ reason: 'ErrImageNeverPull' }));
+  if (hasSimulatedImages) await expect(ensured).resolves.toBe(image);
+  else await expect(ensured).rejects.toMatchObject({ reason: 'ErrImageNeverPull' });
 });
 
 describe("the node's logins", () => {

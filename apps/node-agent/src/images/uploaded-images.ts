@@ -43,9 +43,10 @@ export class UploadedImages {
     const key = { namespace: pod.metadata?.namespace ?? '', name: objectNameOf(name) };
     const found = await unlessAborted(AbortSignal.timeout(LOOK_UP_MS), () =>
       ignoring(this.client.get(uploadedImages, key), 'NotFound'),
-    ).catch(
-      (error: unknown) => void this.logger.warn(`cannot ask whether ${image} was uploaded: ${errorMessage(error)}`),
-    );
+    ).catch((error: unknown) => {
+      this.logger.warn(`cannot ask whether ${image} was uploaded: ${errorMessage(error)}`);
+      return undefined;
+    });
     return this.upload(pod, found?.spec.versions[0]?.id);
   }
 

@@ -26,10 +26,11 @@ describe('the copy of a log', () => {
 
   it('ignores a write that fails after it was stopped', async () => {
     const stop = new AbortController();
-    await copy(stop.signal, () => {
+    const copied = copy(stop.signal, () => {
       stop.abort();
       return Promise.resolve();
     });
+    await expect(copied).resolves.toBeUndefined();
     // An unhandled stream error would fail the test.
     for (let turn = 0; turn < 5; turn++) await settle();
   });

@@ -133,7 +133,7 @@ describe('PodLogs', () => {
     expect(readdirSync(directory, { recursive: true })).toContain(file);
     await clock.advance(1000);
     await logs.scan();
-    expect(readdirSync(directory, { recursive: true }).sort()).toEqual(['containers', 'pods']);
+    expect(readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort()).toEqual(['containers', 'pods']);
   });
 });
 

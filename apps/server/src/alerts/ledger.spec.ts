@@ -25,7 +25,7 @@ class Sender {
 
 it('sends a change once, when two checks in a row agree', () => {
   const sender = new Sender();
-  const sent = [...'x.xxx.x...xx'].map((mark) => sender.check(mark === 'x' ? ['a'] : [])[0]?.[0] ?? ' ');
+  const sent = 'x.xxx.x...xx'.split('').map((mark) => sender.check(mark === 'x' ? ['a'] : [])[0]?.[0] ?? ' ');
   expect(sent.join('')).toBe('   +    -  +');
 });
 

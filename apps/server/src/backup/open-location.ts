@@ -18,7 +18,10 @@ export interface LocationOptions {
 }
 
 /** The default is beside the data directory, so that removing the server leaves its backups. */
-export function locationOptionsOf({ directory, config: { options } }: LocalServer): LocationOptions {
+export function locationOptionsOf({
+  directory,
+  config: { options },
+}: Pick<LocalServer, 'directory' | 'config'>): LocationOptions {
   return {
     location: options.backupLocation ?? `${directory.root}-backups`,
     s3Endpoint: options.backupS3Endpoint,

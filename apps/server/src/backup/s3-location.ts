@@ -62,7 +62,10 @@ export class S3Location implements BackupLocation {
         bytes += chunk.length;
         while (pending.length > partBytes) await uploadPart();
       });
-      if (uploadId === undefined) return void (await client.call({ method: 'PUT', key, body: pending.take() }));
+      if (uploadId === undefined) {
+        await client.call({ method: 'PUT', key, body: pending.take() });
+        return;
+      }
       const query = { uploadId: await uploadPart() };
       const body = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`);
       await client.call({ method: 'POST', key, query, body }).catch(async (error: unknown) => {

@@ -64,7 +64,7 @@ export function cluster(
     return [node, { generation, primary, ...role, ...copies[node] }];
   });
   const volume: ReplicatedVolume = { metadata: { name: 'pv' }, spec, status: { copies: Object.fromEntries(reports) } };
-  const pools = [...'abc'].map((name): VolumePool => ({
+  const pools = 'abc'.split('').map((name): VolumePool => ({
     metadata: { name },
     status: { allocatableBytes: 1000, unknownVolumes: [] },
   }));

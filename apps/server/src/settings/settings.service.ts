@@ -79,7 +79,7 @@ export class SettingsService {
       if ('replicatedVolumes' in change.texts) await checkPool(directory, config.options.replicatedVolumes);
       if ('virtualAddress' in change.texts) checkVirtualAddress(config, self);
       if (Object.keys(change.texts).some((path) => path.startsWith('backup')))
-        await withLocation(locationOptionsOf({ ...this.local, config }), () => Promise.resolve());
+        await withLocation(locationOptionsOf({ directory, config }), () => Promise.resolve());
     } catch (error) {
       throw error instanceof SettingsError ? new UserError(error.message, { cause: error }) : error;
     } finally {

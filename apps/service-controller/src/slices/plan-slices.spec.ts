@@ -1,5 +1,6 @@
 import { type Endpoint, type EndpointSlice } from '#api';
 import fc from 'fast-check';
+import { compareText } from '#machinery';
 import { type EndpointGroup, type SlicePlan, planSlices } from './plan-slices';
 
 const ports = [{ name: 'http', port: 80, protocol: 'TCP' }];
@@ -31,7 +32,7 @@ test('puts every endpoint in exactly one slice within the limit, and is idempote
         ...create.map(({ endpoints }) => endpoints),
       ];
       const placed = contents.flat().map(({ addresses }) => addresses[0]);
-      expect(placed.sort()).toEqual(wanted.map(({ addresses }) => addresses[0]).sort());
+      expect(placed.sort(compareText)).toEqual(wanted.map(({ addresses }) => addresses[0]).sort(compareText));
       for (const one of contents) {
         expect(one.length).toBeLessThanOrEqual(max);
         expect(one.length).toBeGreaterThan(0);

@@ -234,7 +234,10 @@ export class Run implements Observer {
     const connection = new ObservedConnection(this.parts, this);
     if (this.isRealTime) {
       const command = (this.process = new OperatorCommand(connection, this.parts));
-      const onLine = (line: string): void => void (this.output.push(line) > OUTPUT_LINES && this.output.shift());
+      const onLine = (line: string): void => {
+        this.output.push(line);
+        if (this.output.length > OUTPUT_LINES) this.output.shift();
+      };
       return command.start(onLine, (code) => this.onExit(code));
     }
     // The same evenly spread numbers in each run, which do not repeat after a crash.

@@ -65,7 +65,8 @@ export class SnapshotBinder {
     if (own === undefined) {
       const metadata = { ...OWN_CLASS, ...(wanted && { annotations: { [defaultClassAnnotation]: wanted } }) };
       const created = { metadata, driver: replicated.driver, deletionPolicy: 'Delete' } as const;
-      return void (await ignoring(this.client.create(volumeSnapshotClasses, created), 'AlreadyExists'));
+      await ignoring(this.client.create(volumeSnapshotClasses, created), 'AlreadyExists');
+      return;
     }
     const { labels, annotations, resourceVersion } = own.metadata;
     const current = annotations?.[defaultClassAnnotation];
@@ -196,7 +197,10 @@ export class SnapshotBinder {
       const text = `the VolumeSnapshotContent ${content.metadata.name} is bound to a different snapshot`;
       return this.fail(snapshot, 'SnapshotContentMisbound', text);
     }
-    if (!isBound(content, snapshot)) return void (await this.client.update(volumeSnapshotContents, bound));
+    if (!isBound(content, snapshot)) {
+      await this.client.update(volumeSnapshotContents, bound);
+      return;
+    }
     let latest = await addFinalizer<VolumeSnapshot>(this.client, volumeSnapshots, snapshot, sourceFinalizer);
     if (content.spec.deletionPolicy === 'Delete')
       latest = await addFinalizer<VolumeSnapshot>(this.client, volumeSnapshots, latest, boundFinalizer);

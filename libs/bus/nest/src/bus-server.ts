@@ -27,7 +27,9 @@ export class BusServer extends Server implements CustomTransportStrategy {
       };
       this.subscriptions.push(
         handler.isEventHandler === true
-          ? this.bus.subscribe(subject, async (message) => void (await handle(message)))
+          ? this.bus.subscribe(subject, async (message) => {
+              await handle(message);
+            })
           : this.bus.serve(subject, this.queue, handle),
       );
     }

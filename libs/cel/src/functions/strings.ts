@@ -129,5 +129,6 @@ function join(list: readonly unknown[], separator: string): string {
 }
 
 function quote(text: string): string {
+  // oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
   return `"${text.replace(/[\x07-\r\\"]/g, (character) => shortEscapes[character] ?? character)}"`;
 }

@@ -30,9 +30,10 @@ export const probePort: PortProbe = async (port) => {
 /** Checks ports of the host through the relay, because a rootless cluster runs in a separate network namespace. */
 export function probeThrough(relay: Relay): PortProbe {
   return (port) =>
-    relay
-      .open('tcp', { ip: '0.0.0.0', port }, { ip: '127.0.0.1', port: 0 })
-      .then((opened) => void opened.close(), refusalOf);
+    relay.open('tcp', { ip: '0.0.0.0', port }, { ip: '127.0.0.1', port: 0 }).then((opened) => {
+      opened.close();
+      return undefined;
+    }, refusalOf);
 }
 
 /** Makes a loopback port of this network namespace reachable at a free loopback port of the host. */

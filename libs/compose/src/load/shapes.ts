@@ -87,7 +87,9 @@ export const fileMode: Shape<number> = {
 
 export function parseBytes(value: string): number | undefined {
   const [, amount, unit = ''] = /^(\d*\.?\d+) ?(?:([kmgtp])i?)?b?$/.exec(value.toLowerCase()) ?? [];
-  return amount === undefined ? undefined : Math.floor(Number(amount) * 1024 ** ['', ...'kmgtp'].indexOf(unit));
+  return amount === undefined
+    ? undefined
+    : Math.floor(Number(amount) * 1024 ** ['', ...'kmgtp'.split('')].indexOf(unit));
 }
 
 export function resolvePath(path: string, directory: string): string {

@@ -92,6 +92,7 @@ test('a selected pod waits until it is isolated', async () => {
   expect(host.existing).toEqual(['ip nestor-t/policies']);
 
   host.failure = new Error('busy');
+  // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
   const late = expect(
     policies.beforeSandbox({ ...next, metadata: { ...next.metadata, uid: 'x', resourceVersion: '1000' } }, '10.0.0.8'),
   ).rejects.toThrow('the network policies of the pod cannot be applied');

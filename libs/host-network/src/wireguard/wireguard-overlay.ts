@@ -48,7 +48,8 @@ export class WireGuardOverlay implements RunningComponent {
     const { informers, clock, random, logger } = deps;
     const { signal } = this.stopping;
     this.nodes = informers.informer(resources.nodes);
-    const queue = (this.queue = new WorkQueue({ clock, random, ...backoff }));
+    const queue = new WorkQueue({ clock, random, ...backoff });
+    this.queue = queue;
     const enqueue = (): void => queue.add('compare');
     this.removeHandler = this.nodes.addHandler({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue });
     this.nodes.waitFor(0).then(enqueue, (error: unknown) => {
@@ -56,7 +57,10 @@ export class WireGuardOverlay implements RunningComponent {
     });
     const reconcile = async (step: string): Promise<void> => {
       // With an incomplete cache, other hosts would seem to be removed.
-      if (this.nodes.hasSynced()) await this[step as 'compare' | 'configure' | 'publish']();
+      if (!this.nodes.hasSynced()) return;
+      if (step === 'compare') this.compare();
+      else if (step === 'configure') await this.configure();
+      else await this.publish();
     };
     // With two workers, a request to an unavailable API does not delay the repair of the device.
     this.running = runReconciler({ reconciler: { reconcile }, queue, workers: 2, logger }, signal);
@@ -65,7 +69,8 @@ export class WireGuardOverlay implements RunningComponent {
   /** Resolves when the tunnel has been set up. Before that, a new pod would reach other nodes in plaintext. */
   async beforeSandbox(): Promise<void> {
     const { clock } = this.deps;
-    const start = (this.lastSandboxAt = clock.monotonic());
+    const start = clock.monotonic();
+    this.lastSandboxAt = start;
     while (this.state === undefined) {
       if (clock.monotonic() - start >= SANDBOX_MS)
         throw new Error(`WireGuard is not set up: ${this.message ?? 'the nodes are not known yet'}`);

@@ -12,6 +12,7 @@ afterAll(() => lab.remove());
 
 /** Setting owners and creating whiteouts need root. */
 const asRoot = (name: string, body: () => Promise<void>): void =>
+  // oxlint-disable-next-line jest/expect-expect -- `body` asserts
   describeWith(['root'], name, () => test('as root', body));
 
 /** Describes a path in a layer: `absent`, `whiteout`, `directory`, or the content of a file. */

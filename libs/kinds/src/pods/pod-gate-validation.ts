@@ -1,5 +1,5 @@
 import { type NodeSelector, type PodSpec } from '#api';
-import { type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
+import { compareText, type DeepReadonly, field, type FieldError, FieldPath } from '#machinery';
 import { immutable, sameValue } from '../validation/checks';
 
 const spec = FieldPath.of('spec');
@@ -40,7 +40,8 @@ function onlyAdditions(
 ): FieldError[] {
   if (Object.entries(old).every(([key, value]) => labels?.[key] === value)) return [];
   // Go prints maps in the order of their keys.
-  const printed = labels === undefined ? null : Object.fromEntries(Object.entries(labels).sort());
+  const printed =
+    labels === undefined ? null : Object.fromEntries(Object.entries(labels).sort(([a], [b]) => compareText(a, b)));
   const text = 'only additions to spec.nodeSelector are allowed (no mutations or deletions)';
   return [field.invalid(spec.child('nodeSelector'), printed, text)];
 }

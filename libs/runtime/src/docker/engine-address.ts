@@ -136,7 +136,9 @@ function dialSsh({ username, port, pathname }: URL, hostname: string): Duplex {
     void stream.destroy(Object.assign(new Error(`ssh: ${reason}`), { code: 'ECONNABORTED' }));
   // A failed write means that ssh has exited, which `close` reports with the reason.
   child.stdin.on('error', () => undefined);
-  child.stdout.on('data', (chunk: Buffer) => void (stream.push(chunk) || child.stdout.pause()));
+  child.stdout.on('data', (chunk: Buffer) => {
+    if (!stream.push(chunk)) child.stdout.pause();
+  });
   child.stderr.setEncoding('utf8').on('data', (text: string) => (problem = (problem + text).slice(-1000)));
   child.once('error', ({ message }) => fail(message));
   child.once('close', (code) => (code === 0 ? stream.push(null) : fail(problem.trim() || `exit code ${code}`)));

@@ -108,6 +108,7 @@ describe('simulated behaviour', () => {
   test('a delayed start can be aborted, and repeated', async () => {
     const pod = await run({ 'nestor.dev/fake-start-delay': '1h' });
     const patience = new AbortController();
+    // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
     const started = expect(runtime.startContainer(pod.id, patience.signal)).rejects.toThrow('gone');
     await clock.advance(1_000);
     patience.abort(new Error('gone'));

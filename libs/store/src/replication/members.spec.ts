@@ -40,6 +40,7 @@ describe('members', () => {
   it('wait for their addition when started too early, and give up after a minute', async () => {
     cluster = await new StoreCluster(3).start();
     const opening = cluster.open(cluster.add('m3'), 'existing');
+    // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
     const refused = expect(cluster.during(opening)).rejects.toThrow(
       'http://m0:2380 knows of no member at http://m3:2380; http://m1:2380 knows',
     );

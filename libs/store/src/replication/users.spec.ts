@@ -27,8 +27,9 @@ it('accepts a token on every member, whichever issued it', async () => {
     }
   }
   await cluster.during(all[1]!.administration.changeAuth({ kind: 'user-change-password', name: 'root', password: '' }));
-  const refused = expect(cluster.during(all[2]!.administration.authenticate('root', 'secret'))).rejects;
-  await refused.toThrow('etcdserver: authentication failed, invalid user ID or password');
+  await expect(cluster.during(all[2]!.administration.authenticate('root', 'secret'))).rejects.toThrow(
+    'etcdserver: authentication failed, invalid user ID or password',
+  );
 });
 
 it('does not wait for the log index of a forged token', async () => {

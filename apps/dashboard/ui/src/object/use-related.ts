@@ -61,7 +61,7 @@ export function useRelated(type: ResourceType, object: KubernetesObject): Relati
         ? []
         : pods.map((row) => podFeed && cellOf(podFeed, row, 'Node'));
   const nodes = [...new Set(nodeNames)]
-    .filter((name) => name && name !== '<none>')
+    .filter((name): name is string => Boolean(name) && name !== '<none>')
     .sort()
     .map((name) => ({ metadata: { name } }));
 

@@ -21,7 +21,7 @@ const judge = async (inStore: Namespace | undefined): Promise<void> => {
 
 describe('namespaceLifecycle with a namespace missing from the cache', () => {
   it('accepts a namespace that another gateway has just created', async () => {
-    await judge({ metadata: { name: 'new' }, status: { phase: 'Active' } });
+    await expect(judge({ metadata: { name: 'new' }, status: { phase: 'Active' } })).resolves.toBeUndefined();
   });
 
   it('rejects a terminating namespace', async () => {

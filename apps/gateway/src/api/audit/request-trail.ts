@@ -2,6 +2,7 @@ import { type UserInfo } from '#kinds';
 import {
   ApiError,
   type Clock,
+  compareText,
   decodeJson,
   type DeepReadonly,
   encodeJson,
@@ -177,7 +178,9 @@ export class RequestTrail implements AuditTrail {
     const tail = JSON.stringify({
       requestReceivedTimestamp: formatMicroTime(this.receivedMs),
       stageTimestamp: formatMicroTime(isFirst ? this.receivedMs : clock.now()),
-      ...(this.annotations.size > 0 && { annotations: Object.fromEntries([...this.annotations].sort()) }),
+      ...(this.annotations.size > 0 && {
+        annotations: Object.fromEntries([...this.annotations].sort(([a], [b]) => compareText(a, b))),
+      }),
     });
     const request = this.requestObject === undefined ? '' : `"requestObject":${this.requestObject},`;
     const response = this.responseObject === undefined ? '' : `"responseObject":${this.responseObject},`;

@@ -49,7 +49,9 @@ export class PathHandler {
       certificatePem: tls.certificatePem,
     };
     const checks = healthChecks({
-      storeCheck: async () => void (await store.range({ key: '/registry/', limit: 1, countOnly: true })),
+      storeCheck: async () => {
+        await store.range({ key: '/registry/', limit: 1, countOnly: true });
+      },
       problems: () => status.problems(),
       isStopping: () => status.isStopping,
     });

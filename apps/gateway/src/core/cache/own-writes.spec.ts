@@ -20,7 +20,7 @@ describe('OwnWrites', () => {
     const found = writes.find(event(value));
     expect(found).toEqual(decodeStored(key, value, 7));
     expect(found?.encode('', '').toString()).toBe(decodeStored(key, value, 7).encode('', '').toString());
-    expect(Object.isFrozen((found?.object as { data?: object }).data)).toBe(true);
+    expect(Object.isFrozen((found!.object as { data?: object }).data)).toBe(true);
   });
 
   it.each([

@@ -103,11 +103,13 @@ export class VersionedObject {
     }
   }
 
+  // oxlint-disable-next-line no-unused-private-class-members -- the rule misses calls from a static method
   private elementStart(withType: boolean): string {
     return withType ? this.head : `{"metadata":{"resourceVersion":"${this.revision}",`;
   }
 
   /** Encoded length of the object if `start` replaces its beginning, up to the first field of `metadata`. */
+  // oxlint-disable-next-line no-unused-private-class-members -- the rule misses calls from a static method
   private lengthAfter(start: string): number {
     return start.length + this.value.byteLength - this.metadataStart;
   }

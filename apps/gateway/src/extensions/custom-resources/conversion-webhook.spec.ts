@@ -233,7 +233,7 @@ describe('a conversion webhook', () => {
 
   it('is not needed to delete a CRD with its objects', async () => {
     respond = () => 'hello';
-    await harness.call('DELETE', `${definitions}/tabs.example.com`);
+    expect(await harness.call('DELETE', `${definitions}/tabs.example.com`)).toMatchObject({ status: 200 });
     for (;;) {
       const { status } = await harness.call('GET', `${definitions}/tabs.example.com`);
       if (status === 404) break;

@@ -28,9 +28,7 @@ test('retries while the store is unavailable', async () => {
 
 test('gives up after six attempts', async () => {
   const { clock, calls, running } = setUp(Array.from({ length: 9 }, away));
-  const rejected = expect(running).rejects.toThrow('did not respond');
-  await clock.advance(60_000);
-  await rejected;
+  await Promise.all([expect(running).rejects.toThrow('did not respond'), clock.advance(60_000)]);
   expect(calls()).toBe(6);
 });
 

@@ -1,3 +1,4 @@
+import { compareText } from '#machinery';
 import { type Harness, startHarness } from '../../testing/harness';
 
 const path = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
@@ -31,7 +32,9 @@ describe('managedFields of a kind in two versions', () => {
     });
     const owners = changed.body.metadata.managedFields as Owner[];
     const specOf = (name: string) => owners.find(({ manager }) => manager === name)?.fieldsV1['f:spec'];
-    expect(owners.map(({ manager, apiVersion }) => [manager, apiVersion]).sort()).toEqual([
+    expect(
+      owners.map(({ manager, apiVersion }) => [manager, apiVersion]).sort(([a], [b]) => compareText(a, b)),
+    ).toEqual([
       ['new', 'autoscaling/v2'],
       ['old', 'autoscaling/v1'],
     ]);

@@ -59,7 +59,7 @@ describe('FairQueues', () => {
     expect(queues.remove(0)).toBe(true);
     expect(queues.remove(0)).toBe(false);
     expect(queues.length).toBe(5);
-    expect([...queues.drain()].sort()).toEqual([1, 2, 3, 4, 5]);
+    expect([...queues.drain()].sort((a, b) => a - b)).toEqual([1, 2, 3, 4, 5]);
     expect(queues.length).toBe(0);
   });
 });

@@ -20,6 +20,7 @@ describe('seats of priority levels', () => {
     expect(limits.get('exempt')).toMatchObject({ nominal: 0, isExempt: true });
   });
 
+  // oxlint-disable-next-line jest/expect-expect -- the rule misses assertions inside `if`
   it('are lent while their level does not need them, but never all of them', () => {
     const limits = new Map([
       ['a', { nominal: 6, lower: 2, upper: 6, isExempt: false }],

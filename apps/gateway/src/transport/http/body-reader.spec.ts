@@ -66,6 +66,7 @@ describe('a request body', () => {
   it('times out', async () => {
     const { clock, stream, body } = upload();
     const bytes = body.bytes();
+    // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
     const refused = expect(bytes).rejects.toMatchObject({ code: 504, reason: 'Timeout' });
     stream.write('half');
     await clock.advance(maximumRequestMs);
@@ -88,6 +89,7 @@ describe('a request body', () => {
 
   it('is rejected when the client disconnects', async () => {
     const { stream, body } = upload();
+    // oxlint-disable-next-line jest/valid-expect -- awaited below, after the cause of the rejection
     const refused = expect(body.bytes()).rejects.toMatchObject({ code: 400 });
     stream.destroy();
     await refused;

@@ -68,6 +68,6 @@ test('sending ends when the client disconnects', async () => {
   sending.end();
   const [response] = (await once(sending, 'response')) as [IncomingMessage];
   response.destroy();
-  await sent;
+  await expect(sent).resolves.toBeUndefined();
   server.close();
 });

@@ -154,7 +154,7 @@ describe("streams for clients with other protocols than the agents'", () => {
 
   it('stops the command when the client disconnects', async () => {
     const { socket } = await webSocket(path('exec', 'command=x&stdout=true'), 'channel.k8s.io');
-    const ended = agentClosed();
+    const ended = expectAgentToClose();
     socket.terminate();
     await ended;
   });
@@ -165,10 +165,10 @@ describe("streams for clients with other protocols than the agents'", () => {
     const [response] = (await once(request, 'response')) as [http.IncomingMessage];
     expect(response.statusCode).toBe(400);
     response.resume();
-    await agentClosed();
+    await expectAgentToClose();
   });
 
-  const agentClosed = (): Promise<void> =>
+  const expectAgentToClose = (): Promise<void> =>
     until(() => (agent as unknown as { socket: WebSocket }).socket.readyState === WebSocket.CLOSED);
 
   it('rejects unknown protocols', async () => {

@@ -93,6 +93,7 @@ describe('a UDP port', () => {
     });
     server.receive(Buffer.from('lost'), { address: loopback, port: 1 });
     await pollSockets();
+    expect(connect).toHaveBeenCalled();
     connect.mockRestore();
     await send(1);
   });

@@ -5,6 +5,7 @@ const known = new Map<string, string>();
 const maximumKnown = 1000;
 const token = /^[!#$%&'*+\-.^_`|~\w]+$/;
 /** Control characters, including line breaks without their other half. Tabs are valid in values. */
+// oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
 const control = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f]|\r(?!\n)|(?<!\r)\n/;
 
 /** @returns the name in lower case. Throws an `HttpError` for an invalid name, also for one that ends with a space. */

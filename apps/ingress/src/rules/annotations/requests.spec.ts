@@ -212,7 +212,9 @@ describe('rate limits', () => {
   });
 
   it('count requests in progress', async () => {
-    const slow = await lab.backend(({ url }, response) => void (url === '/slow' || response.end()));
+    const slow = await lab.backend(({ url }, response) => {
+      if (url !== '/slow') response.end();
+    });
     const arrived = once(lab.servers[0]!, 'request') as Promise<[IncomingMessage, ServerResponse]>;
     await serve([ingress('a', { 'limit-connections': '1' })], { services: { web: [slow] } });
     const first = status('/slow');

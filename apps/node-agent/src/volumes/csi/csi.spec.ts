@@ -145,6 +145,7 @@ describe('CSI', () => {
     await other.start();
     const names = () => cluster.get(resources.csiNodes, 'n1')?.spec.drivers.map((known) => known.name);
     while (names()?.length !== 2) await settle();
+    expect(names()).toContain('other.example.com');
     other.stop();
     silent.close();
     for (const connection of connections) connection.destroy();

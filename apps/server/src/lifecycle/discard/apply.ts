@@ -21,7 +21,10 @@ export async function applyDiscard(client: ObjectClient, { data, tombstone }: Di
         (await findPersistentVolume(client, key.name)) && `the PersistentVolume ${key.name} is still being deleted`,
     );
   }
-  if (data.kind === 'local') return void (await askNode(client, data.nodes[0]!, 'discard', data.volume));
+  if (data.kind === 'local') {
+    await askNode(client, data.nodes[0]!, 'discard', data.volume);
+    return;
+  }
   if (tombstone === undefined)
     await ignoring(client.patch(replicatedVolumes, key, 'merge', { spec: { isDeleted: true } }), 'NotFound');
   else await client.create(replicatedVolumes, tombstone);

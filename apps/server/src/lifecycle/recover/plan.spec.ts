@@ -6,7 +6,7 @@ type Change = Partial<RecoverFacts>;
 
 const log = { clusterId: 1n, lastTerm: 3, lastIndex: 100 };
 const store = { ...log, memberId: members('a')[0]!.id, members: members('abcde'), revision: 90, undecidedEntries: 0 };
-const base: RecoverFacts = { self: server('a'), store, peers: [...'bcde'].map((name) => peer(name)), records: {} };
+const base: RecoverFacts = { self: server('a'), store, peers: 'bcde'.split('').map((name) => peer(name)), records: {} };
 const plan = (change: Change) => planRecover({ ...base, ...change });
 const lineage = { recoveries: [] };
 const survivor = (end: Partial<LogPosition>, fields?: Partial<Peer>): Change => ({
@@ -37,7 +37,7 @@ describe('planRecover', () => {
     ],
   ])('recovers %s', (_, change, doubt) => {
     const unknown = doubt === '' ? [] : [expect.stringMatching(doubt)];
-    expect(plan(change)).toMatchObject({ kind: 'recover', dropped: [...'bcde'].map(server), unknown });
+    expect(plan(change)).toMatchObject({ kind: 'recover', dropped: 'bcde'.split('').map(server), unknown });
   });
 
   it.each<[string, Change, RecoverRefusal['reason']]>([

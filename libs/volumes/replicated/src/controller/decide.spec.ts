@@ -43,7 +43,7 @@ function next(given: Case) {
     freeBytes: 1e9,
   };
   const situation = {
-    machines: new Map([...'abc'].map((name) => [name, { ...healthy, ...machines[name] }])),
+    machines: new Map('abc'.split('').map((name) => [name, { ...healthy, ...machines[name] }])),
     podNodes,
     isPodWaiting,
     now,

@@ -49,8 +49,10 @@ function parseLine(line: string): { time: number; text: string } {
 /** Terminal sequences: CSI such as colours, OSC such as titles and links, and two-character ones. */
 
 const escapeSequence =
+  // oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
   /[\x1b\x9b](?:\[|(?<=\x9b))[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\|$)|\x1b[ -/]*[0-Z\\^-~]/g;
 
+// oxlint-disable-next-line no-control-regex -- finding control characters is the purpose
 const control = /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g;
 
 /** Removes terminal sequences and makes other control characters visible. */

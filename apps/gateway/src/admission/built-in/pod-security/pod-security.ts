@@ -1,6 +1,6 @@
 import { type Namespace, type Pod, type PodTemplateSpec } from '#api';
 import { sameValue } from '#kinds';
-import { type DeepReadonly, invalid, type KubernetesObject } from '#machinery';
+import { compareText, type DeepReadonly, invalid, type KubernetesObject } from '#machinery';
 import { type PodSecurityConfig, type PodSecurityExemptions } from '../../../config';
 import { type RequestAudit } from '../../../core/request/request-audit';
 import { type AdmissionPlugin, type AdmissionRequest, type LookUp, refusal } from '../../admission';
@@ -102,7 +102,7 @@ function isSignificant(pod: PodView, old: DeepReadonly<KubernetesObject>): boole
     containersOf(view).map(({ name, image }) => [name, image]),
     Object.entries(view.metadata?.annotations ?? {})
       .filter(([name]) => /^(seccomp|container[.](seccomp|apparmor))[.]security[.]/.test(name))
-      .sort(),
+      .sort(([a], [b]) => compareText(a, b)),
   ];
   return !sameValue(parts(pod), parts(old));
 }
