@@ -1,2 +1,2 @@
 /** Small HTTP and HTTPS requests. It loads no package. */
-export { HttpRequestError, type HttpResponse, sendRequest } from './src/send-request';
+export { agentFor, HttpRequestError, type HttpResponse, sendRequest, urlBelow } from './src/send-request';

@@ -44,6 +44,7 @@ export {
 export { durationMs, formatDuration, parseDuration } from './src/duration';
 export { hasFinalizer, withFinalizer, withoutFinalizer } from './src/finalizers';
 export { countOf, formatBytes } from './src/amounts';
+export { joinHostPort } from './src/host-port';
 export { asError, errorMessage, UserError } from './src/thrown';
 export { decodeValue, showEmptyCollections, zeroStruct } from './src/decode';
 export {

@@ -1,3 +1,4 @@
+import { joinHostPort } from '#machinery';
 import { type Address } from '#process';
 
 /**
@@ -45,5 +46,5 @@ export class Backends<T extends object> {
 }
 
 export function addressText({ host, port }: Address): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  return joinHostPort(host, port);
 }

@@ -77,6 +77,18 @@ export async function sendRequest(address: string | URL, options: HttpRequestOpt
   }
 }
 
+/** An agent for the protocol of the URL, for requests that share or limit their connections. */
+export function agentFor(url: string, options: https.AgentOptions): http.Agent {
+  return new (new URL(url).protocol === 'https:' ? https : http).Agent(options);
+}
+
+/** Appends a relative path to a URL that may have a path, a login and a query of its own. */
+export function urlBelow(base: string, path: string): URL {
+  const url = new URL(base);
+  url.pathname = `${url.pathname.replace(/\/+$/, '')}/${path}`;
+  return url;
+}
+
 function responseTo(request: ClientRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     // The listener for errors stays, because destroying the request may cause another one.

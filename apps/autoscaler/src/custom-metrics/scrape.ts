@@ -1,22 +1,14 @@
-import { once } from 'node:events';
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
-import { boundedText } from '../prometheus/bounded-text';
-
-const timeoutMs = 5_000;
-const maximumBytes = 8 << 20;
+import { sendRequest } from '#http';
 
 /** Reads a page of metrics. Redirects are not followed. Rejects after 5 s, and for pages of more than 8 MiB. */
 export async function scrape(url: URL): Promise<string> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  const options = { signal, agent: false, headers: { accept: 'text/plain;version=0.0.4' } } as const;
-  // Pods have certificates of their own, if any.
-  const request =
-    url.protocol === 'https:' ? https.get(url, { ...options, rejectUnauthorized: false }) : http.get(url, options);
-  const [response] = (await once(request, 'response')) as [IncomingMessage];
-  if (response.statusCode !== 200) {
-    response.destroy();
-    throw new Error(`${url.href} responds with ${response.statusCode}`);
-  }
-  return boundedText(response, maximumBytes);
+  const { status, text } = await sendRequest(url, {
+    headers: { accept: 'text/plain;version=0.0.4' },
+    timeoutMs: 5_000,
+    maxBytes: 8 << 20,
+    // Pods have certificates of their own, if any.
+    rejectUnauthorized: false,
+  });
+  if (status !== 200) throw new Error(`${url.href} responds with ${status}`);
+  return text;
 }

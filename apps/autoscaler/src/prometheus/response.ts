@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http';
-import { type HttpResponse } from './connection';
+import { type HttpResponse } from '#http';
 
 /** The value of one series. */
 export interface Sample {

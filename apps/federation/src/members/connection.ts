@@ -1,6 +1,6 @@
-import { Agent, get } from 'node:https';
+import { Agent, get, type RequestOptions } from 'node:https';
 import { type IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
+import { type HttpResponse, sendRequest } from '#http';
 
 export interface ConnectionOptions {
   /** `https://10.0.0.1:6443` */
@@ -11,30 +11,36 @@ export interface ConnectionOptions {
 
 /** Requests to a member cluster that the typed client does not have: streams, and attempts that are not repeated. */
 export class Connection {
-  private readonly agent: Agent;
+  private readonly server: string;
+  private readonly common: RequestOptions & { readonly agent: Agent };
 
-  constructor(private readonly options: ConnectionOptions) {
-    this.agent = new Agent({ ca: options.caPem, keepAlive: true });
+  constructor({ server, caPem, token }: ConnectionOptions) {
+    this.server = server;
+    this.common = {
+      agent: new Agent({ ca: caPem, keepAlive: true }),
+      headers: { authorization: `Bearer ${token}`, accept: 'application/json' },
+    };
   }
 
-  /** Resolves with the response when its header has arrived. @param idleMs time limit for each silence, also within the body */
-  open(path: string, idleMs: number, signal?: AbortSignal): Promise<IncomingMessage> {
-    const { server, token } = this.options;
+  /**
+   * Resolves with the response when its header has arrived.
+   * @param idleMs time limit for each silence, also within the body
+   */
+  open(path: string, idleMs: number, signal: AbortSignal): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const headers = { authorization: `Bearer ${token}`, accept: 'application/json' };
-      const request = get(`${server}${path}`, { agent: this.agent, headers, signal, timeout: idleMs }, resolve);
-      request.once('timeout', () => request.destroy(new Error(`no response within ${idleMs} ms`)));
+      const request = get(this.server + path, { ...this.common, signal, timeout: idleMs }, resolve);
+      request.once('timeout', () =>
+        request.destroy(new Error(`${this.server} has been silent for ${idleMs / 1000} s`)),
+      );
       request.once('error', reject);
     });
   }
 
-  /** Sends one request, and resolves with the status code and the body. */
-  async get(path: string, timeoutMs: number): Promise<{ readonly status: number; readonly body: string }> {
-    const response = await this.open(path, timeoutMs, AbortSignal.timeout(timeoutMs));
-    return { status: response.statusCode ?? 0, body: await text(response) };
+  get(path: string, timeoutMs: number): Promise<HttpResponse> {
+    return sendRequest(this.server + path, { ...this.common, timeoutMs });
   }
 
   close(): void {
-    this.agent.destroy();
+    this.common.agent.destroy();
   }
 }

@@ -45,7 +45,7 @@ export class FakeFederation implements Members {
     if (member === undefined || this.lost.has(name)) return Promise.reject(new Error(`${name} does not respond`));
     return Promise.resolve({
       client: member.client,
-      connection: { get: () => Promise.resolve({ status: 200, body: 'ok' }) },
+      connection: { get: () => Promise.resolve({ status: 200, headers: {}, text: 'ok' }) },
       follow: ({ plural }, onChange) => void this.followers.set(`${name} ${plural}`, onChange),
       unfollow: ({ plural }) => void this.followers.delete(`${name} ${plural}`),
     });

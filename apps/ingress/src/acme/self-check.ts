@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import dns from 'node:dns/promises';
-import { get } from 'node:http';
+import { HttpRequestError, sendRequest } from '#http';
+import { joinHostPort } from '#machinery';
 import { isLocalAddress } from '../table/networks';
 import { challengePath } from '../table/routing-table';
 
@@ -31,21 +32,13 @@ export async function checkHost(host: string, thumbprint: string): Promise<strin
   return `${host} resolves to ${others}, where port 80 does not lead to this cluster; correct its DNS record or the firewall`;
 }
 
-function probe(address: string, host: string, thumbprint: string): Promise<'correct' | 'wrong' | 'silent'> {
+async function probe(address: string, host: string, thumbprint: string): Promise<'correct' | 'wrong' | 'silent'> {
   const token = randomBytes(32).toString('base64url');
-  const signal = AbortSignal.timeout(timeoutMs);
-  return new Promise((resolve) => {
-    get({ host: address, path: challengePath + token, headers: { host }, agent: false, signal }, (response) => {
-      let body = '';
-      response.setEncoding('latin1').on('data', (text: string) => {
-        if ((body += text).length > 256) response.destroy();
-      });
-      response.on('close', () => resolve(body.trimEnd() === `${token}.${thumbprint}` ? 'correct' : 'wrong'));
-    })
-      .on('upgrade', (_, socket) => {
-        socket.destroy();
-        resolve('wrong');
-      })
-      .on('error', () => resolve('silent'));
-  });
+  const url = `http://${joinHostPort(address, 80)}${challengePath}${token}`;
+  try {
+    const { text } = await sendRequest(url, { headers: { host }, timeoutMs, maxBytes: 256 });
+    return text.trimEnd() === `${token}.${thumbprint}` ? 'correct' : 'wrong';
+  } catch (error) {
+    return error instanceof HttpRequestError && error.status !== undefined ? 'wrong' : 'silent';
+  }
 }

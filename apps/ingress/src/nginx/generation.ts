@@ -1,7 +1,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { get } from 'node:http';
 import { join } from 'node:path';
+import { sendRequest } from '#http';
 import { type Clock, delay } from '#machinery';
 import { type ConfigurationOptions, configurationFor, files } from './configuration';
 import { type Plan } from './plan';
@@ -124,13 +124,10 @@ export class Generation {
   }
 
   private responds(): Promise<boolean> {
-    return new Promise((resolve) => {
-      const socketPath = join(this.folder, files.status);
-      const request = get({ socketPath, path: '/', agent: false, timeout: responseMs }, (response) => {
-        response.resume();
-        resolve(response.statusCode === 200);
-      });
-      request.on('timeout', () => request.destroy()).on('error', () => resolve(false));
-    });
+    const options = { socketPath: join(this.folder, files.status), timeoutMs: responseMs };
+    return sendRequest('http://localhost/', options).then(
+      ({ status }) => status === 200,
+      () => false,
+    );
   }
 }

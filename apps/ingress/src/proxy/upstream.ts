@@ -1,3 +1,4 @@
+import { joinHostPort } from '#machinery';
 import { type BackendProtocol, type Endpoint, type Limits } from '../table/routing-table';
 import { type BodyTarget, type Fields, type Tunnel } from './exchange';
 
@@ -67,5 +68,5 @@ export function endpointKey(endpoint: Endpoint): string {
 }
 
 export function endpointAuthority({ address, port }: Endpoint): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+  return joinHostPort(address, port);
 }

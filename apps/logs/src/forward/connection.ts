@@ -1,10 +1,9 @@
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
+import { type Agent } from 'node:http';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { errorMessage, readAtMost } from '#machinery';
+import { agentFor, HttpRequestError, type HttpResponse, sendRequest, urlBelow } from '#http';
+import { errorMessage } from '#machinery';
 import { Unavailable } from './destination';
 
 const compress = promisify(gzip);
@@ -22,22 +21,12 @@ export interface ConnectionOptions {
   readonly caPem?: string;
 }
 
-export interface HttpResponse {
-  readonly status: number;
-  readonly text: string;
-}
-
 /** Sends requests to a server. Redirects are not followed, since the credentials are for this server. */
 export class Connection {
-  private readonly base: URL;
-  private readonly protocol: typeof http | typeof https;
-  private readonly agent: http.Agent;
+  private readonly agent: Agent;
 
   constructor(private readonly options: ConnectionOptions) {
-    this.base = new URL(options.url);
-    this.protocol = this.base.protocol === 'https:' ? https : http;
-    const { caPem: ca } = options;
-    this.agent = new this.protocol.Agent({ keepAlive: true, maxSockets: 1, ...(ca === undefined ? {} : { ca }) });
+    this.agent = agentFor(options.url, { keepAlive: true, maxSockets: 1, ca: options.caPem });
   }
 
   close(): void {
@@ -52,36 +41,27 @@ export class Connection {
     signal: AbortSignal,
   ): Promise<HttpResponse> {
     const { authorizationFile } = this.options;
-    const url = new URL(this.base);
-    url.pathname = `${url.pathname.replace(/\/+$/, '')}/${path}`;
+    const url = urlBelow(this.options.url, path);
+    let response: HttpResponse;
     try {
       const authorization = authorizationFile === undefined ? '' : (await readFile(authorizationFile, 'utf8')).trim();
-      const content = await compress(body);
-      const request = this.protocol.request(url, {
+      response = await sendRequest(url, {
         method: 'POST',
+        headers: { ...headers, 'content-encoding': 'gzip', ...(authorization !== '' && { authorization }) },
+        body: await compress(body),
         agent: this.agent,
-        signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
-        headers: {
-          ...headers,
-          'content-encoding': 'gzip',
-          'content-length': content.length,
-          ...(authorization === '' ? {} : { authorization }),
-        },
+        timeoutMs,
+        maxBytes: maximumResponseBytes,
+        signal,
       });
-      // Errors after the response has begun also reach the response's stream.
-      request.on('error', () => undefined).end(content);
-      const [response] = (await once(request, 'response')) as [IncomingMessage];
-      const text = String(
-        await readAtMost(response, maximumResponseBytes, () => new Error('the response is too large')),
-      );
-      const { statusCode: status = 0 } = response;
-      if (status !== 429 && status < 500) return { status, text };
-      const seconds = Number(response.headers['retry-after'] ?? NaN);
-      const message = `${this.base.host} responds with ${status}: ${text.slice(0, 300)}`;
-      throw new Unavailable(message, seconds > 0 ? Math.min(seconds * 1000, maximumRetryAfterMs) : undefined);
     } catch (error) {
-      if (error instanceof Unavailable) throw error;
-      throw new Unavailable(`${this.base.host} cannot be reached: ${errorMessage(error)}`);
+      const reason = error instanceof HttpRequestError ? error.reason : errorMessage(error);
+      throw new Unavailable(`${url.host} cannot be reached: ${reason}`);
     }
+    const { status, text } = response;
+    if (status !== 429 && status < 500) return response;
+    const seconds = Number(response.headers['retry-after'] ?? NaN);
+    const message = `${url.host} responds with ${status}: ${text.slice(0, 300)}`;
+    throw new Unavailable(message, seconds > 0 ? Math.min(seconds * 1000, maximumRetryAfterMs) : undefined);
   }
 }

@@ -1,7 +1,6 @@
-import { type IncomingMessage } from 'node:http';
-import { get, type RequestOptions } from 'node:https';
-import { text } from 'node:stream/consumers';
+import { type SecureContextOptions } from 'node:tls';
 import { type Usage, type UsageReport } from '#bus/usage';
+import { sendRequest } from '#http';
 
 /** The kubelet omits what it has not measured yet. */
 interface Stats {
@@ -18,17 +17,16 @@ interface Summary {
   }[];
 }
 
-const timeoutMs = 10_000;
-
 /** Reads the kubelet's `/stats/summary`, and converts it to the report that a node agent publishes. */
-export async function readKubeletUsage(node: string, kubelet: RequestOptions): Promise<UsageReport> {
-  const path = '/stats/summary?only_cpu_and_memory=true';
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get({ ...kubelet, path, agent: false, signal: AbortSignal.timeout(timeoutMs) }, resolve).on('error', reject);
-  });
-  const body = await text(response);
-  if (response.statusCode !== 200) throw new Error(`the kubelet responds with ${response.statusCode}: ${body}`);
-  const summary = JSON.parse(body) as Summary;
+export async function readKubeletUsage(
+  node: string,
+  authority: string,
+  tls: SecureContextOptions,
+): Promise<UsageReport> {
+  const url = `https://${authority}/stats/summary?only_cpu_and_memory=true`;
+  const { status, text } = await sendRequest(url, { ...tls, timeoutMs: 10_000, maxBytes: 64 << 20 });
+  if (status !== 200) throw new Error(`the kubelet responds with ${status}: ${text}`);
+  const summary = JSON.parse(text) as Summary;
   const machine = toUsage(summary.node);
   if (machine === undefined) throw new Error('the kubelet has not measured the node yet');
   const containers = (summary.pods ?? []).flatMap(({ podRef: { namespace, name, uid }, containers: all }) =>

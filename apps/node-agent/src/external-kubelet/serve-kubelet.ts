@@ -1,6 +1,6 @@
 import { type Node, resources } from '#api';
 import { usageSubject } from '#bus/usage';
-import { errorMessage, PeriodicTask, Semaphore, type Stored } from '#machinery';
+import { errorMessage, joinHostPort, PeriodicTask, Semaphore, type Stored } from '#machinery';
 import { type ProcessContext, SettingsError, users } from '#process';
 import { type NodesDependencies } from '../run-agents';
 import { type settings as settingsTable } from '../settings';
@@ -69,8 +69,8 @@ function publishUsage(process: Process, { components, host, gateways }: NodesDep
     try {
       // The kubelet accepts the same certificate as the gateways.
       const { ca, cert, key } = gateways?.()[0] ?? {};
-      const kubelet = { host: host.nodeIp, port: settings.LISTEN_ADDRESS.port, ca, cert, key };
-      components.bus.publish(usageSubject(name), await readKubeletUsage(name, kubelet));
+      const kubelet = joinHostPort(host.nodeIp, settings.LISTEN_ADDRESS.port);
+      components.bus.publish(usageSubject(name), await readKubeletUsage(name, kubelet, { ca, cert, key }));
       lastProblem = '';
     } catch (error) {
       if (errorMessage(error) !== lastProblem) logger.warn({ err: error }, 'cannot read the usage from the kubelet');

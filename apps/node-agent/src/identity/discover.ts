@@ -1,4 +1,5 @@
 import { type ConfigMap } from '#api';
+import { HttpRequestError, sendRequest } from '#http';
 import { errorMessage } from '#machinery';
 import { bootstrapTokens, isSignedBy, parseBootstrapToken, publicKeyPin, readClusterInfo } from '#pki';
 
@@ -36,7 +37,6 @@ export class UnknownTokenError extends Error {
 
 const { namespace, name, kubeconfigKey, signaturePrefix } = bootstrapTokens.clusterInfo;
 const path = `/api/v1/namespaces/${namespace}/configmaps/${name}`;
-const maximumBytes = 1 << 20;
 
 /**
  * Finds the CA of the cluster, as `kubeadm join` does. Anyone may read `cluster-info`. It is trusted because it carries
@@ -54,7 +54,7 @@ export async function discoverCa({ servers, bootstrapToken, caHash, fetchText }:
     try {
       text = await fetchText(server, path);
     } catch (cause) {
-      failure = new NoResponseError(`${server} does not respond: ${errorMessage(cause)}`, { cause });
+      failure = new NoResponseError(`${server} does not respond: ${reasonOf(cause)}`, { cause });
       continue;
     }
     const data = dataOf(text);
@@ -88,7 +88,7 @@ async function fetchTrusted(fetchText: FetchText, server: string, ca: string): P
     const { code = '' } = cause as NodeJS.ErrnoException;
     const isTls = /^(?:CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO|ERR_TLS)/.test(code);
     const ErrorClass = isTls ? DiscoveryError : NoResponseError;
-    throw new ErrorClass(`${server} cannot be verified with the CA that it published: ${errorMessage(cause)}`, {
+    throw new ErrorClass(`${server} cannot be verified with the CA that it published: ${reasonOf(cause)}`, {
       cause,
     });
   }
@@ -102,25 +102,17 @@ function dataOf(text: string): Readonly<Record<string, string>> {
   }
 }
 
-/** @param deadlineMs limits the whole request */
-export function httpsFetchText(deadlineMs = 10_000): FetchText {
-  return async (server, wanted, caPem) => {
-    const { Agent, request } = await import('undici');
-    const dispatcher = new Agent({
-      maxResponseSize: maximumBytes,
-      connect: caPem === undefined ? { rejectUnauthorized: false } : { ca: caPem },
-    });
-    try {
-      const response = await request(new URL(wanted, server), {
-        dispatcher,
-        headers: { accept: 'application/json' },
-        signal: AbortSignal.timeout(deadlineMs),
-      });
-      const text = await response.body.text();
-      if (response.statusCode === 200) return text;
-      throw new Error(`${server} responded with ${response.statusCode} to the request for cluster-info`);
-    } finally {
-      await dispatcher.destroy();
-    }
-  };
+export const httpsFetchText: FetchText = async (server, wanted, caPem) => {
+  const { status, text } = await sendRequest(new URL(wanted, server), {
+    headers: { accept: 'application/json' },
+    timeoutMs: 10_000,
+    ca: caPem,
+    rejectUnauthorized: caPem !== undefined,
+  });
+  if (status === 200) return text;
+  throw new Error(`${server} responded with ${status} to the request for cluster-info`);
+};
+
+function reasonOf(error: unknown): string {
+  return error instanceof HttpRequestError ? error.reason : errorMessage(error);
 }

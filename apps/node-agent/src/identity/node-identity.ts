@@ -252,7 +252,7 @@ class Joining {
 
 /** The CA certificate from the configuration, from an earlier start, or discovered with the token. */
 async function ensureCa(options: NodeIdentityOptions): Promise<string> {
-  const { directory, servers, bootstrapToken, caPem, caHash, logger, fetchText = httpsFetchText() } = options;
+  const { directory, servers, bootstrapToken, caPem, caHash, logger, fetchText = httpsFetchText } = options;
   const configured = caPem === undefined ? caHash?.toLowerCase() : publicKeyPin(caPem);
   const successor = configured === undefined ? undefined : await readSuccessor(directory, configured);
   if (successor !== undefined) return successor;

@@ -1,11 +1,11 @@
 import net from 'node:net';
-import { goConnectErrors } from '#machinery';
+import { goConnectErrors, joinHostPort } from '#machinery';
 import { type ProbeResult } from './probe-state';
 
 /** Succeeds if a connection can be opened. */
 export function tcpConnect(host: string, port: number, timeoutMs: number): Promise<ProbeResult> {
   return new Promise((resolve) => {
-    const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+    const address = joinHostPort(host, port);
     const socket = net.connect({ host, port });
     const stop = startDeadline(timeoutMs, () =>
       finish({ outcome: 'failure', message: `dial tcp ${address}: i/o timeout` }),

@@ -1,5 +1,5 @@
 import http2 from 'node:http2';
-import { formatDuration, goQuote } from '#machinery';
+import { formatDuration, goQuote, joinHostPort } from '#machinery';
 import { dialError, startDeadline } from './dial';
 import { type ProbeResult } from './probe-state';
 
@@ -7,7 +7,7 @@ const statusNames = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
 
 /** Calls `grpc.health.v1.Health/Check` without TLS (github.com/grpc/grpc/blob/master/doc/health-checking.md). */
 export function grpcCheck(host: string, port: number, service: string, timeoutMs: number): Promise<ProbeResult> {
-  const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const address = joinHostPort(host, port);
   return new Promise((resolve) => {
     let isDone = false;
     const session = http2.connect(`http://${address}`);

@@ -1,25 +1,16 @@
-import http from 'node:http';
-import { json } from 'node:stream/consumers';
 import { type DockerVersion } from 'dockerode';
+import { sendRequest } from '#http';
 import { dialEngine, type EngineAddress } from './engine-address';
 
-const responseMs = 30_000;
-
 /** Asks an engine for its version without loading dockerode. Rejects with the system's error if nothing responds on the socket. */
-export function engineVersion(address: EngineAddress): Promise<DockerVersion> {
-  return new Promise((resolve, reject) => {
-    const request = http.get({ path: '/version', createConnection: () => dialEngine(address) }, (response) => {
-      if (response.statusCode === 200) {
-        (json(response) as Promise<DockerVersion>).then(resolve, reject);
-      } else {
-        response.destroy();
-        reject(new Error(`the engine returned with status ${response.statusCode} when asked for its version`));
-      }
-    });
-    const timeout = Object.assign(new Error(`no response within ${responseMs / 1000} s`), { code: 'ETIMEDOUT' });
-    const timer = setTimeout(() => request.destroy(timeout), responseMs);
-    request.once('error', reject).once('close', () => clearTimeout(timer));
+export async function engineVersion(address: EngineAddress): Promise<DockerVersion> {
+  const options = { timeoutMs: 30_000, createConnection: () => dialEngine(address) };
+  // The host in the URL is a placeholder, so it must not appear in messages.
+  const { status, text } = await sendRequest('http://localhost/version', options).catch((error: Error) => {
+    throw error.cause;
   });
+  if (status !== 200) throw new Error(`the engine returned with status ${status} when asked for its version`);
+  return JSON.parse(text) as DockerVersion;
 }
 
 /** The newest version of the Engine API whose responses this runtime is known to understand. */

@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import ipaddr from 'ipaddr.js';
 import { type EndpointSlice, type Node, type Pod, type Service, resources } from '#api';
-import { ApiError, badRequest, type DeepReadonly, goQuote, serviceUnavailable } from '#machinery';
+import { ApiError, badRequest, type DeepReadonly, goQuote, joinHostPort, serviceUnavailable } from '#machinery';
 import { serviceNameLabel } from '#network';
 import { type RequestInfo } from '../../core/request/request-info';
 import { ResourceTable } from '../../core/resources/resource-table';
@@ -161,7 +161,7 @@ function plainBackend(host: string, port: number, scheme: Backend['scheme']): Ba
 }
 
 function backend(host: string, port: number, scheme: Backend['scheme'], open: Backend['connect']): Backend {
-  const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const authority = joinHostPort(host, port);
   if (scheme === 'http') return { scheme, authority, connect: open };
   // Like upstream's, the proxy does not verify backend certificates.
   const connect: Backend['connect'] = async (signal) => secure(await open(signal), { rejectUnauthorized: false });
