@@ -16,8 +16,6 @@ export { createHttpClient, HttpConnection, type HttpConnectionOptions } from './
 export { type Reply, TransportError } from './src/transport';
 export { type ClosableObjectClient, createTransportClient } from './src/transport-client';
 export { identityHeaders, openPool, type ServerAccess, streamOptionsOf } from './src/server-access';
-export { isLoopback, proxyFor } from './src/proxy-variables';
-export { certificatesIn, systemCas } from './src/system-cas';
 export {
   type ClusterAccess,
   type ContextSummary,

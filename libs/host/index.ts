@@ -21,6 +21,7 @@ export {
   runProgram,
   hasProgram,
   findProgram,
+  findSystemProgram,
   pathDirectories,
   isProcessRunning,
 } from './src/run-program';

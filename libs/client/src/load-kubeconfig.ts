@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
+import { proxyFor } from '#http';
 import { errorMessage, isObject } from '#machinery';
 import { type ExecConfig, runCredentialPlugin } from './exec-credential';
 import { type HttpClientOptions } from './http-client';
@@ -15,7 +16,6 @@ import {
   parseKubeconfig,
   textIn,
 } from './parse-kubeconfig';
-import { proxyFor } from './proxy-variables';
 
 export interface KubeconfigChoice {
   /** Default: the files in `KUBECONFIG`, or `~/.kube/config`. */

@@ -2,8 +2,8 @@ import { type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { checkServerIdentity, connect, type ConnectionOptions, createSecureContext } from 'node:tls';
 import { type buildConnector, type Pool } from 'undici';
+import { systemCas } from '#http';
 import { openTunnel } from './proxy-tunnel';
-import { systemCas } from './system-cas';
 
 /** How to reach a server, and as whom. */
 export interface ServerAccess {

@@ -105,6 +105,11 @@ export function findProgram(name: string, directories: readonly string[] = pathD
   return directories.map((directory) => join(directory, name)).find(isExecutable);
 }
 
+/** As `findProgram`, but prefers the system's own program to one in `PATH`, and also looks in the `sbin` directories. */
+export function findSystemProgram(name: string): string | undefined {
+  return findProgram(name, ['/bin', '/usr/bin', '/usr/local/bin', ...pathDirectories(), '/usr/sbin', '/sbin']);
+}
+
 function isExecutable(file: string): boolean {
   try {
     accessSync(file, constants.X_OK);

@@ -4,7 +4,7 @@ import { type DiskUsage } from './image-service';
 import { type DevicePolicy } from './layers/layer-writer';
 import { type Platform } from './registry/platform';
 import { type RegistryConfigs } from './registry/endpoints';
-import { type RegistryNetwork } from './registry/dispatchers';
+import { type RegistryNetwork } from './registry/trust';
 import { type ImageLogins } from './logins/image-logins';
 
 /** Limits that protect the node against malicious images. */

@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring';
 import { request } from 'undici';
-import { Dispatchers } from '#images';
+import { Dispatchers } from '#http';
 import { UserError } from '#machinery';
 
 const TIMEOUT_MS = 10_000;
@@ -16,7 +16,7 @@ export async function callReceiver(url: URL, message: object | undefined): Promi
   let statusCode: number;
   try {
     const response = await request(url.origin + url.pathname + url.search, {
-      dispatcher: (await dispatchers.routeTo(url, undefined)).dispatcher,
+      dispatcher: (await dispatchers.routeTo(url)).dispatcher,
       method: message === undefined ? 'GET' : 'POST',
       headers: { 'content-type': 'application/json', ...(url.username && { authorization: `Basic ${login}` }) },
       body: message && JSON.stringify(message),

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
 import { request } from 'undici';
-import { Dispatchers } from '#images';
+import { Dispatchers } from '#http';
 import { type Clock, delay, errorMessage, readAtMost, systemClock, UserError } from '#machinery';
 
 export interface S3Credentials {

@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { finished, pipeline } from 'node:stream/promises';
-import { isLoopback } from '#client';
+import { isLoopback } from '#http';
 import { readAtMost } from '#machinery';
 import { type Logger } from '#telemetry';
 import { maxManifestBytes } from '../../src/registry/manifest';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { access, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import tls from 'node:tls';
-import { findProgram, ignoreCodes, pathDirectories, runProgram } from '#host';
+import { findSystemProgram, ignoreCodes, runProgram } from '#host';
 import { type ImageFile, type LocalImage } from './docker-archive';
 import { type Architecture } from './pause-program';
 import { librariesOf, unusualDirectories } from './shared-libraries';
@@ -136,9 +136,9 @@ async function withSize(program: Program): Promise<Program & { readonly size: nu
 
 function findPrograms(): Program[] {
   const node = { path: '/usr/local/bin/node', source: process.execPath };
-  const busybox = which('busybox');
+  const busybox = findSystemProgram('busybox');
   if (busybox !== undefined) return [node, { path: busyboxPath, source: busybox }];
-  const found = wanted.map((name) => ({ name, source: which(name) }));
+  const found = wanted.map((name) => ({ name, source: findSystemProgram(name) }));
   if (found[0]?.source === undefined) {
     throw new Error('cannot build nestor.local/node: this machine has neither busybox nor sh');
   }
@@ -155,11 +155,6 @@ async function applets(programs: readonly Program[]): Promise<ImageFile[]> {
   const stdout = await runProgram(busybox.source, ['--list']);
   const names = stdout.split('\n').filter((name) => /^[a-z0-9][\w.-]*$/i.test(name) && name !== 'busybox');
   return names.map((name) => ({ path: `/bin/${name}`, linkTo: 'busybox' }));
-}
-
-/** The path of a program of this machine. */
-export function which(name: string): string | undefined {
-  return findProgram(name, ['/bin', '/usr/bin', '/usr/local/bin', ...pathDirectories(), '/usr/sbin', '/sbin']);
 }
 
 async function pluginsBeside(libraries: readonly string[]): Promise<string[]> {

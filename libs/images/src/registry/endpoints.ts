@@ -1,5 +1,5 @@
+import { isLoopback } from '#http';
 import { isInCidr } from '#network';
-import { isLoopback } from '#client';
 
 /** How to connect to a registry. */
 export interface RegistryConfig {

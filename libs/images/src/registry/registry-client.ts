@@ -1,10 +1,10 @@
 import { type Clock, errorMessage, getOrCreate } from '#machinery';
 import { type Logger } from '#telemetry';
+import { type RegistryNetwork } from './trust';
 import { type ImageCredentials } from '../image-service';
 import { digestOf, parseDigest } from '../content/digest';
 import { type ImageLogins } from '../logins/image-logins';
 import { type Reference } from '../reference';
-import { type RegistryNetwork } from './dispatchers';
 import { type Access, Authorizer } from './authorizer';
 import { type Endpoint, endpointsOf, type RegistryConfigs, repositoryUrl } from './endpoints';
 import { acceptedManifests, maxManifestBytes } from './manifest';

@@ -1,7 +1,8 @@
 import { type IncomingHttpHeaders } from 'node:http';
 import { type Dispatcher } from 'undici';
+import { Dispatchers, ProxyVariableError, type Route } from '#http';
 import { type Clock, readAtMost as readStream } from '#machinery';
-import { Dispatchers, type RegistryNetwork } from './dispatchers';
+import { hostCertificates, type RegistryNetwork } from './trust';
 import { type Endpoint } from './endpoints';
 import { ContentError, RegistryError, HandshakeError } from './registry-error';
 import { retryAfterMs } from './retry';
@@ -38,7 +39,7 @@ export class RegistryHttp {
 
   constructor(
     private readonly clock: Clock,
-    network: RegistryNetwork = {},
+    private readonly network: RegistryNetwork = {},
   ) {
     this.dispatchers = new Dispatchers(network);
   }
@@ -71,12 +72,23 @@ export class RegistryHttp {
     return this.dispatchers.close();
   }
 
+  /** @param endpoint undefined for another host, to which the endpoint's TLS settings do not apply */
+  private async routeTo(url: URL, endpoint: Endpoint | undefined): Promise<Route> {
+    const { name = url.host, ca, skipTlsVerify } = endpoint ?? {};
+    const directories = url.protocol === 'https:' ? (this.network.certDirectories ?? []) : [];
+    try {
+      return await this.dispatchers.routeTo(url, { ...(await hostCertificates(name, directories)), ca, skipTlsVerify });
+    } catch (error) {
+      throw error instanceof ProxyVariableError ? new ContentError(error.message) : error;
+    }
+  }
+
   private async send(
     endpoint: Endpoint | undefined,
     url: URL,
     { method = 'GET', headers, body, authorization, signal }: GetOptions,
   ): Promise<RegistryResponse> {
-    const { dispatcher, proxy } = await this.dispatchers.routeTo(url, endpoint);
+    const { dispatcher, proxy } = await this.routeTo(url, endpoint);
     try {
       const response = await dispatcher.request({
         origin: url.origin,

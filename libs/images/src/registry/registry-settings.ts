@@ -1,12 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { certificatesIn } from '#client';
+import { certificatesIn } from '#http';
 import { parseBlock } from '#network';
 import { SettingsError } from '#process';
 import { parseReference } from '../reference';
-import { type RegistryNetwork } from './dispatchers';
 import { type RegistryConfig, type RegistryConfigs } from './endpoints';
-import { standardCertDirectories } from './trust';
+import { type RegistryNetwork, standardCertDirectories } from './trust';
 
 /** The node agent's settings of these names. */
 export interface RegistrySettings {

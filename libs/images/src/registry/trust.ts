@@ -2,6 +2,13 @@ import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { ignoreCodes } from '#host';
+import { type OutsideNetwork, type ServerTrust } from '#http';
+
+/** The network between a node and its registries. */
+export interface RegistryNetwork extends OutsideNetwork {
+  /** Directories in the layout of Docker's `certs.d`. */
+  readonly certDirectories?: readonly string[];
+}
 
 /** Only root may read some of the directories. */
 const unusable = ignoreCodes('ENOENT', 'ENOTDIR', 'EACCES');
@@ -14,11 +21,7 @@ export function standardCertDirectories(env: NodeJS.ProcessEnv): string[] {
   return [...parents, '/etc/docker', '/etc/containers'].map((parent) => join(parent, 'certs.d'));
 }
 
-/** What `certs.d` has for one host. */
-export interface HostCertificates {
-  readonly cas: readonly string[];
-  readonly client?: { readonly cert: string; readonly key: string };
-}
+type HostCertificates = Pick<ServerTrust, 'extraCas' | 'client'>;
 
 /** Reads `<directory>/<host>/`: `*.crt` are CAs, and the first `*.cert` with its `*.key` is a client certificate. */
 export async function hostCertificates(host: string, certDirectories: readonly string[]): Promise<HostCertificates> {
@@ -31,5 +34,5 @@ export async function hostCertificates(host: string, certDirectories: readonly s
       if (name.endsWith('.cert')) client ??= { cert: await read(name), key: await read(name.replace(/cert$/, 'key')) };
     }
   }
-  return { cas, client };
+  return { extraCas: cas, client };
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { type Architecture, fileArchive, type ImageFile, planNodeImage, which } from '#images';
+import { type Architecture, fileArchive, type ImageFile, planNodeImage } from '#images';
 import { errorMessage } from '#machinery';
-import { streamLines, tryProgram } from '#host';
+import { findSystemProgram, streamLines, tryProgram } from '#host';
 import { exists, load } from '../local-image';
 import { type DockerApi } from './docker-api';
 import { type Engine } from './engine';
@@ -61,7 +61,7 @@ export async function ensureClusterImage(engine: Engine, options: ClusterImageOp
 /** Undefined if one that is required is missing. */
 async function programsOfMachine(): Promise<{ path: string; source: string }[] | undefined> {
   const names = [...required, ...optional];
-  const sources = names.map(which);
+  const sources = names.map(findSystemProgram);
   if (sources.slice(0, required.length).includes(undefined)) return undefined;
   return sources.flatMap((source, index) => (source === undefined ? [] : { path: `/usr/bin/${names[index]}`, source }));
 }

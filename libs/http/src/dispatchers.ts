@@ -2,23 +2,19 @@ import { type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { createSecureContext } from 'node:tls';
 import { type buildConnector, type Dispatcher } from 'undici';
-import { isLoopback, proxyFor, systemCas } from '#client';
-import { errorMessage, getOrCreate } from '#machinery';
-import { type Endpoint } from './endpoints';
-import { ContentError } from './registry-error';
-import { hostCertificates, type HostCertificates } from './trust';
+import { getOrCreate } from '#machinery';
+import { isLoopback, proxyFor } from './proxy-variables';
+import { systemCas } from './system-cas';
 
 /** A request fails after this time without a byte from the server. */
 const silenceMs = 30_000;
 
-/** The network between a node and its registries. */
-export interface RegistryNetwork {
+/** The network between this process and servers outside the cluster. */
+export interface OutsideNetwork {
   /** Has the proxy, and the places of the system's CAs. Default: empty. */
   readonly env?: NodeJS.ProcessEnv;
   /** PEM certificates of CAs to trust for all hosts, besides the system's. */
   readonly extraCa?: string;
-  /** Directories in the layout of Docker's `certs.d`. */
-  readonly certDirectories?: readonly string[];
   /** Connects to the machine's loopback interface, for a process in a network namespace of its own. */
   readonly connectToLoopback?: (ip: string, port: number) => Promise<Socket>;
 }
@@ -29,35 +25,29 @@ export interface Route {
   readonly proxy: URL | undefined;
 }
 
-interface Trust extends HostCertificates {
-  readonly usesTls: boolean;
-  readonly skipTlsVerify: boolean;
-  /** Replaces the system's CAs. */
-  readonly ca: string | undefined;
+/** The TLS settings for one server. */
+export interface ServerTrust {
+  /** PEM certificates that replace all other CAs. */
+  readonly ca?: string;
+  /** PEM certificates of CAs to trust besides the system's. */
+  readonly extraCas?: readonly string[];
+  readonly client?: { readonly cert: string; readonly key: string };
+  readonly skipTlsVerify?: boolean;
 }
 
-/** HTTP clients for registries and other outside servers: one for each combination of proxy and certificates that is configured. */
+type Trust = ServerTrust & { readonly usesTls: boolean };
+
+/** HTTP clients for servers outside the cluster: one for each combination of proxy and certificates that is configured. */
 export class Dispatchers {
   private readonly dispatchers = new Map<string, Promise<Dispatcher>>();
 
-  constructor(private readonly network: RegistryNetwork) {}
+  constructor(private readonly network: OutsideNetwork) {}
 
-  /** @param endpoint undefined for another host, to which the endpoint's TLS settings do not apply */
-  async routeTo(url: URL, endpoint: Partial<Endpoint> | undefined): Promise<Route> {
-    const { env = {}, certDirectories = [] } = this.network;
-    let proxy: URL | undefined;
-    try {
-      proxy = proxyFor(url, env);
-    } catch (error) {
-      throw new ContentError(errorMessage(error));
-    }
-    const isHttps = url.protocol === 'https:';
-    const trust: Trust = {
-      ...(await hostCertificates(endpoint?.name ?? url.host, isHttps ? certDirectories : [])),
-      usesTls: isHttps || proxy?.protocol === 'https:',
-      skipTlsVerify: endpoint?.skipTlsVerify ?? false,
-      ca: endpoint?.ca,
-    };
+  /** @throws ProxyVariableError */
+  async routeTo(url: URL, { ca, extraCas, client, skipTlsVerify = false }: ServerTrust = {}): Promise<Route> {
+    const proxy = proxyFor(url, this.network.env ?? {});
+    const usesTls = url.protocol === 'https:' || proxy?.protocol === 'https:';
+    const trust = { ca, extraCas, client, skipTlsVerify, usesTls };
     const key = JSON.stringify([proxy, trust]);
     const create = (): Promise<Dispatcher> =>
       this.create(proxy, trust).catch((error: unknown) => {
@@ -74,7 +64,7 @@ export class Dispatchers {
   }
 
   private async create(proxy: URL | undefined, trust: Trust): Promise<Dispatcher> {
-    // Loaded on first use, because nodes that never pull do not need it.
+    // Loaded on first use, because most processes never need it.
     const { Agent, Pool, ProxyAgent, buildConnector } = await import('undici');
     // One context for all connections: parsing the CAs takes much longer than a handshake.
     const secureContext = trust.usesTls
@@ -102,9 +92,11 @@ export class Dispatchers {
     });
   }
 
-  private async casOf({ ca, cas }: Trust): Promise<string[]> {
+  private async casOf({ ca, extraCas = [] }: Trust): Promise<string[]> {
     const { env = {}, extraCa } = this.network;
-    return ca === undefined ? [...(await systemCas(env)), ...cas, ...(extraCa === undefined ? [] : [extraCa])] : [ca];
+    return ca === undefined
+      ? [...(await systemCas(env)), ...extraCas, ...(extraCa === undefined ? [] : [extraCa])]
+      : [ca];
   }
 
   private throughLoopback(direct: buildConnector.connector): buildConnector.connector {

@@ -1,6 +1,11 @@
 import { BlockList, isIP } from 'node:net';
 
-/** `localhost` and loopback addresses. @param hostname as a URL has it */
+/** `HTTPS_PROXY` or `HTTP_PROXY` is not the URL of a proxy. */
+export class ProxyVariableError extends Error {
+  override readonly name = 'ProxyVariableError';
+}
+
+/** Whether the host name of a URL is `localhost` or a loopback address. */
 export function isLoopback(hostname: string): boolean {
   return hostname === 'localhost' || hostname === '[::1]' || /^127\.\d+\.\d+\.\d+$/.test(hostname);
 }
@@ -8,7 +13,7 @@ export function isLoopback(hostname: string): boolean {
 /**
  * The proxy for a URL by the rules of Go, and so of kubectl and Docker: `HTTPS_PROXY` or `HTTP_PROXY` by its scheme, unless the
  * host is in `NO_PROXY` or on the loopback interface. Variables in upper case take precedence.
- * @throws Error if the variable is no URL of a proxy
+ * @throws ProxyVariableError
  */
 export function proxyFor(url: URL, env: NodeJS.ProcessEnv, schemes = /^https?:/i): URL | undefined {
   const read = (name: string): string => env[name] || env[name.toLowerCase()] || '';
@@ -20,7 +25,7 @@ export function proxyFor(url: URL, env: NodeJS.ProcessEnv, schemes = /^https?:/i
   const withScheme = text.includes('://') ? text : `http://${text}`;
   if (schemes.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme);
   // The value may contain a password.
-  throw new Error(`${name} must be the URL of an HTTP or HTTPS proxy, like http://proxy.example:3128`);
+  throw new ProxyVariableError(`${name} must be the URL of an HTTP or HTTPS proxy, like http://proxy.example:3128`);
 }
 
 function covers(entry: string, url: URL): boolean {
