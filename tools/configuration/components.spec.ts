@@ -27,6 +27,14 @@ describe('nest-cli.json', () => {
   });
 });
 
+it("pins Nest's packages to one version", () => {
+  const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+    dependencies: Record<string, string>;
+  };
+  for (const name of ['core', 'microservices', 'platform-fastify'])
+    expect([name, dependencies[`@nestjs/${name}`]]).toEqual([name, dependencies['@nestjs/common']]);
+});
+
 it.each(components.map(({ name, settings }) => [name, settings] as const))(
   'the settings of %s have valid defaults',
   (_, settings) => {
