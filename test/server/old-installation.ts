@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
+import { type ClusterStatus } from '../../apps/server';
 import { type ServersLab } from './servers-lab';
 
 const run = promisify(execFile);

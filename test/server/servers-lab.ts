@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { removeDirectory } from '#host';
-import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
+import { type ClusterStatus } from '../../apps/server';
 import { Machine, removeCgroups } from '../engine/network/machine';
 import { NamespaceLab } from '../engine/network/namespace-lab';
 import { eventually } from '../tools/eventually';

@@ -1,7 +1,7 @@
 /** @needs much-cpu */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type ClusterStatus } from '../../apps/nestor/src/cluster/cluster-status';
+import { type ClusterStatus } from '../../apps/server';
 import { eventually } from '../tools/eventually';
 import { describeWith, fakeTimeLibrary } from '../tools/requirements';
 import { Database } from './database';

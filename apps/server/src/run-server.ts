@@ -20,6 +20,7 @@ import { checkEncryptionKey } from './keys/encryption-key';
 import { type EndReason, Lifetime } from './machine/lifetime';
 import { type LocalServer, readLocalServer } from './machine/local-server';
 import { findAddressProblem } from './machine/own-address';
+import { RESTART_CODE, restartVariable } from './machine/restart';
 import { installStagedStore } from './machine/store-files';
 import { type TlsOptions } from './machine/supervisor-client';
 import { checkLineage } from './membership/lineage';
@@ -27,11 +28,6 @@ import { SupersededModule } from './membership/superseded.module';
 import { OptionalServices } from './processes/optional-services';
 import { Supervisor } from './processes/supervisor';
 import { ServerModule } from './server.module';
-
-/** Set by a parent that starts the supervisor again when it exits with `RESTART_CODE`: systemd, or an earlier supervisor. */
-export const restartVariable = 'NESTOR_PARENT_RESTARTS';
-/** EX_TEMPFAIL of sysexits(3). */
-export const RESTART_CODE = 75;
 
 /** A supervisor in this process. */
 export interface RunningServer {

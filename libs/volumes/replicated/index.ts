@@ -38,6 +38,7 @@ export {
   volumeSnapshots,
 } from './src/snapshot-api';
 export { freeBytesIn, holdersOf, reservedBytes, storageBytes } from './src/space';
+export { summarizeVolumes, type VolumeSummary } from './src/summary';
 export { decide, type Machine, REBUILD_AFTER_MS, schedulableNodes, type Situation } from './src/controller/decide';
 export {
   type Disk,

@@ -1,7 +1,7 @@
 /** @needs all-cpu */
 import { availableParallelism } from 'node:os';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type ClusterStatus } from '../../../apps/nestor/src/cluster/cluster-status';
+import { type ClusterStatus } from '../../../apps/server';
 import { eventually } from '../../tools/eventually';
 import { describeWith } from '../../tools/requirements';
 import { ServersLab, START_MS } from '../servers-lab';

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type VolumeSummary } from '../../../apps/nestor/src/volume/list';
+import { type VolumeSummary } from '#volumes/replicated';
 import { eventually } from '../../tools/eventually';
 import { type HostCommand, ServersLab, START_MS } from '../servers-lab';
 

@@ -1,44 +1,8 @@
-import { type ServerDirectory } from '#cluster';
 import { alignColumns, terminalText } from '#terminal';
-import {
-  findDifferences,
-  findProblems,
-  formatProblem,
-  type NodeReport,
-  observeCluster,
-  type ServerReport,
-  type ServerStatus,
-} from '../../../server';
-import { describeSummaries, summarize, type VolumeSummary } from '../volume/list';
+import { type ClusterStatus, findDifferences, type ServerStatus } from '../../../server';
+import { describeSummaries } from '../volume/list';
 
-/** The output of `nestor status --output json` on a server. */
-export interface ClusterStatus {
-  readonly healthy: boolean;
-  readonly problems: readonly string[];
-  readonly servers: readonly ServerReport[];
-  /** Servers and workers. */
-  readonly nodes: readonly NodeReport[];
-  /** Absent if there are none. */
-  readonly replicatedVolumes?: readonly VolumeSummary[];
-}
-
-/** Asks every server and the API. What does not respond is one of the problems. */
-export async function clusterStatus(directory: ServerDirectory): Promise<ClusterStatus> {
-  const observations = await observeCluster(directory);
-  const { servers, api } = observations;
-  const problems = findProblems(observations, directory).problems.map(formatProblem);
-  const { nodes = [], replicatedVolumes = [] } = 'error' in api ? {} : api;
-  const volumes = summarize(replicatedVolumes, (node) => nodes.some(({ name, ready }) => name === node && ready));
-  return {
-    healthy: problems.length === 0,
-    problems,
-    servers,
-    nodes,
-    ...(volumes.length > 0 && { replicatedVolumes: volumes }),
-  };
-}
-
-function describeNode(node: NodeReport | undefined): string {
+function describeNode(node: ClusterStatus['nodes'][number] | undefined): string {
   if (node === undefined) return 'unknown';
   return node.ready ? terminalText(node.pressure.join(', ')) || 'ready' : 'not ready';
 }

@@ -1,7 +1,8 @@
 import { serverDirectory } from '#cluster';
 import { UserError } from '#machinery';
 import { type OutputOptions, printJson, terminalText } from '#terminal';
-import { clusterStatus, describeCluster } from './cluster-status';
+import { clusterStatus } from '../../../server';
+import { describeCluster } from './cluster-status';
 
 /** `nestor status` on a server. Fails if anything in the cluster is wrong. */
 export async function printClusterStatus(options: OutputOptions & { readonly dataDir: string }): Promise<void> {

@@ -1,7 +1,9 @@
 import { Command, Option } from 'commander';
+import { terminalDialog } from '#terminal';
 import { dataDir } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 
+const server = () => import('../../../server/index.js');
 const collect = (text: string, earlier: string[]): string[] => [...earlier, text];
 
 export function addNodeCommands(node: Command): void {
@@ -56,15 +58,15 @@ export function addNodeCommands(node: Command): void {
         .conflicts('identityOnly'),
     )
     .option('--log-level <level>', 'trace, debug, info, warn, error or silent', 'warn')
-    .action(lazyCommand(async () => (await import('./node-join.js')).joinNode));
+    .action(lazyCommand(async () => (await server()).joinWorker.bind(undefined, terminalDialog)));
   node
     .command('run', { hidden: true })
     .addOption(dataDir())
-    .action(lazyCommand(async () => (await import('./node-join.js')).runSavedWorker));
+    .action(lazyCommand(async () => (await server()).runSavedWorker.bind(undefined, terminalDialog)));
   node
     .command('volumes', { hidden: true })
     .addOption(dataDir())
-    .action(lazyCommand(async () => (await import('./node-volumes.js')).copyVolumes));
+    .action(lazyCommand(async () => (await server()).sendWorkerVolumes.bind(undefined, terminalDialog)));
   node
     .command('reset')
     .description('remove containers, networks, packet filter rules and files of stopped node agents from this machine')
@@ -78,5 +80,5 @@ export function addNodeCommands(node: Command): void {
       'CLUSTER_CIDR of the agent (default: what node join has recorded, or 10.244.0.0/16)',
     )
     .option('--delete-volumes', 'also delete local volumes', false)
-    .action(lazyCommand(async () => (await import('./node-reset.js')).resetNode));
+    .action(lazyCommand(async () => (await server()).resetWorker.bind(undefined, terminalDialog)));
 }

@@ -28,7 +28,7 @@ export function addPkiCommands(pki: Command): void {
       'after',
       '\nRun it again to renew certificates that are about to expire. Running components load the new ones within a minute.\nOptions that you leave out keep their values. Only --nats-mount, --nats-port and --nats-route rewrite nats.conf.',
     )
-    .action(lazyCommand(async () => (await import('./pki-init.js')).initPki));
+    .action(lazyCommand(async () => (await import('./pki-init.js')).createKeys));
   pki
     .command('rotate-ca')
     .description('replace the CA of a cluster of servers while it serves; run it again to resume')
@@ -39,5 +39,5 @@ export function addPkiCommands(pki: Command): void {
         .argParser(seconds(1, 86_400))
         .default(120, '2m'),
     )
-    .action(lazyCommand(async () => (await import('./pki-rotate-ca.js')).rotateCa));
+    .action(lazyCommand(async () => (await import('./pki-rotate-ca.js')).replaceCa));
 }

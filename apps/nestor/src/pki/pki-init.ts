@@ -1,40 +1,10 @@
 import { resolve } from 'node:path';
-import { serverPorts } from '#cluster';
-import { nthAddress } from '#network';
-import { ensureDeploymentPki, type EarlierOptions, readEarlierOptions } from '../../../server';
+import { initPki } from '../../../server';
 
-/** An absent option keeps the value of the previous run. */
-export interface PkiInitOptions extends Omit<EarlierOptions, 'serviceAddress' | 'hasNatsConfig'> {
-  readonly directory: string;
-  readonly serviceCidr?: string;
-}
-
-/** Creates or renews the keys and certificates for components in separate processes. */
-export async function initPki(given: PkiInitOptions): Promise<void> {
-  const directory = resolve(given.directory);
-  const earlier = await readEarlierOptions(directory);
-  const options = { ...earlier, ...given };
-  const { gatewayHost = [], natsHost = [], natsRoute = [], serviceCidr } = options;
-  const changesNats = [given.natsMount, given.natsPort, given.natsRoute].some((value) => value !== undefined);
-  const issued = await ensureDeploymentPki({
-    directory,
-    gatewayHosts: gatewayHost,
-    storeHosts: options.storeHost ?? [],
-    storeMembers: options.storeMember ?? [],
-    natsHosts: [...natsHost, ...natsRoute],
-    ...(natsRoute.length === 0 ? {} : { natsMesh: { port: serverPorts.natsRoutes, hosts: natsRoute } }),
-    nodes: [...new Set([...(earlier.node ?? []), ...(given.node ?? [])])],
-    server: given.server ?? serverOf(earlier.server, given.gatewayHost),
-    serviceAddress: serviceCidr
-      ? nthAddress(serviceCidr.split(',')[0] ?? '', 1)
-      : (earlier.serviceAddress ?? '10.96.0.1'),
-    clusterDomain: options.clusterDomain ?? 'cluster.local',
-    natsMount: options.natsMount ?? `${directory}/nats`,
-    natsPort: options.natsPort ?? serverPorts.nats,
-    natsMonitor: '127.0.0.1:8222',
-    keepsNatsConfig: earlier.hasNatsConfig === true && !changesNats,
-    owner: options.owner,
-  });
+/** `nestor pki init`. */
+export async function createKeys(options: Parameters<typeof initPki>[0]): Promise<void> {
+  const issued = await initPki(options);
+  const directory = resolve(options.directory);
   console.log(
     issued.length === 0
       ? `All certificates in ${directory} are valid; none was renewed.`
@@ -44,10 +14,4 @@ export async function initPki(given: PkiInitOptions): Promise<void> {
     `Give each component its own folder only. Keep ${directory}/authority private: it has the keys of the CA.`,
   );
   console.log(`kubectl: export KUBECONFIG=${directory}/admin/kubeconfig`);
-}
-
-/** The earlier URL, unless the gateways have lost its host. */
-function serverOf(earlier: string | undefined, hosts: readonly string[] | undefined): string {
-  const isKept = earlier !== undefined && (hosts?.some((host) => earlier.includes(`//${host}:`)) ?? true);
-  return isKept ? earlier : `https://${hosts?.[0] ?? '127.0.0.1'}:6443`;
 }

@@ -1,7 +1,6 @@
-import { readServerIdentity, serverDirectory } from '#cluster';
-import { errorMessage, UserError } from '#machinery';
-import { publicKeyPin, readRotation, type RotationPhase } from '#pki';
-import { rotate, ServerCluster } from '../../../server';
+import { publicKeyPin, type RotationPhase } from '#pki';
+import { terminalDialog } from '#terminal';
+import { rotateCa } from '../../../server';
 
 interface RotateCaOptions {
   readonly dataDir: string;
@@ -10,16 +9,9 @@ interface RotateCaOptions {
   readonly timeout: number;
 }
 
-/** Replaces the CAs of a cluster of servers, or resumes doing so. */
-export async function rotateCa({ dataDir, until = 'done', timeout }: RotateCaOptions): Promise<void> {
-  const directory = serverDirectory(dataDir);
-  readServerIdentity(directory);
-  const cluster = new ServerCluster(directory, timeout * 1000, console.log);
-  const { phase, cas } = await rotate(cluster, until).catch(async (cause: unknown) => {
-    const { phase: own } = (await readRotation(directory.authority)) ?? {};
-    const trust = own === 'drop' ? '' : 'The old CA is still trusted. ';
-    throw new UserError(`${errorMessage(cause)}.\n${trust}Run nestor pki rotate-ca again to resume.`, { cause });
-  });
+/** `nestor pki rotate-ca`. */
+export async function replaceCa({ dataDir, until = 'done', timeout }: RotateCaOptions): Promise<void> {
+  const { phase, cas } = await rotateCa(terminalDialog, dataDir, until, timeout * 1000);
   if (phase !== 'done') {
     console.log(`All machines have completed the phase ${phase}. Run nestor pki rotate-ca again to go on.`);
     return;

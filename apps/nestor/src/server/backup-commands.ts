@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { terminalDialog } from '#terminal';
 import { outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
 import { durationMs } from '../options/parsers';
@@ -16,6 +17,7 @@ export function addBackupCommands(
   dataDir: () => Option,
 ): void {
   const commands = () => import('./server-backup.js');
+  const operations = () => import('../../../server/index.js');
   const backup = server
     .command('backup')
     .description('take and list backups of the cluster, and restore parts of them');
@@ -54,7 +56,7 @@ export function addBackupCommands(
     .option('--dry-run', 'check the backup, and only print what would be restored', false)
     .option('--key-file <file>', 'file with the key of an encrypted backup (default: backupKeyFile)')
     .addOption(dataDir())
-    .action(lazyCommand(async () => (await import('./restore-part.js')).restoreFromBackup));
+    .action(lazyCommand(async () => (await operations()).restoreFromBackup.bind(undefined, terminalDialog)));
   backup
     .command('store')
     .description("back up the store, keys and settings to this server's disk, without volumes")
@@ -87,7 +89,7 @@ export function addBackupCommands(
         .argParser(durationMs)
         .default(300_000, '5m'),
     )
-    .action(lazyCommand(async () => (await import('./upgrade.js')).upgrade));
+    .action(lazyCommand(async () => (await operations()).upgradeCluster.bind(undefined, terminalDialog)));
 }
 
 function withS3Options(command: Command): Command {

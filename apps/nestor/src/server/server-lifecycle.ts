@@ -1,3 +1,4 @@
+import { terminalDialog } from '#terminal';
 import {
   initServer,
   joinServer,
@@ -7,17 +8,14 @@ import {
   repairServer,
   restoreServer,
 } from '../../../server';
-import { isConfirmed } from '../options/confirmation';
-
-const terminal = { say: console.log, warn: console.error, confirm: isConfirmed };
 
 /** The commands that create, repair or remove a server, with their questions and output on the terminal. */
 export const lifecycle = {
-  init: initServer.bind(undefined, terminal),
-  join: joinServer.bind(undefined, terminal),
-  leave: leaveCluster.bind(undefined, terminal),
-  remove: removeFromCluster.bind(undefined, terminal),
-  recover: recoverCluster.bind(undefined, terminal),
-  repair: repairServer.bind(undefined, terminal),
-  restore: restoreServer.bind(undefined, terminal),
+  init: initServer.bind(undefined, terminalDialog),
+  join: joinServer.bind(undefined, terminalDialog),
+  leave: leaveCluster.bind(undefined, terminalDialog),
+  remove: removeFromCluster.bind(undefined, terminalDialog),
+  recover: recoverCluster.bind(undefined, terminalDialog),
+  repair: repairServer.bind(undefined, terminalDialog),
+  restore: restoreServer.bind(undefined, terminalDialog),
 };

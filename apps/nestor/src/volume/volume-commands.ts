@@ -1,6 +1,14 @@
 import { type Command } from 'commander';
+import { type AdministratorOptions } from '#cluster';
+import { terminalDialog } from '#terminal';
 import { dataDir, kubeconfigHelp, outputOption } from '../options/common-options';
 import { lazyCommand } from '../options/lazy-command';
+
+type Flags = AdministratorOptions & { readonly dryRun: boolean; readonly yes: boolean };
+
+const server = () => import('../../../server/index.js');
+const volumes = async (flags: Flags) => new (await server()).VolumeOperations(terminalDialog, flags);
+const snapshots = async (flags: Flags) => new (await server()).ClaimSnapshots(terminalDialog, flags);
 
 const snapshotHelp = 'its name; or an age such as 1h, for the latest snapshot that is at least so old';
 
@@ -18,33 +26,37 @@ export function addVolumeCommands(volume: Command): void {
     .option('--to <server>', 'default: the server with the youngest copy')
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only print what may be lost', false)
-    .action(lazyCommand(async () => (await import('./moves.js')).promoteVolume));
+    .action(async (claim: string, flags: Flags & { to?: string }) => (await volumes(flags)).promote(claim, flags));
   forClaim('accept-loss', 'confirm that the writes which a failover has left behind are not needed').action(
-    lazyCommand(async () => (await import('./moves.js')).acceptLoss),
+    async (claim: string, flags: Flags) => (await volumes(flags)).acceptLoss(claim),
   );
   forClaim('snapshot', 'take a snapshot now, which stays until you delete it')
     .option('--as <name>', 'name of the snapshot (default: from the time)')
-    .action(lazyCommand(async () => (await import('./snapshots.js')).takeSnapshot));
+    .action(async (claim: string, flags: Flags & { as?: string }) => (await snapshots(flags)).take(claim, flags.as));
   forClaim('rollback', 'return a claim to a snapshot, and keep its present state as another')
     .argument('<snapshot>', snapshotHelp)
     .option('--yes', 'do not ask for confirmation', false)
     .option('--dry-run', 'only print what would happen', false)
-    .action(lazyCommand(async () => (await import('./moves.js')).rollBackVolume));
+    .action(async (claim: string, snapshot: string, flags: Flags) =>
+      (await volumes(flags)).rollBack(claim, snapshot, flags),
+    );
   forClaim('snapshots', 'print the hourly, daily and named snapshots, and those that were kept aside')
     .addOption(outputOption())
-    .action(lazyCommand(async () => (await import('./snapshots.js')).listSnapshots));
+    .action(lazyCommand(async () => (await import('./list.js')).listSnapshots));
   forClaim('restore', 'create a new claim from a snapshot')
     .argument('<snapshot>', snapshotHelp)
     .requiredOption('--as <name>', 'name of the new claim, in the same namespace')
-    .action(lazyCommand(async () => (await import('./snapshots.js')).restoreSnapshot));
+    .action(async (claim: string, snapshot: string, flags: Flags & { as: string }) =>
+      (await snapshots(flags)).restore(claim, snapshot, flags.as),
+    );
   forClaim('delete-snapshot', 'delete a named snapshot, or one that was kept aside')
     .argument('<snapshot>', 'its name')
-    .action(lazyCommand(async () => (await import('./snapshots.js')).deleteSnapshot));
+    .action(async (claim: string, snapshot: string, flags: Flags) => (await snapshots(flags)).delete(claim, snapshot));
   forClaim('migrate', 'move a claim that no pod uses from local-path to a replicated volume')
     .option('--class <name>', 'the new StorageClass', 'replicated')
     .option('--size <quantity>', "the new size, which is enforced (default: the claim's)")
     .option('--dry-run', 'only print what would be done', false)
-    .action(lazyCommand(async () => (await import('./migrate.js')).migrateClaim));
+    .action(async (claim: string, flags: Flags & { class: string }) => (await volumes(flags)).migrate(claim, flags));
   const withPlan = (added: Command): Command =>
     added
       .option('--dry-run', 'only print what would be done', false)
@@ -52,13 +64,13 @@ export function addVolumeCommands(volume: Command): void {
   withPlan(forClaim('undelete', 'bring back a deleted claim, with its data'))
     .option('--volume <name>', 'which one, if several deleted claims had this name')
     .option('--as <claim>', 'another name for the claim; without a namespace, in the same one')
-    .action(lazyCommand(async () => (await import('./adopt.js')).undeleteClaim));
+    .action(async (claim: string, flags: Flags) => (await volumes(flags)).undelete(claim, flags));
   withPlan(command('adopt', 'give data on a disk its claim back, and keep the volume that this claim has now'))
     .argument('<volume>', 'as nestor status or nestor volume list prints it')
     .option('--as <claim>', 'another claim: namespace/name; without a namespace, in default')
     .option('--size <quantity>', 'the size of the claim (default: the size that it had)')
-    .action(lazyCommand(async () => (await import('./adopt.js')).adoptVolume));
+    .action(async (name: string, flags: Flags) => (await volumes(flags)).adopt(name, flags));
   withPlan(command('discard', 'delete data that has no claim, for good'))
     .argument('<volume>', 'as nestor volume list prints it')
-    .action(lazyCommand(async () => (await import('./adopt.js')).discardVolume));
+    .action(async (name: string, flags: Flags) => (await volumes(flags)).discard(name, flags));
 }

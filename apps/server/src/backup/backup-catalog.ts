@@ -14,7 +14,7 @@ export interface BackupGaps {
 }
 
 /** Empty for a complete backup. */
-export function allProblems({ problems, namespaceProblems = [] }: BackupGaps): string[] {
+export function backupProblems({ problems, namespaceProblems = [] }: BackupGaps): string[] {
   return [...problems, ...namespaceProblems];
 }
 
@@ -91,7 +91,7 @@ export async function applyRetention(
   const missing = (backup: BackupGaps): string[] => names(backup.missingVolumes);
   const flawed = (backup: BackupGaps): string[] => [...missing(backup), ...(backup.partialVolumes ?? [])];
   const spared = [
-    all.findLast((backup) => allProblems(backup).length === 0),
+    all.findLast((backup) => backupProblems(backup).length === 0),
     ...[missing, flawed].flatMap((gaps) =>
       gaps(newest).map((volume) => all.findLast((backup) => !gaps(backup).includes(volume))),
     ),

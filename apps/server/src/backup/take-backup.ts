@@ -23,7 +23,7 @@ import { askServer, streamFromServer } from '../machine/supervisor-client';
 import { readClaimFacts } from '../unclaimed/read-claim-facts';
 import { findUnclaimedData } from '../unclaimed/unclaimed-data';
 import {
-  allProblems,
+  backupProblems,
   applyRetention,
   backupName,
   type BackupSummary,
@@ -76,7 +76,7 @@ export function takeBackup(server: LocalServer, request: BackupRequest): Promise
           { say, signal: AbortSignal.any([request.signal, lost]) },
         );
         unverified.pop();
-        if (allProblems(last).length + describeGaps(last).length === 0)
+        if (backupProblems(last).length + describeGaps(last).length === 0)
           await deleteUnverified(location, unverified.splice(0), say);
         const deleted = await applyRetention(location, last, server.config.options.backupRetention, say).catch(
           (cause: unknown) => {

@@ -1,10 +1,3 @@
-/** How a command talks to the person who runs it. */
-export interface Dialog {
-  readonly say: (text: string) => void;
-  readonly warn: (text: string) => void;
-  readonly confirm: (question: string) => Promise<boolean>;
-}
-
 export const dryRunNote = 'This was a dry run. Nothing was changed.';
 
 /** A heading and its entries on the following lines. Empty without entries. */

@@ -3,9 +3,24 @@ import { isIP } from 'node:net';
 import { DomainLimits } from '#acme';
 import { errorMessage, isDns1123Subdomain, UserError } from '#machinery';
 import { readCertificates } from '#pki';
-import { type ClusterConfig } from '../../../composition';
+import { type ClusterConfig, labelOf } from '../../../composition';
 import { timesOf } from '../backup/backup-state';
 import { readKey } from '../backup/open-location';
+
+/** Keys of `cluster.yaml` that only `nestor up` can follow. */
+const unsupportedKeys = ['nodes', 'ha', 'federation', 'registry', 'bus'];
+
+/** @throws UserError if a setting is only for `nestor up` */
+export function checkSupportedKeys({ values, options }: ClusterConfig): void {
+  for (const path of unsupportedKeys) {
+    const value = values.get(path);
+    if (value !== undefined && value.text !== value.key.setting.default)
+      throw new UserError(`${labelOf(value)} is only for nestor up; a server does not support it`);
+  }
+  if (options.listenAddress === '127.0.0.1')
+    throw new UserError('listenAddress is only for nestor up; other machines must reach a server');
+  if (options.port === 0) throw new UserError('a server needs a fixed port for the API; set --port');
+}
 
 /** Checks the values that the supervisor itself uses. @param source names the settings in errors. @throws UserError */
 export async function checkServerSettings(config: ClusterConfig, source: string): Promise<void> {

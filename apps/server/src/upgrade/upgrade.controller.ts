@@ -1,15 +1,13 @@
 import { Controller, Inject } from '@nestjs/common';
 import { resources, strictLeaseAnnotation } from '#api';
-import { asAdministrator, nestorProgram } from '#cluster';
-import { errorMessage, ignoring, unlessAborted, UserError } from '#machinery';
-import { tryProgram } from '#host';
+import { asAdministrator } from '#cluster';
+import { ignoring, unlessAborted } from '#machinery';
 import { type Logger } from '#telemetry';
 import { CallerSignal, Operation } from '../api/operation';
 import { Lifetime } from '../machine/lifetime';
 import { LocalServer, LOGGER } from '../machine/local-server';
+import { RESTART_DELAY_MS, runInstalled } from '../machine/restart';
 
-/** Time for the response to leave before the supervisor closes its connections. */
-export const RESTART_DELAY_MS = 100;
 const RELAX_MS = 5_000;
 
 /** The server's half of `nestor upgrade`. Later versions send these requests, so their names and responses must not change. */
@@ -36,15 +34,6 @@ export class UpgradeController {
     );
     setTimeout(() => this.lifetime.end('restart'), RESTART_DELAY_MS);
   }
-}
-
-/** Runs the installed `nestor`, and resolves with its output. @throws UserError */
-export async function runInstalled(args: readonly string[], signal: AbortSignal): Promise<string> {
-  const fail = (reason: unknown): never => {
-    throw new UserError(`the installed version cannot start: ${errorMessage(reason)}`);
-  };
-  const { code, stdout, stderr } = await tryProgram(process.execPath, [nestorProgram, ...args], { signal }).catch(fail);
-  return code === 0 ? stdout.trim() : fail(stderr.trim().slice(0, 1000) || `exit code ${code}`);
 }
 
 /** The node then has the usual grace period until its agent is back, which may take longer than its short Lease on a busy machine. */

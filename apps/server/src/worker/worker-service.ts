@@ -14,8 +14,8 @@ import { expectVolumes, type Receiver, receiveVolumes } from '../backup/restored
 import { streamFromCommand } from '../backup/volume-command';
 import { type CopyRequest, listVolumes, type LocalNode } from '../backup/volume-source';
 import { LOGGER } from '../machine/local-server';
+import { RESTART_DELAY_MS, runInstalled } from '../machine/restart';
 import { NoResponseError, type TlsOptions } from '../machine/supervisor-client';
-import { RESTART_DELAY_MS, runInstalled } from '../upgrade/upgrade.controller';
 import { identityDirectory } from './node-process';
 
 export interface Worker {

@@ -13,13 +13,13 @@ import {
 import { UploadsClient } from '#images/uploads';
 import { errorMessage, UserError } from '#machinery';
 import { runProgram } from '#host';
-import { withInterruption } from '#terminal';
+import { type Dialog, withInterruption } from '#terminal';
 import { askServer } from '../../machine/supervisor-client';
 import { drain } from '../../membership/drain';
 import { LEAVE_MS } from '../../membership/protocol';
 import { hasPool, removePool } from '../../volumes/pool/pool-files';
 import { waitUntil } from '../cluster-volumes';
-import { type Dialog, dryRunNote, formatList, quorumNote } from '../dialog';
+import { dryRunNote, formatList, quorumNote } from '../dialog';
 import { describeItem, unlessRefused } from '../outcome';
 import { hasLeftovers, removeIncompleteServer, removeServer, withSetupLock } from '../setup/removal';
 import { collectData, collectLeave, collectLeftovers, type LeaveOptions, listDirectories } from './collect';

@@ -1,7 +1,8 @@
 import { readKnownServers, serverDirectory } from '#cluster';
+import { type Dialog } from '#terminal';
 import { adviseRestore } from '../../health/problems';
 import { Members } from '../../membership/members';
-import { type Dialog, dryRunNote, formatList, quorumNote } from '../dialog';
+import { dryRunNote, formatList, quorumNote } from '../dialog';
 import { describeItem, unlessRefused } from '../outcome';
 import { collectRemove } from './collect';
 import { planRemove } from './plan';

@@ -15,14 +15,14 @@ import {
 import { errorMessage, formatTime, ignoring, UserError } from '#machinery';
 import { readOptional, removeDirectory } from '#host';
 import { stagingOf } from '#snapshot';
-import { withInterruption } from '#terminal';
+import { type Dialog, withInterruption } from '#terminal';
 import { volumePools } from '#volumes/replicated';
 import { describeGaps } from '../../backup/backup-catalog';
 import { backupAt, readKey, withLocation } from '../../backup/open-location';
 import { inspectBackup, installBackup, stageBackup } from '../../backup/stage-backup';
 import { markSilent } from '../../membership/former-servers';
 import { restoredServerAnnotation } from '../../membership/protocol';
-import { describeConsequences, type Dialog, dryRunNote } from '../dialog';
+import { describeConsequences, dryRunNote } from '../dialog';
 import { unlessRefused } from '../outcome';
 import { write } from '../setup/join';
 import { joinCommand } from '../setup/join-command';

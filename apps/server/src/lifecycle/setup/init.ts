@@ -12,15 +12,14 @@ import {
 import { makePrivateDirectory, writeFileAtomically } from '#host';
 import { UserError } from '#machinery';
 import { SettingsError } from '#process';
-import { withInterruption } from '#terminal';
+import { type Dialog, withInterruption } from '#terminal';
 import { type ClusterConfig, type ConfigFlags, resolveConfig } from '../../../../composition';
 import { createEncryptionKey } from '../../keys/encryption-key';
 import { checkOverlay } from '../../machine/overlay-checks';
 import { withServerPorts } from '../../machine/port-checks';
-import { checkServerSettings } from '../../settings/check-settings';
+import { checkServerSettings, checkSupportedKeys } from '../../settings/check-settings';
 import { checkNewVirtualAddress } from '../../virtual-address/address-checks';
 import { checkPool } from '../../volumes/pool/pool-files';
-import { type Dialog } from '../dialog';
 import { joinCommand } from './join-command';
 import { Adoption } from './adoption';
 import { launchServer, resumeServer, type Setup } from './launch';
@@ -31,7 +30,6 @@ import {
   checkEmptyDirectory,
   checkMachine,
   checkNetworks,
-  checkSupportedKeys,
 } from './machine-checks';
 
 type InitOptions = ConfigFlags & {

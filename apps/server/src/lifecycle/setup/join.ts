@@ -14,7 +14,7 @@ import { makePrivateDirectory, writeFileAtomically } from '#host';
 import { errorMessage, UserError } from '#machinery';
 import { SettingsError } from '#process';
 import { type SavedConfig } from '#snapshot';
-import { withInterruption } from '#terminal';
+import { type Dialog, withInterruption } from '#terminal';
 import { ClusterConfig, ConfigFile } from '../../../../composition';
 import { checkOverlay, findOverlayPort } from '../../machine/overlay-checks';
 import { withServerPorts } from '../../machine/port-checks';
@@ -24,7 +24,7 @@ import { type JoinToken, parseJoinToken } from '../../membership/join-token';
 import { LEAVE_MS } from '../../membership/protocol';
 import { checkVirtualAddress } from '../../virtual-address/address-checks';
 import { checkPool } from '../../volumes/pool/pool-files';
-import { type Dialog, quorumNote } from '../dialog';
+import { quorumNote } from '../dialog';
 import { launchServer, resumeServer, type Setup } from './launch';
 import {
   checkedAddress,

@@ -5,13 +5,13 @@ import { resources } from '#api';
 import { asAdministrator, createDataDirectory, holderOf, readServerIdentity, type ServerDirectory } from '#cluster';
 import { writeFileAtomically } from '#host';
 import { ApiError, delay, errorMessage, findCondition, systemClock, UserError } from '#machinery';
+import { type Dialog } from '#terminal';
 import { findAddressProblem } from '../../machine/own-address';
 import { findStoreDamage } from '../../machine/store-files';
 import { askServer, NoResponseError } from '../../machine/supervisor-client';
 import { pollDelayMs } from '../../processes/poll-delay';
 import { type ServerStatus } from '../../processes/server-status';
 import { type RunningServer, serveUntilStopped, startServer } from '../../run-server';
-import { type Dialog } from '../dialog';
 import { removeIncompleteServer, removeServer, withSetupLock } from './removal';
 import { installUnit, journalTail, removeUnit } from './systemd';
 

@@ -17,14 +17,11 @@ import { blocksOverlap, requireIpv4Block } from '#network';
 import { hostAddresses } from '#process';
 import { hasProgram, tryProgram } from '#host';
 import { connectToDocker, RuntimeError } from '#runtime';
-import { type ClusterConfig, labelOf } from '../../../../composition';
 import { checkSystemd } from './systemd';
 
 // These checks only read. Each throws a UserError with the cause and the next step.
 
 const OLDEST_NATS = '2.9.0';
-/** Keys of `cluster.yaml` that only `nestor up` can follow. */
-const unsupportedKeys = ['nodes', 'ha', 'federation', 'registry', 'bus'];
 
 /** Checks what every server needs, whatever its cluster. */
 export async function checkMachine(directory: ServerDirectory, isForeground: boolean): Promise<void> {
@@ -70,17 +67,6 @@ export function checkedName(given: string | undefined): string {
   const [problem] = isDns1123Subdomain(name);
   if (problem !== undefined) throw new UserError(`${name} cannot be the name of a node: ${problem}`);
   return name;
-}
-
-export function checkSupportedKeys({ values, options }: ClusterConfig): void {
-  for (const path of unsupportedKeys) {
-    const value = values.get(path);
-    if (value !== undefined && value.text !== value.key.setting.default)
-      throw new UserError(`${labelOf(value)} is only for nestor up; a server does not support it`);
-  }
-  if (options.listenAddress === '127.0.0.1')
-    throw new UserError('listenAddress is only for nestor up; other machines must reach a server');
-  if (options.port === 0) throw new UserError('a server needs a fixed port for the API; set --port');
 }
 
 /** `auto` prefers crun and runc, which need no daemon, to Docker, and Docker to Nestor's own launcher. */

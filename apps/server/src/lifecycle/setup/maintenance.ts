@@ -15,12 +15,12 @@ import {
 import { delay, errorMessage, formatTime, systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
 import { runProgram } from '#host';
-import { withInterruption } from '#terminal';
+import { type Dialog, withInterruption } from '#terminal';
 import { killComponents } from '../../machine/kill-components';
 import { type LocalServer, readLocalServer } from '../../machine/local-server';
 import { findAddressProblem } from '../../machine/own-address';
 import { installStagedStore, stagedStore } from '../../machine/store-files';
-import { type Dialog, dryRunNote } from '../dialog';
+import { dryRunNote } from '../dialog';
 import { serveInForeground, waitUntilReady } from './launch';
 import { checkedAddress, checkMachine } from './machine-checks';
 import { stopServer, withSetupLock } from './removal';

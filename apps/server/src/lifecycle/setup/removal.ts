@@ -12,8 +12,8 @@ import {
 } from '#cluster';
 import { systemClock, UserError } from '#machinery';
 import { holdHostMutex } from '#process';
+import { type Dialog } from '#terminal';
 import { hasPool, poolPaths, readRecords, removePool } from '../../volumes/pool/pool-files';
-import { type Dialog } from '../dialog';
 import { removeUnit } from './systemd';
 
 /** Stops the supervisor, if it runs. @throws UserError if it has not stopped after 30 s */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { nestorProgram, type ServerDirectory, unitFile, unitRoot } from '#cluster';
 import { readOptionalSync, runProgram, tryProgram, writeFileAtomically } from '#host';
 import { errorMessage, UserError } from '#machinery';
-import { RESTART_CODE, restartVariable } from '../../run-server';
+import { RESTART_CODE, restartVariable } from '../../machine/restart';
 import { identityDirectory } from '../../worker/node-process';
 
 export const unitName = 'nestor-server';

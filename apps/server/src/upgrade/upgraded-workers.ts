@@ -1,14 +1,12 @@
 import { resources } from '#api';
 import { asAdministrator, readKnownServers, type ServerAddress, version } from '#cluster';
 import { errorMessage, Semaphore } from '#machinery';
-import {
-  agentProblems,
-  askServer,
-  type LocalServer,
-  relaxLease,
-  type ServerHealth,
-  type WorkerStatus,
-} from '../../../server';
+import { type LocalServer } from '../machine/local-server';
+import { askServer } from '../machine/supervisor-client';
+import { agentProblems } from '../worker/node-object';
+import { type WorkerStatus } from '../worker/worker-service';
+import { type ServerHealth } from './rolling-restart';
+import { relaxLease } from './upgrade.controller';
 
 const PARALLEL_WORKERS = 16;
 

@@ -11,36 +11,23 @@ import {
 } from '#cluster';
 import { readPrivateFile, writeFileAtomically } from '#host';
 import { findWireGuardObstacle } from '#host-network/wireguard';
-import { delay, errorMessage, hasReason, nodeNameOf, systemClock, unlessAborted, UserError } from '#machinery';
+import { errorMessage, hasReason, nodeNameOf, pollUntil, systemClock, unlessAborted, UserError } from '#machinery';
 import { tryConnect } from '#host-network';
 import { kubeconfig } from '#pki';
 import { hostAddresses, readSettings, onStopSignal, type SettingsTable } from '#process';
 import { createLogger } from '#telemetry';
-import { ChildExit } from '#terminal';
-import { nodeAgent } from '../../../components';
-import { ensureNodeIdentity, KubeletFiles, type NodeIdentity } from '../../../composition';
-import {
-  agentEnvironment,
-  agentProblems,
-  agentProgram,
-  identityDirectory,
-  lockWorker,
-  parseRegistration,
-  readWorkerNetwork,
-  registerNode,
-  type Registration,
-  RESTART_CODE,
-  restartVariable,
-  runChild,
-  writeWorkerNetwork,
-  checkedRuntime,
-  checkWorkerSystemd,
-  hasWorkerUnit,
-  installWorkerUnit,
-} from '../../../server';
+import { ChildExit, type Dialog } from '#terminal';
+import { nodeAgent } from '../../../../components';
+import { ensureNodeIdentity, KubeletFiles, type NodeIdentity } from '../../../../composition';
+import { RESTART_CODE, restartVariable } from '../../machine/restart';
+import { agentProblems, parseRegistration, registerNode, type Registration } from '../../worker/node-object';
+import { agentEnvironment, agentProgram, identityDirectory, runChild } from '../../worker/node-process';
+import { lockWorker, readWorkerNetwork, writeWorkerNetwork } from '../../worker/worker-record';
+import { checkedRuntime } from '../setup/machine-checks';
+import { checkWorkerSystemd, hasWorkerUnit, installWorkerUnit } from '../setup/systemd';
 import { checkKubeletMode, kubeletFileProblems } from './kubelet-checks';
 
-export interface JoinOptions {
+export interface WorkerOptions {
   readonly dataDir: string;
   readonly server: readonly string[];
   readonly token?: string;
@@ -64,13 +51,13 @@ const REGISTER_MS = 15_000;
 const READY_MS = 180_000;
 const POLL_MS = 500;
 
-/** Has the `JoinOptions` of the systemd unit. Later versions read it. */
+/** Has the `WorkerOptions` of the systemd unit. Later versions read it. */
 const optionsFile = (dataDir: string): string => join(identityDirectory(dataDir), 'worker.json');
 
 /**
  * Joins this machine to a cluster as a node: obtains the node's certificate with a bootstrap token, and runs the node agent.
  */
-export async function joinNode(options: JoinOptions): Promise<void> {
+export async function joinWorker(dialog: Dialog, options: WorkerOptions): Promise<void> {
   const stopping = new AbortController();
   const { signal } = stopping;
   const stop = (): void => stopping.abort(new UserError('stopped'));
@@ -78,10 +65,10 @@ export async function joinNode(options: JoinOptions): Promise<void> {
   process.on('disconnect', stop);
   try {
     const restarting = new AbortController();
-    await runWorker(options, AbortSignal.any([signal, restarting.signal]), () => restarting.abort()).catch(
+    await runWorker(dialog, options, AbortSignal.any([signal, restarting.signal]), () => restarting.abort()).catch(
       (error: unknown) => {
         if (!restarting.signal.aborted) throw error;
-        console.error(`nestor: ${errorMessage(error)}`);
+        dialog.warn(`nestor: ${errorMessage(error)}`);
       },
     );
     if (restarting.signal.aborted && !signal.aborted) await restartWorker(signal);
@@ -92,10 +79,10 @@ export async function joinNode(options: JoinOptions): Promise<void> {
 }
 
 /** `nestor node run`, which the systemd unit starts. */
-export async function runSavedWorker({ dataDir }: { readonly dataDir: string }): Promise<void> {
+export async function runSavedWorker(dialog: Dialog, { dataDir }: { readonly dataDir: string }): Promise<void> {
   const text = await readPrivateFile(optionsFile(dataDir));
   if (text === undefined) throw new UserError(`${optionsFile(dataDir)} is missing; run nestor node join --systemd`);
-  await joinNode({ ...(JSON.parse(text) as JoinOptions), dataDir });
+  await joinWorker(dialog, { ...(JSON.parse(text) as WorkerOptions), dataDir });
 }
 
 /** Runs the installed version. Without systemd this process stays as its parent, because Node cannot replace its own process. */
@@ -108,17 +95,22 @@ async function restartWorker(signal: AbortSignal): Promise<void> {
 }
 
 /** The agent would wait for the bus without a word. This is only a note, because a cluster that was set up by hand may use another port. */
-async function warnOfFirewall(servers: readonly string[]): Promise<void> {
+async function warnOfFirewall(dialog: Dialog, servers: readonly string[]): Promise<void> {
   const hosts = servers.map((url) => new URL(url).hostname.replace(/^\[|]$/g, ''));
   const results = await Promise.all(hosts.map((host) => tryConnect(host, serverPorts.nats, 2_000)));
   if (results.some((result) => result !== 'silent')) return;
-  console.error(
+  dialog.warn(
     `Note: port ${serverPorts.nats}/tcp of ${hosts.join(', ')} does not respond, and the node needs it. ` +
       "If the cluster uses the rules of nestor server firewall, load them again with --trust and this machine's address.",
   );
 }
 
-async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () => void): Promise<void> {
+async function runWorker(
+  dialog: Dialog,
+  options: WorkerOptions,
+  signal: AbortSignal,
+  restart: () => void,
+): Promise<void> {
   const nodeName = options.nodeName?.toLowerCase() ?? nodeNameOf(hostname());
   const dataDir = resolve(options.dataDir);
   const program = options.identityOnly ? undefined : agentProgram();
@@ -153,11 +145,12 @@ async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () 
       join(identityDirectory(dataDir), 'kubelet.conf'),
       kubeconfig({ server, caPem, credentials, name: `system:node:${nodeName}` }),
     );
-    if (!options.identityOnly) await warnOfFirewall(servers);
-    if (options.nodeLabel.length + options.nodeTaint.length > 0) await register(dataDir, nodeName, registration);
+    if (!options.identityOnly) await warnOfFirewall(dialog, servers);
+    if (options.nodeLabel.length + options.nodeTaint.length > 0)
+      await register(dialog, dataDir, nodeName, registration);
     if (options.systemd) {
       await identity.stop();
-      return await installWorker({ ...options, dataDir, nodeName, server: servers }, settings, signal);
+      return await installWorker(dialog, { ...options, dataDir, nodeName, server: servers }, settings, signal);
     }
     const address = options.nodeIp ?? hostAddresses()[0] ?? '127.0.0.1';
     const environment = {
@@ -172,7 +165,7 @@ async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () 
       await writeWorkerNetwork(dataDir, { clusterName: values.CLUSTER_NAME, clusterCidr: values.CLUSTER_CIDR.join() });
     }
     if (values !== undefined && options.backups) {
-      const { serveVolumes } = await import('../../../server/index.js');
+      const { serveVolumes } = await import('../../worker/worker-service.js');
       stopServing = await serveVolumes({
         directory: dataDirectory(dataDir),
         node: { name: nodeName, cluster: values.CLUSTER_NAME, runtime: values.RUNTIME },
@@ -183,9 +176,9 @@ async function runWorker(options: JoinOptions, signal: AbortSignal, restart: () 
         restart,
       });
     }
-    console.log(`Node ${nodeName} has joined the cluster at ${server}.`);
+    dialog.say(`Node ${nodeName} has joined the cluster at ${server}.`);
     if (program === undefined) {
-      console.log(
+      dialog.say(
         Object.entries(environment)
           .map(([key, value]) => `${key}=${value}`)
           .join('\n'),
@@ -207,24 +200,25 @@ function asNode<T>(dataDir: string, use: (client: ObjectClient) => Promise<T>): 
   return asAdministrator({ dataDir, kubeconfig: join(identityDirectory(dataDir), 'kubelet.conf') }, use);
 }
 
-async function register(dataDir: string, name: string, registration: Registration): Promise<void> {
+async function register(dialog: Dialog, dataDir: string, name: string, registration: Registration): Promise<void> {
   try {
     const commands = await asNode(dataDir, (client) =>
       unlessAborted(AbortSignal.timeout(REGISTER_MS), () => registerNode(client, name, registration)),
     );
-    for (const command of commands) console.error(`Note: labels and taints apply only to a new node; run ${command}`);
+    for (const command of commands) dialog.warn(`Note: labels and taints apply only to a new node; run ${command}`);
   } catch (error) {
     const problem = `cannot register the node with its labels and taints: ${errorMessage(error)}`;
     // A worker that has run before must also start while that server is down.
     if (hasReason(error, 'Forbidden', 'Invalid') || (await readWorkerNetwork(dataDir)) === undefined)
       throw new UserError(problem, { cause: error });
-    console.error(`Note: ${problem}`);
+    dialog.warn(`Note: ${problem}`);
   }
 }
 
 /** Saves the join flags except the bootstrap token, starts the systemd unit, and waits until the node is ready. */
 async function installWorker(
-  options: JoinOptions & { readonly nodeName: string },
+  dialog: Dialog,
+  options: WorkerOptions & { readonly nodeName: string },
   settings: Readonly<Record<string, string>>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -238,7 +232,7 @@ async function installWorker(
     const text = settings[name] ?? process.env[name];
     return text ? `${name}=${kind === 'file' || kind === 'path' ? resolve(text) : text}` : [];
   });
-  const saved: JoinOptions = {
+  const saved: WorkerOptions = {
     ...options,
     set,
     token: undefined,
@@ -250,24 +244,29 @@ async function installWorker(
   await writeFileAtomically(optionsFile(dataDir), JSON.stringify(saved));
   const installedAt = systemClock.now();
   await installWorkerUnit(dataDir);
-  for (const since = systemClock.now(); ; await delay(systemClock, POLL_MS, signal)) {
-    const [problem] = options.kubelet
+  const since = systemClock.now();
+  let problem: string | undefined;
+  await pollUntil(systemClock, { timeoutMs: READY_MS, intervalMs: POLL_MS, signal }, async () => {
+    [problem] = options.kubelet
       ? kubeletFileProblems(dataDir, installedAt)
       : await asNode(dataDir, (client) => agentProblems(client, nodeName, since)).catch((error: unknown) => [
           errorMessage(error),
         ]);
-    if (problem === undefined) break;
-    if (systemClock.now() - since > READY_MS)
-      throw new UserError(`the worker's unit is installed, but ${problem}; run journalctl -u nestor-worker`);
-  }
-  console.log(
+    return problem === undefined;
+  });
+  if (problem !== undefined)
+    throw new UserError(`the worker's unit is installed, but ${problem}; run journalctl -u nestor-worker`);
+  dialog.say(
     options.kubelet
       ? `Node ${nodeName} has joined the cluster. Next: start the kubelet with the flags in ${new KubeletFiles(dataDir).flags}`
       : `Node ${nodeName} has joined the cluster, and is ready. The systemd unit nestor-worker runs it.`,
   );
 }
 
-/** The variables for `--set`, `--overlay`, `--kubelet` and `--runtime`. @throws UserError */
+/**
+ * The variables for `--set`, `--overlay`, `--kubelet` and `--runtime`.
+ * @throws UserError
+ */
 async function agentSettings({
   set,
   overlay,
@@ -275,7 +274,7 @@ async function agentSettings({
   dataDir,
   identityOnly,
   kubelet,
-}: JoinOptions): Promise<Record<string, string>> {
+}: WorkerOptions): Promise<Record<string, string>> {
   const variables: Record<string, string> = {};
   for (const text of set) {
     const [, name = '', value = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];

@@ -2,7 +2,10 @@ import { resources } from '#api';
 import { asAdministrator, operate, operateEach, readKnownServers, storeAddressOf } from '#cluster';
 import { errorMessage, isConditionTrue } from '#machinery';
 import { type StoreOperator } from '#store';
-import { askServer, type LocalServer, type RestartedCluster, type ServerStatus } from '../../../server';
+import { type LocalServer } from '../machine/local-server';
+import { askServer } from '../machine/supervisor-client';
+import { type ServerStatus } from '../processes/server-status';
+import { type RestartedCluster } from './rolling-restart';
 
 interface Servers extends RestartedCluster {
   readonly ask: <T>(server: string, request: string, body?: unknown, timeoutMs?: number) => Promise<T>;

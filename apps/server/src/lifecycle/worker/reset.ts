@@ -14,8 +14,10 @@ import {
   storedVolumes,
 } from '#cluster';
 import { UserError } from '#machinery';
-import { KubeletFiles } from '../../../composition';
-import { hasWorkerUnit, lockWorker, readWorkerNetwork, removeWorkerUnit, type WorkerNetwork } from '../../../server';
+import { type Dialog } from '#terminal';
+import { KubeletFiles } from '../../../../composition';
+import { lockWorker, readWorkerNetwork, type WorkerNetwork } from '../../worker/worker-record';
+import { hasWorkerUnit, removeWorkerUnit } from '../setup/systemd';
 
 /** What a node agent creates in its `DATA_DIR`. */
 const agentFolders = ['identity', 'images', 'native', 'nodes', 'restore'];
@@ -30,9 +32,8 @@ export interface ResetOptions extends Partial<WorkerNetwork> {
  * agents first. Keeps local volumes unless `deleteVolumes` is set, the Node objects, files that no agent created, and the directory itself,
  * which may be a mount point.
  */
-export async function resetNode(options: ResetOptions): Promise<void> {
+export async function resetWorker({ say: progress }: Dialog, options: ResetOptions): Promise<void> {
   const { dataDir = defaultDataDirectory(process.env), deleteVolumes } = options;
-  const progress = (activity: string): void => console.log(activity);
   const root = resolve(dataDir);
   if (!existsSync(root)) throw new UserError(`${root} does not exist`);
   const agents = await findAgents(root);

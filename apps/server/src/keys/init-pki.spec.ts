@@ -4,15 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '#machinery';
 import { beginRotation, isIssuedByAny, readCertificates, writeRotation } from '#pki';
-import { caNames } from '../../../server';
-import { initPki } from './pki-init';
+import { caNames } from './deployment-pki';
+import { initPki } from './init-pki';
 
 let directory: string;
 const read = (file: string): string => readFileSync(join(directory, file), 'utf8');
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'nestor-keys-'));
-  jest.spyOn(console, 'log').mockImplementation(() => undefined);
 });
 afterEach(() => {
   jest.restoreAllMocks();

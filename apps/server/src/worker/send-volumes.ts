@@ -1,18 +1,12 @@
 import { json } from 'node:stream/consumers';
 import { dataDirectory } from '#cluster';
-import { withInterruption } from '#terminal';
-import {
-  type CopyReport,
-  type CopyRequest,
-  type LocalNode,
-  localSource,
-  packFlaws,
-  writeAll,
-  writeToParent,
-} from '../../../server';
+import { type Dialog, withInterruption } from '#terminal';
+import { writeToParent } from '../backup/volume-command';
+import { type CopyReport, type CopyRequest, type LocalNode, localSource, writeAll } from '../backup/volume-source';
+import { packFlaws } from '../backup/worker-source';
 
 /** Started by `nestor node join --backups`. Reads a request from standard input, and writes tar entries to standard output. */
-export async function copyVolumes({ dataDir }: { readonly dataDir: string }): Promise<void> {
+export async function sendWorkerVolumes(dialog: Dialog, { dataDir }: { readonly dataDir: string }): Promise<void> {
   const { node, request } = (await json(process.stdin)) as { node: LocalNode; request: CopyRequest };
   const report: CopyReport = { flaws: new Map(), notes: [] };
   await withInterruption(async (signal) => {
@@ -20,5 +14,5 @@ export async function copyVolumes({ dataDir }: { readonly dataDir: string }): Pr
     await source.copy(request, writeToParent, report, (copy) => copy());
     await writeAll(writeToParent, packFlaws(node.name, report.flaws));
   });
-  for (const note of report.notes) console.error(`Note: ${note}.`);
+  for (const note of report.notes) dialog.warn(`Note: ${note}.`);
 }

@@ -8,21 +8,48 @@ import {
   readServerIdentity,
   type ServerAddress,
   type ServerDirectory,
+  serverDirectory,
 } from '#cluster';
 import { delay, errorMessage, ignoring, systemClock, UserError } from '#machinery';
-import { beginRotation, bundleDigest, bundleOf, caAnnotations, type CaRotation, frontProxyCa } from '#pki';
+import {
+  beginRotation,
+  bundleDigest,
+  bundleOf,
+  caAnnotations,
+  type CaRotation,
+  frontProxyCa,
+  readRotation,
+  type RotationPhase,
+} from '#pki';
+import { type Dialog } from '#terminal';
 import { askServer } from '../machine/supervisor-client';
 import { type ServerStatus } from '../processes/server-status';
 import { caNames } from './deployment-pki';
-import { type RotatedCluster } from './rotation';
+import { rotate, type RotatedCluster } from './rotation';
 import { type RotationState } from './rotation-state';
 
 const POLL_MS = 1_000;
 /** A server restarts up to five processes, and gives each two minutes. */
 const ADVANCE_MS = 15 * 60_000;
 
+/** Replaces the CAs of the cluster, or resumes doing so, and stops after the phase `until`. */
+export async function rotateCa(
+  { say }: Dialog,
+  dataDir: string,
+  until: RotationPhase,
+  timeoutMs: number,
+): Promise<CaRotation> {
+  const directory = serverDirectory(dataDir);
+  readServerIdentity(directory);
+  return rotate(new RotatedServers(directory, timeoutMs, say), until).catch(async (cause: unknown) => {
+    const { phase: own } = (await readRotation(directory.authority)) ?? {};
+    const trust = own === 'drop' ? '' : 'The old CA is still trusted. ';
+    throw new UserError(`${errorMessage(cause)}.\n${trust}Run nestor pki rotate-ca again to resume.`, { cause });
+  });
+}
+
 /** Reaches the servers through their supervisors, and the node agents through annotations of their Nodes. */
-export class ServerCluster implements RotatedCluster {
+class RotatedServers implements RotatedCluster {
   constructor(
     private readonly directory: ServerDirectory,
     private readonly timeoutMs: number,

@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasOnlyVolumes } from '#cluster';
 import { UserError } from '#machinery';
-import { KubeletFiles } from '../../../composition';
+import { KubeletFiles } from '../../../../composition';
 
 /** @throws UserError if a kubelet cannot work here, or if it and the node agent would both have the pods of one node */
 export function checkKubeletMode(

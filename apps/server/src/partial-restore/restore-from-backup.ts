@@ -1,20 +1,14 @@
 import { existsSync } from 'node:fs';
 import { addAbortSignal, Readable } from 'node:stream';
 import { countOf, isDns1123Label, isDns1123Subdomain, UserError } from '#machinery';
-import { terminalText, withInterruption } from '#terminal';
-import {
-  backupAt,
-  type BackupReader,
-  locationOptionsOf,
-  type LocationOptions,
-  type Part,
-  readBackup,
-  readKey,
-  readLocalServer,
-  restorePart,
-  withLocation,
-} from '../../../server';
-import { parseClaim, validName } from '../options/claim-name';
+import { type Dialog, terminalText, withInterruption } from '#terminal';
+import { backupAt, type LocationOptions, locationOptionsOf, readKey, withLocation } from '../backup/open-location';
+import { readBackup } from '../backup/read-backup';
+import { readLocalServer } from '../machine/local-server';
+import { parseClaim, validName } from '../volume-objects/claim-name';
+import { type BackupReader } from './backup-contents';
+import { type Part } from './plan';
+import { restorePart } from './restore-part';
 
 interface RestorePartOptions extends Omit<LocationOptions, 'location'> {
   readonly dataDir: string;
@@ -28,8 +22,8 @@ interface RestorePartOptions extends Omit<LocationOptions, 'location'> {
   readonly dryRun: boolean;
 }
 
-/** `nestor server backup restore`. */
-export async function restoreFromBackup(backup: string, options: RestorePartOptions): Promise<void> {
+/** `nestor server backup restore`: restores the namespace, claim or machine that the options name into the running cluster. */
+export async function restoreFromBackup({ say }: Dialog, backup: string, options: RestorePartOptions): Promise<void> {
   const part = parsePart(options);
   const server = await readLocalServer(options.dataDir);
   const { url, location, name } = backupAt(backup);
@@ -40,21 +34,20 @@ export async function restoreFromBackup(backup: string, options: RestorePartOpti
   const key = await readKey(
     options.keyFile ?? (name.endsWith('.enc') ? server.config.options.backupKeyFile : undefined),
   );
-  console.log(`Reading ${url}`);
+  say(`Reading ${url}`);
   const { actions, problems } = await withInterruption((signal) =>
     withLocation({ ...locationOptionsOf(server), ...options, location, signal }, (opened) => {
       const read: BackupReader = (use) =>
         readBackup(opened, name, key, (archive) => use(addAbortSignal(signal, Readable.from(archive))));
-      return restorePart(server, { ...options, part, read, signal, say: console.log });
+      return restorePart(server, { ...options, part, read, signal, say });
     }),
   );
-  if (actions.includes('keep') && !options.overwrite)
-    console.log('Objects that exist are kept. --overwrite replaces them.');
-  if (options.dryRun) console.log('This was a dry run. Nothing was changed.');
+  if (actions.includes('keep') && !options.overwrite) say('Objects that exist are kept. --overwrite replaces them.');
+  if (options.dryRun) say('This was a dry run. Nothing was changed.');
   if (problems.length > 0)
     throw new UserError(`not everything can be restored:\n  ${problems.map(terminalText).join('\n  ')}`);
   const changes = actions.filter((action) => action !== 'keep' && action !== 'skip');
-  if (!options.dryRun) console.log(`Restored ${countOf(changes.length, 'object')}.`);
+  if (!options.dryRun) say(`Restored ${countOf(changes.length, 'object')}.`);
 }
 
 function parsePart({ namespace, claim, node, as }: RestorePartOptions): Part {

@@ -1,42 +1,39 @@
 import { version } from '#cluster';
 import { errorMessage, systemClock, UserError } from '#machinery';
-import { terminalText, withInterruption } from '#terminal';
-import {
-  type BackupGaps,
-  type LocalServer,
-  readLocalServer,
-  rollingUpgrade,
-  type UpgradedCluster,
-  withClusterLock,
-} from '../../../server';
+import { type Dialog, terminalText, withInterruption } from '#terminal';
+import { type BackupGaps } from '../backup/backup-catalog';
+import { type LocalServer, readLocalServer } from '../machine/local-server';
+import { withClusterLock } from '../machine/store-lock';
 import { restartedServers } from './restarted-servers';
-import { backUp } from './server-backup';
+import { ClusterBackups } from '../backup/cluster-backups';
+import { rollingUpgrade, type UpgradedCluster } from './rolling-upgrade';
 import { findWorkers, type UpgradedWorker } from './upgraded-workers';
 
-export interface UpgradeCommandOptions {
+interface UpgradeOptions {
   readonly dataDir: string;
   readonly backup: boolean;
   /** In milliseconds. */
   readonly timeout: number;
 }
 
-/** `nestor upgrade`. */
-export async function upgrade({ dataDir, backup, timeout }: UpgradeCommandOptions): Promise<void> {
+/** `nestor upgrade`: takes a backup, and restarts one machine at a time with the version that is installed on it. */
+export async function upgradeCluster(dialog: Dialog, { dataDir, backup, timeout }: UpgradeOptions): Promise<void> {
   const server = await readLocalServer(dataDir);
   await withInterruption((interrupted) =>
     withClusterLock(server, 'upgrade', async (_, lost) => {
       const { workers, skipped } = await findWorkers(server);
-      const cluster = clusterOf(server, workers, backup);
+      const cluster = upgradedCluster(dialog, server, workers, backup);
       const signal = AbortSignal.any([interrupted, lost]);
-      await rollingUpgrade(cluster, { version, timeoutMs: timeout, clock: systemClock, signal, say: console.log });
-      console.log(`All servers run ${version}.`);
+      await rollingUpgrade(cluster, { version, timeoutMs: timeout, clock: systemClock, signal, say: dialog.say });
+      dialog.say(`All servers run ${version}.`);
       if (skipped.length > 0)
-        console.log(`These workers were not upgraded:\n  ${skipped.map(terminalText).join('\n  ')}`);
+        dialog.say(`These workers were not upgraded:\n  ${skipped.map(terminalText).join('\n  ')}`);
     }),
   );
 }
 
-function clusterOf(
+function upgradedCluster(
+  dialog: Dialog,
   local: LocalServer,
   workers: ReadonlyMap<string, UpgradedWorker>,
   wantsBackup: boolean,
@@ -52,8 +49,10 @@ function clusterOf(
     backUp: async () => {
       if (!wantsBackup) return;
       const failed = (error: unknown): BackupGaps => ({ missingVolumes: [], problems: [errorMessage(error)] });
-      const { problems, namespaceProblems = [] } = await backUp(local).catch(failed);
-      for (const problem of namespaceProblems) console.error(`Note: ${problem}.`);
+      const { problems, namespaceProblems = [] } = await new ClusterBackups(dialog, local.directory.root)
+        .create()
+        .catch(failed);
+      for (const problem of namespaceProblems) dialog.warn(`Note: ${problem}.`);
       if (problems.length === 0) return;
       throw new UserError(
         `the backup failed, so no server was restarted:\n  ${problems.join('\n  ')}\nCorrect that, or upgrade with --no-backup.`,

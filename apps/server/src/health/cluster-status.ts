@@ -1,0 +1,36 @@
+import { type ServerDirectory } from '#cluster';
+import { systemClock } from '#machinery';
+import { summarizeVolumes, type VolumeSummary } from '#volumes/replicated';
+import { type NodeReport, observeCluster, type ServerReport } from './observations';
+import { findProblems, formatProblem } from './problems';
+
+/** The output of `nestor status --output json` on a server. */
+export interface ClusterStatus {
+  readonly healthy: boolean;
+  readonly problems: readonly string[];
+  readonly servers: readonly ServerReport[];
+  /** Servers and workers. */
+  readonly nodes: readonly NodeReport[];
+  /** Absent if there are none. */
+  readonly replicatedVolumes?: readonly VolumeSummary[];
+}
+
+/** Asks every server and the API. What does not respond is one of the problems. */
+export async function clusterStatus(directory: ServerDirectory): Promise<ClusterStatus> {
+  const observations = await observeCluster(directory);
+  const { servers, api } = observations;
+  const problems = findProblems(observations, directory).problems.map(formatProblem);
+  const { nodes = [], replicatedVolumes = [] } = 'error' in api ? {} : api;
+  const volumes = summarizeVolumes(
+    replicatedVolumes,
+    (node) => nodes.some(({ name, ready }) => name === node && ready),
+    systemClock.now(),
+  );
+  return {
+    healthy: problems.length === 0,
+    problems,
+    servers,
+    nodes,
+    ...(volumes.length > 0 && { replicatedVolumes: volumes }),
+  };
+}

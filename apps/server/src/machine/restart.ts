@@ -1,0 +1,21 @@
+import { nestorProgram } from '#cluster';
+import { tryProgram } from '#host';
+import { errorMessage, UserError } from '#machinery';
+
+// How a supervisor or a worker starts again with the installed version.
+
+/** Set by a parent that starts the supervisor again when it exits with `RESTART_CODE`: systemd, or an earlier supervisor. */
+export const restartVariable = 'NESTOR_PARENT_RESTARTS';
+/** EX_TEMPFAIL of sysexits(3). */
+export const RESTART_CODE = 75;
+/** Time for the response to leave before the supervisor closes its connections. */
+export const RESTART_DELAY_MS = 100;
+
+/** Runs the installed `nestor`, and resolves with its output. @throws UserError */
+export async function runInstalled(args: readonly string[], signal: AbortSignal): Promise<string> {
+  const fail = (reason: unknown): never => {
+    throw new UserError(`the installed version cannot start: ${errorMessage(reason)}`);
+  };
+  const { code, stdout, stderr } = await tryProgram(process.execPath, [nestorProgram, ...args], { signal }).catch(fail);
+  return code === 0 ? stdout.trim() : fail(stderr.trim().slice(0, 1000) || `exit code ${code}`);
+}
